@@ -1,4 +1,4 @@
-/** Requests that no correct client sends. Members refuse them at once, whoever leads. */
+/** Malformed requests, which every member must refuse at once, whether it leads or not. */
 
 import type { ClientReply } from 'seedraft/replica';
 import { msg } from '../violations/text.ts';
@@ -7,9 +7,7 @@ import type { Submission } from './connection.ts';
 
 type Request = Submission['request'];
 
-/**
- * A copy of `request` with one field that it cannot have, chosen by `word`; null: there is none.
- */
+/** Returns a copy of `request` with one invalid field, chosen by `word`, or null if it has no such field. */
 export function malformed(request: Request, word: number): Request | null {
   const wrong = FIELDS[request.type as keyof typeof FIELDS];
   if (wrong === undefined || ('sequence' in request && request.sessionId === 0)) return null;

@@ -17,16 +17,13 @@ export interface Client {
   operation: Mutable<Invocation> | null;
   nextArrival: Micros;
   readonly visits: Micros;
-  /** Decides when a watch begins and ends; null: this client does not watch. */
+  /** Decides when watches begin and end. Null for a client that does not watch. */
   readonly watching: Stream | null;
   token: number;
-  /**
-   * Increased after each `info`: Jepsen's rule that a process with an unknown outcome must not
-   * continue.
-   */
+  /** Replaced after each `info`: as in Jepsen, a process with an unknown outcome must not continue. */
   process: number;
-  /** The client asks only these members, and never gives up; null: an ordinary client. */
+  /** A client of the liveness phase asks only these members, and never gives up. Null for an ordinary client. */
   readonly core: readonly MemberId[] | null;
-  /** The remaining operations; an ordinary client draws them instead. */
+  /** The remaining operations of a liveness client. An ordinary client draws them instead. */
   readonly agenda: Intent[];
 }

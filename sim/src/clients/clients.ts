@@ -1,9 +1,4 @@
-/**
- * Client processes: each has one open operation at a time, which the engine of the production
- * client submits (driver.ts). The result is one of: ok, fail (certainly no effect), info (unknown
- * for ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own
- * delay.
- */
+/** Client processes. Each has one open operation at a time, which the production client's engine submits (driver.ts). An operation ends as ok, fail (certainly no effect) or info (unknown for ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own delay. */
 
 import { isFinal, type Outcome } from 'seedraft/client/engine';
 import { tryEncode } from 'seedraft/codec';
@@ -30,22 +25,20 @@ import { Invocations } from './invocations.ts';
 import { Pace } from './pace.ts';
 import { Watches } from './rules/watches.ts';
 
-/**
- * Clients that come and go use short sessions, and are away for eight times as long as these last.
- */
+/** The period of intermittent clients, in election timeouts. They are away for two thirds of it, which is eight of their session timeouts. */
 const ABSENCE = 12;
 
-/** In ms, as in the production client. Newcomers close unused connections sooner. */
+/** The idle timeout of connections in ms, as in the production client. */
 const IDLE = 30_000;
 
 /** Shares (ppm) of a watcher's operations with which it ends a watch, and adds one. */
 const WATCH_ENDS = 150_000;
 const WATCH_ADDED = 30_000;
 
-/** Bytes that an entry has at most in addition to the input of its operation. */
+/** The most bytes that an entry adds to the input of its operation. */
 const ENVELOPE = 150;
 
-/** How a client was drawn; callers that share one have the same. */
+/** The drawn traits of a client. Processes that share a client have the same ones. */
 interface Nature {
   readonly hasSession: boolean;
   readonly isVisitor: boolean;
@@ -88,10 +81,10 @@ export class Clients extends Invocations implements ClientHandlers {
       core === null && randomness.stream(purpose, of).chance(ppm);
     const hasSession = !drawn('client.sessionless', owner, plan.workload.sessionless);
     const isVisitor = drawn('client.visitor', owner, plan.workload.visitors ?? 0);
-    // The first is not, or in some runs nobody would be served.
+    // The first client always belongs to the cluster, or some runs would serve nobody.
     const isStranger = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
     const isNewcomer = owner > 0 && drawn('client.newcomer', owner, plan.workload.newcomers ?? 0);
-    // The first is not, so that somebody writes.
+    // The first client is never sticky, so that at least one can write.
     const isSticky = owner > 0 && drawn('client.sticky', owner, plan.workload.sticky ?? 0);
     const mayWrite = !isSticky || (plan.raft.forwardProposals && plan.raft.maxForwardHops > 0);
     const isReader = !mayWrite || drawn('client.reader', index, plan.workload.readers);
@@ -144,11 +137,10 @@ export class Clients extends Invocations implements ClientHandlers {
       };
     }
     return {
-      // The others are silent.
+      // Members outside the core do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
-      // It notices after half of its patience that a member is silent, and then asks all others at
-      // once.
+      // The client notices a silent member after half of `silence`, and then asks all others at once.
       search: 0.9 * longest,
       // A session that expires within a round trip would be opened again and again.
       sessionTimeout: Math.max(longest, ofSession),
@@ -159,7 +151,7 @@ export class Clients extends Invocations implements ClientHandlers {
     };
   }
 
-  /** Most stay with the same member, so that their requests meet there. */
+  /** Chooses the member of a sticky client. Most share one, so that their requests meet there. */
   #stickyPlace(index: number): number {
     const shared = this.#world.randomness.stream('client.home', 0).below(1000);
     return index % 4 === 3 ? shared + 1 : shared;
@@ -190,7 +182,7 @@ export class Clients extends Invocations implements ClientHandlers {
     driver.watch(ask, this.#patience, onSettled);
   }
 
-  /** `changes`: what each entry has changed, by its index. */
+  /** Checks the watches of all clients against the changes of each entry. */
   checkWatches(changes: ChangesByIndex): void {
     this.#watches.judge(changes);
   }
@@ -200,15 +192,12 @@ export class Clients extends Invocations implements ClientHandlers {
     if (this.#isActive(client)) client.driver.answered(submitted);
   }
 
-  /** After the safety phase a client ends with its operations. */
+  /** Whether a client still runs. After the safety phase it only finishes its open operations. */
   #isActive({ driver }: Client): boolean {
     return driver.isBusy || !this.#retired;
   }
 
-  /**
-   * A frame was lost, and with it the connection. The client is told, unless nothing reaches it
-   * from there.
-   */
+  /** Breaks the connection of a lost frame. The client is notified, unless the link is blocked. */
   #lost(message: Submission | Submitted, loss: Loss): void {
     const submission = 'submission' in message ? message.submission : message;
     const { connection, client } = submission;
@@ -241,7 +230,7 @@ export class Clients extends Invocations implements ClientHandlers {
     this.#ask(client, client.operation);
   }
 
-  /** In ms: after this time an ordinary client gives up. */
+  /** The time in ms after which an ordinary client gives up. */
   get #patience(): number {
     const { timeout, retries } = this.#world.plan.workload;
     return Math.ceil((timeout * (retries + 1)) / 1000);
@@ -287,7 +276,7 @@ export class Clients extends Invocations implements ClientHandlers {
     else this.#complete(client, outcome.outcome === 'unknown' ? 'info' : 'fail', 0, undefined);
   }
 
-  /** A small command may have shared its request with a large one, but must not share its fate. */
+  /** A small command must not be refused as too large because it shared a request with a large one. */
   #checkSize({ id, input }: Invocation): void {
     const encoded = tryEncode(input);
     const bytes = encoded.ok ? encoded.bytes.length : Infinity;
@@ -326,7 +315,7 @@ export class Clients extends Invocations implements ClientHandlers {
     return this.operations[id - 1] as Invocation;
   }
 
-  /** Returns a function for the number of remaining reads. */
+  /** Starts reading these keys. Returns a function that gives the number of remaining reads. */
   readBack(core: readonly MemberId[], first: MemberId, keys: readonly string[]): () => number {
     const reads = this.subject.readsBack(this.operations);
     const agenda = keys.map((key) => reads.get(key)!);

@@ -28,35 +28,35 @@ import type { Micros } from '../time/clock.ts';
 export interface Connection {
   readonly id: number;
   readonly member: MemberId;
-  /** The member's epoch in which it was accepted; -1: it was not accepted yet. */
+  /** The member's epoch in which it was accepted, or -1 until then. */
   epoch: number;
-  /** Lost, or closed by the client. */
+  /** True once it was lost, or closed by the client. */
   isBroken: boolean;
   /** How many requests may be open, and how many are. */
   credits: number;
   open: number;
-  /** When the client last asked for a sign of life. */
+  /** When the client last probed the member. */
   probedAt: Micros;
 }
 
 /** A client's request; the reply refers to it. */
 export interface Submission {
   readonly client: number;
-  /** Null: the request belongs to the connection or to the session. */
+  /** The operation, or null for a request that belongs to the connection or the session. */
   readonly operation: ClientOperation | null;
-  /** Counted per operation. */
+  /** The number of this attempt at the operation. */
   readonly attempt: number;
   readonly request:
     | ClientRequest
     | Hello
     | Cancel
     | Extract<NodeRequest, { type: 'Status' | 'Watch' }>;
-  /** Null: nobody waits for the answer on a connection. */
+  /** The connection that waits for the answer, or null if none does. */
   readonly connection: Connection | null;
   readonly requestId: number;
-  /** The network delivers it twice. */
+  /** True if the network delivers it twice. */
   readonly isDoubled: boolean;
-  /** No correct client sends it. */
+  /** True for a request that was made invalid on purpose. */
   readonly isMalformed?: boolean;
 }
 
@@ -84,13 +84,10 @@ interface Accepting {
   readonly replica: Replica | null;
 }
 
-/**
- * By the member's id and epoch: usually more than a client needs, sometimes so few that it has to
- * wait.
- */
+/** Credits of a connection, chosen by member id and epoch. Some are so few that clients must wait. */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
-/** Of one connection. Some clients begin more, and are refused. */
+/** The watches that one connection may have. Some clients start more, and are refused. */
 const MAX_WATCHES = 1;
 
 /** The watches of a connection, and the requests that began them, by their ids. */
@@ -116,7 +113,7 @@ export class Reception {
     this.#tell = tell;
   }
 
-  /** Handles a request that does not need the replica. False: it is for the replica. */
+  /** Handles a request that does not need the replica. Returns false if it is for the replica. */
   takes(submission: Submission): boolean {
     const { connection, request } = submission;
     if (connection === null) return false;
@@ -170,7 +167,7 @@ export class Reception {
     return { watches, submissions };
   }
 
-  /** Tells all clients about another leader or configuration. */
+  /** Notifies all clients of a new leader or configuration. */
   tellNews(): void {
     const { leader, configuration, configurationIndex } = this.#member.raft!;
     if (leader === this.#leader && configurationIndex === this.#configurationIndex) return;
@@ -184,7 +181,7 @@ export class Reception {
     for (const hello of this.#hellos) this.#reply(hello, news);
   }
 
-  /** The member has stopped. */
+  /** Drops all connections when the member stops. */
   close(): void {
     this.#hellos = [];
     this.#watches.clear();

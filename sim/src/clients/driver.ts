@@ -1,8 +1,4 @@
-/**
- * Runs the engine of the production client over simulated connections, in simulated time, for one
- * or more processes that share it. The engine decides which member to ask, when to ask again, and
- * whether the outcome is known.
- */
+/** Runs the production client's engine over simulated connections, in simulated time, for one or more processes that share it. The engine decides which member to ask, when to retry, and whether the outcome is known. */
 
 import {
   type Ask,
@@ -45,38 +41,38 @@ import { passed } from './passage.ts';
 import { ClientLimitRules } from './rules/limits.ts';
 import { ClientProgressRules } from './rules/progress.ts';
 
-/** A driver's timers have negative tokens: 0 minus the connection that was lost, or this one. */
+/** The token of the engine's timer. Other negative tokens are the ids of lost connections, negated. */
 const TURN = -0x7fff_ffff;
-/** Until a client learns that a connection was lost. */
+/** Delay until a client learns that a connection was lost. */
 const NOTICE: Micros = 1_000;
 
-/** A refusal of one copy of a request does not tell the outcome of the other. */
+/** Replaces the refusal of a duplicated request, since the other copy may have succeeded. */
 const IN_DOUBT: ClientReply = { type: 'Unknown', index: 0, term: 0 };
-/** In ms, as in the production client. */
+/** The back-off that the engine is configured with, in ms. */
 const BACKOFF = { initial: 10, max: 100 };
 
-/** Share (ppm) of the requests after which a careless client sends a malformed one. */
+/** Share (ppm) of requests that are followed by a malformed one, in clients that send those. */
 const CARELESS = 50_000;
-/** Share (ppm) of the turns in which an impatient client aborts a call. */
+/** Share (ppm) of turns in which a call is aborted, in clients that do that. */
 const IMPATIENT = 10_000;
 const NEW = { epoch: -1, isBroken: false, credits: 0, open: 0, probedAt: -Infinity } as const;
 
 export interface Manner {
   /** The members whose addresses the client is given. */
   readonly members: readonly MemberId[];
-  /** In ms; see Patience of the production client. */
+  /** The client's `timeouts.silence`, in ms. */
   readonly silence: number;
-  /** In ms; null: without a session. */
+  /** The session timeout in ms, or null for a client without a session. */
   readonly sessionTimeout: number | null;
   /** Share (ppm) of writes in a session that the network delivers twice. */
   readonly duplicates: number;
-  /** In ms: within this time it must reach a member that answers; Infinity: there may be none. */
+  /** The time in ms within which it must find a member that answers, or Infinity if there may be none. */
   readonly search: number;
-  /** In ms: an unused connection is closed after this time. */
+  /** The time in ms after which an unused connection is closed. */
   readonly idle: number;
-  /** It belongs to another cluster. */
+  /** True if it belongs to another cluster. */
   readonly isStranger: boolean;
-  /** It hears of no other member than the one that it was given, as clients of other protocols. */
+  /** True if it never learns of other members than its own, like clients of foreign protocols. */
   readonly isSticky: boolean;
 }
 
@@ -105,7 +101,7 @@ export class ClientDriver implements Port {
   readonly #starting = new Set<Submission>();
   /** Writes whose caller gave up, by the request that they were part of. */
   readonly #givenUp = new Map<Call['unit'], Asked[]>();
-  /** The engine was asked since the last turn. */
+  /** True if the engine got a new call during the current turn. */
   #isAsking = false;
   #isClosing = false;
   /** When the engine needs its next turn, if nothing else happens. */
@@ -161,7 +157,7 @@ export class ClientDriver implements Port {
     return Math.floor(this.#world.now / 1000);
   }
 
-  /** `within`: ms; Infinity: the client never gives up. */
+  /** Submits an operation. The client gives up after `within` ms, which may be Infinity. */
   ask(
     operation: Mutable<Invocation>,
     ask: Ask,
@@ -188,7 +184,7 @@ export class ClientDriver implements Port {
     return this.#watches.size;
   }
 
-  /** `within`: ms until its first event. */
+  /** Starts a watch, whose first event must arrive within `within` ms. */
   watch(ask: Ask, within: number, onSettled: (outcome: Outcome) => void): void {
     const call = new Call(ask, this.#now + within, (outcome) => {
       this.#watches.delete(call);
@@ -204,7 +200,7 @@ export class ClientDriver implements Port {
     this.#engine.abort(oldest!);
   }
 
-  /** No operation will follow. */
+  /** Closes the client once its open operations have ended. */
   close(): void {
     this.#isClosing = true;
     this.#world.executed(EventKind.ClientTimeout, CLIENT_BASE + this.#client, 0, 0);
@@ -214,7 +210,7 @@ export class ClientDriver implements Port {
 
   // --- inputs
 
-  /** A timer is due. */
+  /** Handles a timer that is due. */
   wake(token: number): void {
     if (token === TURN) this.#onTimer();
     else if (this.#connections.has(-token)) {
@@ -224,7 +220,7 @@ export class ClientDriver implements Port {
     }
   }
 
-  /** One that was replaced is ignored. */
+  /** Runs a turn if it is due. A timer that was replaced is ignored. */
   #onTimer(): void {
     if (this.#world.now !== this.#timerAt) return;
     this.#timerAt = Infinity;
@@ -258,7 +254,7 @@ export class ClientDriver implements Port {
         this.#progressRules.learns(members.map(({ clientAddress }) => clientAddress));
       }
       const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
-      // The refusal of a member that the client has left for its silence does not count.
+      // A refusal does not count if the client has already left that member for being silent.
       const isAwaited = known.type === 'Refused' && this.#carriedBy(id, requestId).length > 0;
       const operation = isAwaited ? submission.operation : null;
       this.#limitRules.answered(this.#world.now, request.type, operation, known);
@@ -287,10 +283,10 @@ export class ClientDriver implements Port {
     this.#engine.closed(this.#now, id, reason);
   }
 
-  /** Lets the engine do what its inputs demand. */
+  /** Runs one turn of the engine, and sets the timer for the next. */
   turn(): void {
     const at = this.#now;
-    // When the network is healed, which closes clients, a frame may overtake an earlier one.
+    // Clients are closed when the network is healed, and a frame may then overtake an earlier one.
     const progressRules = this.#isClosing ? null : this.#progressRules;
     progressRules?.beginsTurn(at);
     if (this.#impatience?.chance(IMPATIENT) === true) this.#abortOne();
@@ -328,7 +324,7 @@ export class ClientDriver implements Port {
     }
   }
 
-  /** A timer that fires too early costs less than setting it again for each request. */
+  /** Only moves the timer earlier. Firing too early costs less than setting it for each request. */
   #setTimer(): void {
     if (this.#due >= this.#timerAt) return;
     this.#timerAt = this.#due;
@@ -378,10 +374,7 @@ export class ClientDriver implements Port {
     this.#progressRules.loses(id);
   }
 
-  /**
-   * Notes how the operations of a request are sent, and returns the first one; null: the request is
-   * the engine's own.
-   */
+  /** Records how the operations of a request are sent, and returns the first one. Returns null for a request of the engine's own. */
   #note(
     { id, member }: Connection,
     requestId: number,
@@ -417,10 +410,7 @@ export class ClientDriver implements Port {
     return carried;
   }
 
-  /**
-   * After refusals a request goes under its old sequence without the writes that were given up:
-   * what happens to it does not happen to them.
-   */
+  /** Detaches abandoned writes from a request that is retried without them under its old sequence, so that its outcome is not taken for theirs. */
   #forgetLeftOut(unit: Call['unit']): void {
     for (const { call, operation } of this.#givenUp.get(unit) ?? []) {
       if (!unit!.calls.includes(call)) operation.sequence = 0;
@@ -463,7 +453,7 @@ export class ClientDriver implements Port {
   }
 }
 
-/** Removes all that would lead a client to another member. */
+/** Removes every hint that would lead a client to another member. */
 function withoutOthers(reply: Submitted['reply'], { request }: Submission): Submitted['reply'] {
   if (reply.type === 'welcome') return { ...reply, leader: 0, leaderAddress: '' };
   if (reply.type === 'cluster') return { ...reply, leader: 0, leaderAddress: '', addresses: [] };
@@ -472,7 +462,7 @@ function withoutOthers(reply: Submitted['reply'], { request }: Submission): Subm
   return { ...reply, value: { configuration: { members: [] } } satisfies Status };
 }
 
-/** As a member sends it. */
+/** Wraps a reply in a frame, as a member does. */
 function replyFrame(requestId: number, reply: ClientReply): ReplyFrame {
   if (reply.type !== 'Refused') {
     return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };

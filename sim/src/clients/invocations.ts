@@ -1,7 +1,4 @@
-/**
- * The operations of a Raft cluster's clients from invocation to completion, and the cluster's own
- * information about those whose clients never learned the outcome.
- */
+/** Tracks the operations of a Raft cluster's clients from invocation to completion. A write of unknown outcome counts at its position in the log, found by its session or its unique value; otherwise a lost write could not be told from a late one. */
 
 import type { Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
@@ -95,7 +92,7 @@ export abstract class Invocations implements Observer {
     return operation;
   }
 
-  /** `index`: the one in the answer. */
+  /** Records the end of an operation. `index` is the one in the answer. */
   protected ended(
     operation: Mutable<Invocation>,
     outcome: Completion,
@@ -109,7 +106,7 @@ export abstract class Invocations implements Observer {
     this.tally.end(operation, outcome);
   }
 
-  /** The history for the judge. */
+  /** Returns the history for the linearizability check. */
   history(): Operation[] {
     const outside = this.operations.filter(
       ({ readOnly, sessionId, outcome }) => !readOnly && sessionId === 0 && outcome !== 'fail',

@@ -13,10 +13,7 @@ export interface PacedClient {
   readonly index: number;
   readonly arrival: Stream;
   nextArrival: Micros;
-  /**
-   * The client comes only in the first third of each period of this length, and then does three
-   * times as much; 0 or undefined: at any time.
-   */
+  /** The period of an intermittent client, which is active only in the first third of it, at three times the rate. Absent or 0 for a client that is always active. */
   readonly visits?: Micros;
   token: number;
 }
@@ -35,7 +32,7 @@ export class Pace {
   /** In ppm of the planned rate. */
   #rate = PLANNED;
 
-  /** `rate`: operations per second of all clients together; 0: no client acts. */
+  /** `rate` is the operations per second of all clients together. With 0, no client acts. */
   constructor(alarms: Alarms, clients: number, rate: number) {
     this.#alarms = alarms;
     const mean = rate > 0 ? Math.max(1, Math.floor((1_000_000 * clients) / rate)) : 0;

@@ -3,20 +3,18 @@ import type { ClientRequest } from 'seedraft/replica';
 import { type ClientFrame, encodeClient, readClientFrame } from 'seedraft/wire';
 import { arrived } from '../engine/frames.ts';
 
-/** What the receiver of `sent` reads. */
+/** Returns `sent` as its receiver decodes it. */
 export function passed(sent: ClientFrame, bytes = encodeClient(sent)): ClientFrame {
   return arrived(sent, bytes, readClientFrame, freeFieldOf(sent));
 }
 
-/** What a member reads of an operator's request, which all come over connections of clients. */
+/** Returns an operator's request as a member decodes it. Operators connect as clients. */
 export function passedRequest(request: ClientRequest): ClientRequest {
   const frame = passed({ type: 'request', requestId: 1, request });
   return (frame as Extract<ClientFrame, { type: 'request' }>).request as ClientRequest;
 }
 
-/**
- * The position of the field that may have any value, or in a credit any number; -1: there is none.
- */
+/** Returns the position of the field that accepts any value (in a credit, any number), or -1. */
 function freeFieldOf(frame: ClientFrame): number {
   if (frame.type === 'request') return FREE[frame.request.type] ?? -1;
   if (frame.type === 'reply') return frame.reply.type === 'Ok' ? 3 : -1;

@@ -1,16 +1,9 @@
 /**
- * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files.
- * Faults change only bytes, and the production code must notice them. This file decides when things
- * happen, and does not interpret the bytes.
+ * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files. Faults change only bytes, and the production code must notice them. This file decides when things happen, and does not interpret the bytes.
  *
- * Two combinations are left out on purpose, since no store on one disk can notice them
- * (docs/design.md, Known limits):
- * - a power loss *and* damage within the last commits, under `durability: default`. So after damage
- *   the witness file survives the next crash, and after a crash that lost its last change nothing
- *   is damaged until recovery has run. Half of the disks use `paranoid`;
- * - outdated or misplaced sectors together with other damage: older bytes look valid, so the log
- *   and the witness file could both return to the same older state. So between two recoveries there
- *   is either one fault of this kind, or any number of others.
+ * Two combinations are left out, since no store on one disk can notice them. The first is a power loss together with damage to the last commits, under `durability: default` (half of the disks use `paranoid`). So after damage the tail marker survives the next crash, and after a crash that lost its last change nothing is damaged until recovery has run.
+ *
+ * The second is stale or misplaced sectors together with other damage: older bytes look valid, so the log and the tail marker could both return to the same older state. So between two recoveries there is either one fault of this kind, or any number of others.
  */
 
 import type { Configuration, Persist, SnapshotMetadata } from 'seedraft/core';
@@ -42,9 +35,7 @@ import { SimulatedRows } from './rows.ts';
 import { StoreEfficiencyRules } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
 
-/**
- * Delay after which an unsynced change of the witness file is synced, as in the production engine.
- */
+/** Delay until an unsynced change of the tail marker is synced, as in the production engine. */
 const TAIL_MARKER_DELAY = 100_000;
 
 /**
@@ -54,7 +45,7 @@ const TAIL_MARKER_DELAY = 100_000;
  */
 const WRITE_BUFFERS: readonly number[] = [1 << 13, 1 << 15, 1 << 17, 1 << 17, 1 << 19, 1 << 19];
 
-/** So small that short runs reach the limits. */
+/** Small limits, so that short runs reach them. */
 const BATCHES: BatchPolicy = { groupBytes: 2000, chunkBytes: 2000, deletes: 8, reclaimedChunks: 5 };
 
 /**
@@ -85,14 +76,14 @@ export class ByteDisk implements Disk, Engine {
   #level: SimulatedLevel | null = null;
   #store: MemberStore | null = null;
   #efficiencyRules!: StoreEfficiencyRules;
-  /** A write has failed, and none has succeeded since: that keeps the store from deleting. */
+  /** True from a failed write until one succeeds. The store cannot delete meanwhile. */
   #isTroubled = false;
   /** A bit will flip in the next entry with data. */
   #isSpoiling = false;
-  /** The store was told to sync its witness file. */
+  /** True while the store is being asked to sync its tail marker. */
   #isAskedToSync = false;
   #tainted = false;
-  /** A crash lost the last change of the witness file, and recovery has not run since. */
+  /** True if a crash lost the last change of the tail marker, and recovery has not run since. */
   #exposed = false;
   /** A fault left older bytes that look valid. */
   #isForged = false;
@@ -236,7 +227,7 @@ export class ByteDisk implements Disk, Engine {
    * or the new one.
    */
   #format({ puts, witness }: FreshDirectory): void {
-    // Reads the values first, since they may lie in files that are about to be deleted.
+    // Read the values first, since they may be in files that are about to be deleted.
     const read = puts.map(({ key, value }) => ({ key, value }));
     this.files.clear();
     this.#level = SimulatedLevel.create(this.files, this.#writeBuffer, read);
@@ -312,10 +303,7 @@ export class ByteDisk implements Disk, Engine {
     return true;
   }
 
-  /**
-   * Writing the damaged value again has the effect of a merge. No other write may be on its way
-   * then, or this sync would be its sync too.
-   */
+  /** Damages a record and writes it with valid checksums, as a compaction would. No other write may be in progress, or this sync would make it durable too. */
   #rotRecord(): boolean {
     if (this.#level === null || this.pending) return false;
     const keys = [...this.#level.keys()];
@@ -341,7 +329,7 @@ export class ByteDisk implements Disk, Engine {
     return this.#isForged;
   }
 
-  /** A file of a random group that has files. */
+  /** Picks a random group that has files, then a file in it. */
   #pick(names: readonly string[]): string | null {
     const strata = STRATA.map((isIn) => names.filter(isIn)).filter((list) => list.length > 0);
     if (strata.length === 0) return null;
@@ -414,10 +402,7 @@ export class ByteDisk implements Disk, Engine {
     });
   }
 
-  /**
-   * The simulated LevelDB frees space in its own time, but what is still needed must not be
-   * compacted again and again.
-   */
+  /** Only checks the request, since the simulated LevelDB compacts on its own schedule. */
   reclaim(first: string, last: string): void {
     const [kept] = this.#live.keys(first, last);
     this.#efficiencyRules.reclaims(first, last, kept);
@@ -428,7 +413,7 @@ export class ByteDisk implements Disk, Engine {
     return this.#level;
   }
 
-  /** Background work of LevelDB, one step after another; each takes a write and a sync. */
+  /** Runs LevelDB's background steps one by one; each takes a write and a sync. */
   #work(): void {
     if (this.#isWorking || !this.#live.hasWork) return;
     this.#isWorking = true;

@@ -1,14 +1,14 @@
 import { lengthOfWhole, type Place, type Space } from 'seedraft/store';
 import { flipBit } from './flip-bit.ts';
 
-/** Contents by the places at which they were written. */
+/** The large values of a state on disk, by the offset at which they were written. */
 export class ContentTable {
   #parts: readonly { readonly place: number; readonly bytes: Uint8Array }[] = [];
   #isFlying = false;
-  /** The highest place that was ever written. */
+  /** The end of the highest write so far. */
   end = 0;
 
-  /** The returned function makes the contents durable. */
+  /** Starts a write. The returned function makes it durable. */
   append(place: number, bytes: Uint8Array): () => void {
     this.#parts = [...this.#parts.filter((part) => part.place < place), { place, bytes }];
     this.end = Math.max(this.end, place + bytes.length);
@@ -30,7 +30,7 @@ export class ContentTable {
     return this.#parts.every(({ place, bytes }) => lengthOfWhole(place, bytes) === bytes.length);
   }
 
-  /** Whether all contents are there that rows may name. */
+  /** Whether all contents that rows may refer to are present. */
   covers({ first, next }: Space): boolean {
     let end = first;
     for (const { place, bytes } of this.#parts) {
@@ -39,7 +39,7 @@ export class ContentTable {
     return end >= next;
   }
 
-  /** False: there are none. */
+  /** Flips one bit. Returns false if there are no contents. */
   rot(part: number, bit: number): boolean {
     if (this.#parts.length === 0) return false;
     const at = part % this.#parts.length;

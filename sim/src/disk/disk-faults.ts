@@ -60,7 +60,7 @@ export class TransientFault {
     return this.#full;
   }
 
-  /** The reason why a write fails now, or null. A write error occurs once; a full disk persists. */
+  /** Returns why a write fails now, or null. A write error occurs once; a full disk persists. */
   takeWriteFailure(): 'NO_SPACE' | 'EIO' | null {
     if (this.#full) return 'NO_SPACE';
     if (this.#writeErrors === 0) return null;
@@ -68,14 +68,14 @@ export class TransientFault {
     return 'EIO';
   }
 
-  /** True if this fsync fails; occurs once. */
+  /** Consumes a pending fsync failure. Returns false if there is none. */
   takeFsyncFailure(): boolean {
     if (this.#fsyncErrors === 0) return false;
     this.#fsyncErrors -= 1;
     return true;
   }
 
-  /** True if this read fails; occurs once. */
+  /** Consumes a pending read failure. Returns false if there is none. */
   takeReadFailure(): boolean {
     if (this.#readErrors === 0) return false;
     this.#readErrors -= 1;
@@ -121,7 +121,7 @@ export class TransientFault {
     this.#release();
   }
 
-  /** The process that waited is gone, but the faults of the device remain. */
+  /** Drops the waiting operations of a crashed process. The faults of the device remain. */
   crash(): void {
     this.#stalls = 0;
     this.#waiting = [];

@@ -22,7 +22,7 @@ export interface DiskHost extends StoreEvents {
   draw(purpose: string): number;
 }
 
-/** Descriptions for people, for a disk of member `name`. */
+/** The message for each fault on the disk of member `name`. */
 export const DISK_FAULT_MESSAGES = {
   'bit-rot': (name: string) => `a bit flips on the disk of ${name}`,
   'record-rot': (name: string) =>
@@ -45,7 +45,7 @@ export function describeDiskFault(
   return new Text(DISK_FAULT_MESSAGES[kind](name), { members: [name] });
 }
 
-/** The result of recovery. `damaged`: the sentence names file, offset and the missing entries. */
+/** The result of recovery. For damage, `sentence` names the file, the offset and the missing entries. */
 export type Recovery =
   | { readonly outcome: 'intact'; readonly member: RecoveredMember }
   /**
@@ -67,10 +67,7 @@ export interface Disk extends Store {
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /** Reads everything back with the production code. Called once before each boot. */
   recover(): Recovery;
-  /**
-   * Copies what is durable now. The returned function sets the disk back to the copy, between
-   * `crash` and `recover`. Absent if there are no bytes.
-   */
+  /** Copies what is durable now. The returned function rolls the disk back to the copy, between `crash` and `recover`. Absent on a disk without bytes. */
   copy?(): () => void;
   /** Injects a fault; false if there was nothing to apply it to. */
   inject(fault: DiskFault): boolean;
@@ -84,7 +81,7 @@ export interface Disk extends Store {
   readonly pending: boolean;
   /** Whether the disk was damaged since the last recovery. */
   readonly tainted: boolean;
-  /** Whether a read error still waits for its read, after a recovery. */
+  /** Whether an injected read error is still pending after a recovery. */
   readonly willFailRead?: boolean;
 }
 

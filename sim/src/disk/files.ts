@@ -67,7 +67,7 @@ class Inode {
     if (this.unreadable.size > 0) this.unreadable.delete(sector);
   }
 
-  /** Like `settle` for every dirty sector, with fewer copies. */
+  /** Like `settle` for every dirty sector, but with fewer copies. */
   settleAll(sectors: readonly number[]): void {
     this.platter = withRoom(this.platter, this.cacheSize);
     for (const { from, to } of this.dirty) {
@@ -80,7 +80,7 @@ class Inode {
     for (const sector of sectors) this.unreadable.delete(sector);
   }
 
-  /** In ascending order. */
+  /** Returns the dirty sectors in ascending order. */
   dirtySectors(): number[] {
     const sectors: number[] = [];
     let next = 0;
@@ -226,19 +226,19 @@ export class SimulatedFiles implements Directory {
       const astray = this.#misdirected > 0 ? this.#misdirect(inode, sectors) : -1;
       if (astray === -1) inode.settleAll(sectors);
       else for (const sector of sectors) if (sector !== astray) inode.settle(sector);
-      // The size is metadata, and is right even if the bytes were written to a wrong place.
+      // The size is metadata, and is right even if the bytes were misdirected.
       inode.platter = withRoom(inode.platter, inode.cacheSize);
       inode.platterSize = inode.cacheSize;
       inode.dirty.length = 0;
     }
   }
 
-  /** Fsync of the directory. */
+  /** Syncs the directory. */
   syncNames(): void {
     this.#commitJournal(this.#journal.length);
   }
 
-  /** The fsync failed: the pages count as clean, although only some were written. */
+  /** Simulates a failed fsync: the pages count as clean, although only some were written. */
   failFsync(name: string): void {
     const inode = this.#inode(name);
     for (const sector of inode.dirtySectors()) {
@@ -247,7 +247,7 @@ export class SimulatedFiles implements Directory {
     inode.dirty = [];
   }
 
-  /** Reaches the disk with the next fsync. New bytes are zeros. */
+  /** Truncates a file or extends it with zeros. The change is durable after the next fsync. */
   resize(name: string, size: number): void {
     const inode = this.#inode(name);
     inode.cache = withRoom(inode.cache, size);
@@ -259,7 +259,7 @@ export class SimulatedFiles implements Directory {
     inode.dirty.push({ from: last, to: size });
   }
 
-  /** Durable at once. Used only while opening, when nothing else is in progress. */
+  /** Truncates a file durably. Used only while opening, when nothing else is in progress. */
   truncate(name: string, size: number): void {
     const inode = this.#inode(name);
     inode.platterSize = Math.min(inode.platterSize, size);
@@ -267,7 +267,7 @@ export class SimulatedFiles implements Directory {
     inode.forgetCache();
   }
 
-  /** Deletes all files, and all faults that wait for an occasion. */
+  /** Deletes all files, and cancels pending faults. */
   clear(): void {
     this.#names.clear();
     this.#durableNames.clear();
@@ -277,10 +277,7 @@ export class SimulatedFiles implements Directory {
     this.disarm();
   }
 
-  /**
-   * What a power loss at this moment would leave of the files that `isPart` selects. The answer
-   * puts it back in the place of all such files.
-   */
+  /** Copies what a power loss would now leave of the files that `isPart` selects. The returned function replaces all such files with the copy. */
   copy(isPart?: (name: string) => boolean): () => void {
     const files = [...this.#durableNames]
       .filter(([name]) => isPart?.(name) ?? true)
@@ -297,7 +294,7 @@ export class SimulatedFiles implements Directory {
     };
   }
 
-  /** Durable at once. False: there was no such file. */
+  /** Durably deletes the selected files. Returns false if there were none. */
   removeAll(isPart: (name: string) => boolean): boolean {
     const names = this.list().filter(isPart);
     for (const name of names) this.remove(name);
@@ -357,13 +354,13 @@ export class SimulatedFiles implements Directory {
     inode.damage(offset, Uint8Array.of(inode.platter[offset]! ^ mask));
   }
 
-  /** The next fsync writes one sector to a wrong place. */
+  /** Makes the next fsync write one sector to a wrong offset. */
   armMisdirected(): boolean {
     this.#misdirected += 1;
     return true;
   }
 
-  /** The next read of some overwritten sector returns its previous bytes. */
+  /** Makes the next read of some overwritten sector return its previous bytes. */
   armStale(): boolean {
     const durable = new Set(this.#durableNames.values());
     const candidates = this.#history.filter(({ inode, sector, bytes }) => {
@@ -392,7 +389,7 @@ export class SimulatedFiles implements Directory {
     return true;
   }
 
-  /** Cancels faults that wait for an occasion. */
+  /** Cancels faults that have not taken effect yet. */
   disarm(): void {
     this.#misdirected = 0;
     this.#shortReads = 0;
@@ -405,7 +402,7 @@ export class SimulatedFiles implements Directory {
     return names.sort();
   }
 
-  /** Writes one dirty sector of `inode` to a wrong place, and returns its number. */
+  /** Writes one dirty sector of `inode` to a wrong offset, and returns its number. */
   #misdirect(inode: Inode, sectors: readonly number[]): number {
     const names = this.#damageable();
     if (names.length === 0) return -1;

@@ -65,7 +65,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer >= 0. */
+  /** Writes a non-negative safe integer in eight bytes. */
   fixed64(value: number): this {
     return this.fixed32(value >>> 0).fixed32(Math.floor(value / 0x1_0000_0000));
   }
@@ -76,7 +76,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer >= 0. */
+  /** Writes a non-negative safe integer as a varint. */
   varint(value: number): this {
     let rest = value;
     while (rest >= 128) {

@@ -6,7 +6,7 @@
  * valid new ones, and values are read unverified.
  *
  * Background work is a list of steps that the owner executes one at a time, so that a crash can
- * occur between any two.
+ * occur between any two. Each level below 0 is a single table, since only LevelDB's handling of bytes matters here.
  */
 
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
@@ -45,11 +45,11 @@ const LEVEL_RATIO = 10;
 interface Located {
   readonly sequence: number;
   readonly offset: number;
-  /** Null: deleted. */
+  /** The length of the value, or null if the key was deleted. */
   readonly length: number | null;
 }
 
-/** The contents of a table when it was first read; `isWhole`: all of it was readable. */
+/** The contents of a table when it was first read. `isWhole` is true if all of it was readable. */
 interface TableIndex {
   readonly rows: ReadonlyMap<string, Located>;
   readonly isWhole: boolean;
@@ -161,7 +161,7 @@ export class SimulatedLevel {
     this.#files.append(this.#logName, bytes.subarray(0, bytes.length >>> 1));
   }
 
-  /** The result must be used at once, because its buffer is shared. */
+  /** Encodes a batch for the log. The result must be used at once, because its buffer is shared. */
   #framed(batch: Batch): Uint8Array {
     const record = writeBatch(batchBytes.reset(), batch, this.#sequence + 1).view();
     return writeFrames(logBytes.reset(), record, this.#files.size(this.#logName)).view();
@@ -175,7 +175,7 @@ export class SimulatedLevel {
     this.#files.failFsync(this.#logName);
   }
 
-  /** Does not verify the value, like LevelDB. `EIO`: the disk reports an error. */
+  /** Reads a value without verifying it, like LevelDB. Returns `EIO` if the disk reports an error. */
   read(key: string): Uint8Array | null | 'EIO' {
     const held = this.#memtable.get(key) ?? this.#immutable.get(key);
     if (held !== undefined) return held.value;
@@ -387,7 +387,7 @@ export class SimulatedLevel {
 const byKey = (a: TableRow, b: TableRow): number =>
   a.key < b.key ? -1 : a.key > b.key ? 1 : b.sequence - a.sequence;
 
-/** In order of key. Sorts `rows` in place. */
+/** Returns the newest row of each key, in key order. Sorts `rows` in place. */
 function newestOfEach(rows: TableRow[]): TableRow[] {
   rows.sort(byKey);
   return rows.filter((row, i) => row.key !== rows[i - 1]?.key);

@@ -59,7 +59,7 @@ class ObjectDisk implements Disk {
   /** Recovery leaves out the entries up to here. */
   #compactedTo: Index = 0;
 
-  /** Readable at once, but dropped at a crash unless in force. */
+  /** Snapshots by id. They are readable at once, and a crash drops all but the one in force. */
   readonly #snapshots = new Map<string, SnapshotBytes>();
   #dropped: string[] = [];
 
@@ -325,7 +325,7 @@ class ObjectDisk implements Disk {
     else this.#host.bootstrapWritten();
   }
 
-  /** One persistFailed covers its seq and all later ones. */
+  /** Reports a failed group. One persistFailed covers its seq and all later ones. */
   #fail(group: readonly Operation[], code: string): void {
     const refused = group.concat(this.#queue);
     this.#queue = [];

@@ -28,23 +28,23 @@ import { storeViolation } from './store-efficiency-rules.ts';
 
 type Done = (failure: WriteFailure | null) => void;
 
-/** What lies on the disk. */
+/** The stored rows. */
 interface Table extends Pick<FoundRows, 'get'> {
-  /** In order, from `first` to `last`. */
+  /** Returns the keys from `first` to `last` in order. */
   keys(first?: string, last?: string): Iterable<string>;
-  /** The returned function makes the batch durable. */
+  /** Starts a write. The returned function makes it durable. */
   write(batch: Batch): () => void;
   clear(): void;
   crash(fate: 'kept' | 'dropped' | 'torn'): void;
-  /** The returned function sets the table back to the copy. Absent if there are no bytes. */
+  /** Returns a function that rolls the table back to now. Absent on a disk without bytes. */
   copy?(): () => void;
-  /** False: what is there cannot be used. */
+  /** Opens the table. Returns false if it is damaged. */
   open(): boolean;
-  /** Background work, one step at a time; false: there is none. */
+  /** Does one step of background work. Returns false if there is none. */
   work(): boolean;
 }
 
-/** A batch is written completely or not at all. */
+/** A table of objects, in which a batch is written completely or not at all. */
 class ObjectTable implements Table {
   #rows = new Map<string, Uint8Array>();
   #flight: (() => void) | null = null;
@@ -58,7 +58,7 @@ class ObjectTable implements Table {
   }
 
   write({ deletes, puts }: Batch): () => void {
-    // Rows that are deleted meanwhile do not return.
+    // A write in progress must not bring back rows that `clear` has deleted.
     const rows = this.#rows;
     const settle = (): void => {
       this.#flight = null;
@@ -116,7 +116,7 @@ class LevelTable implements Table {
     };
   }
 
-  /** The next database is created elsewhere, and counts from its creation on. */
+  /** Replaces the database durably, as the production code does by switching folders. */
   clear(): void {
     this.files.clear();
     this.#level = SimulatedLevel.create(this.files, this.#writeBuffer, []);
@@ -145,7 +145,7 @@ class LevelTable implements Table {
   }
 }
 
-/** Small, so that short runs have contents that are apart, and free their space. */
+/** Small limits, so that short runs store values outside their rows, and free their space. */
 const CONTENTS = { shortest: 12, spare: 500, rows: 20, movedBytes: 300, pageBytes: 1000 };
 
 export class SimulatedRows implements RowEngine {
@@ -157,11 +157,11 @@ export class SimulatedRows implements RowEngine {
   readonly #views = new Map<number, ReadonlyMap<string, Uint8Array>>();
   #lastView = 0;
   #isWorking = false;
-  /** A bit is wrong in the row that is read next. */
+  /** True if the next row that is read has a flipped bit. */
   #isRotten = false;
   step: RowStep | null = null;
 
-  /** `writeBuffer`: size of LevelDB's; null: the disk stores objects. */
+  /** `writeBuffer` is the size of LevelDB's write buffer, or null for a disk that stores objects. */
   constructor(
     { host, incarnation }: DiskOptions,
     transientFault: TransientFault,
@@ -173,7 +173,7 @@ export class SimulatedRows implements RowEngine {
     this.#table = writeBuffer === null ? new ObjectTable() : new LevelTable(host, writeBuffer);
   }
 
-  /** Once for each start: a store begins to free space at once. */
+  /** Opens the store. Call it once per boot, since a store starts freeing space at once. */
   open(): RowStore {
     return new MemberRows(this, this.#host, this.#incarnation, CONTENTS);
   }
@@ -197,10 +197,7 @@ export class SimulatedRows implements RowEngine {
     };
   }
 
-  /**
-   * Copies a part of the state; null: the state is not here. The answer sets it back, and says
-   * false if the rows were deleted since: new ones have another folder, and do not meet the copy.
-   */
+  /** Copies a part of the state, or returns null if there is no state on disk. The returned function restores the copy. It returns false if the rows were cleared since, because new rows live in another folder. */
   copyPart(part: StorePart): (() => boolean) | null {
     if (this.#table.get(HEAD_KEY) === null) return null;
     const contents = this.#contents;
@@ -213,7 +210,7 @@ export class SimulatedRows implements RowEngine {
     };
   }
 
-  /** False: the state is not here. */
+  /** Deletes a part of the state. Returns false if there is no state on disk. */
   lose(part: StorePart): boolean {
     if (this.#table.get(HEAD_KEY) === null) return false;
     if (part !== 'contents') this.#table.clear();
@@ -221,7 +218,7 @@ export class SimulatedRows implements RowEngine {
     return true;
   }
 
-  /** Null: there is no state in the rows. `givenTo` must follow. */
+  /** Recovers the rows, or returns null if they hold no usable state. `givenTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
     // A start verifies all tables and contents.
     const isWhole = !this.#isRotten && this.#contents.areWhole && this.#table.open();
@@ -230,7 +227,7 @@ export class SimulatedRows implements RowEngine {
     return isThere ? recoverRows(this.#found(), this.#incarnation) : null;
   }
 
-  /** Adds the rows to a member that starts with the state in them. Otherwise they are emptied. */
+  /** Attaches the rows to a member that boots from them, and clears them otherwise. */
   givenTo(member: RecoveredMember, rows: RecoveredMember['rows'] | null): RecoveredMember {
     if (rows && member.core.snapshot === rows.saved.snapshot) return { ...member, rows };
     this.#empty();
@@ -241,7 +238,7 @@ export class SimulatedRows implements RowEngine {
     this.#isRotten = true;
   }
 
-  /** Damages a row or a content. False: the state is not here. */
+  /** Damages a row or a content. Returns false if there is no state on disk. */
   rotAnything(): boolean {
     if (this.#table.get(HEAD_KEY) === null) return false;
     const draw = (purpose: string): number => this.#host.draw(`rows/${purpose}`);
@@ -270,7 +267,7 @@ export class SimulatedRows implements RowEngine {
     return value.with(value.length - 1, value.at(-1)! ^ 1);
   }
 
-  /** The values are those at the call, so writes may overtake them. */
+  /** Reads the values at the time of the call, so later writes may complete first. */
   getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void {
     const values = keys.map((key) => this.get(key));
     this.#later(this.#transientFault.readDelay(), () => done(values));
@@ -375,7 +372,7 @@ export class SimulatedRows implements RowEngine {
     this.#views.delete(view);
   }
 
-  /** Reads only the rows that are taken. */
+  /** Yields rows lazily, so that only those that are used are read. */
   *#all(from?: string, before?: string): Iterable<readonly [string, Uint8Array]> {
     for (const key of this.#table.keys(from, before)) yield [key, this.get(key)!];
   }

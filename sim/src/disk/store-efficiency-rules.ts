@@ -1,8 +1,4 @@
-/**
- * What the production store asks of its storage engine in one boot. Waste loses no data, so no
- * other rule notices it: the store syncs only with a reason (S25), and gives back the space of what
- * it no longer needs (S22).
- */
+/** Checks what the production store asks of its storage engine in one boot. Waste loses no data, so no other rule notices it: the store must sync only for a reason (S25), and free the space of what it no longer needs (S22). */
 
 import type { HardState, Index } from 'seedraft/core';
 import {
@@ -26,10 +22,7 @@ export class StoreEfficiencyRules {
   readonly #chunks = new Map<string, Set<string>>();
   readonly #dropped = new Set<string>();
   readonly #deletedChunks = new Set<string>();
-  /**
-   * Batches without deletions since groups were deleted of which the engine has not heard; -1:
-   * there are none.
-   */
+  /** Batches without deletions since groups were deleted and not yet compacted, or -1 if there are no such groups. */
   #unreported = -1;
   #sealing: { readonly id: string; readonly compactTo: Index } | null = null;
   /** The groups before this one are compacted, and must be deleted. */
@@ -55,7 +48,7 @@ export class StoreEfficiencyRules {
     this.#dropped.add(snapshot);
   }
 
-  /** The batch is durable, and the store is about to hear of it. */
+  /** Records a durable batch, before the store is notified. */
   wrote({ deletes, puts }: Batch): void {
     if (deletes.length + puts.length === 0)
       throw storeViolation('S25.sync', 'syncs a batch with nothing in it');
@@ -84,7 +77,7 @@ export class StoreEfficiencyRules {
     this.#deletedChunks.delete(key);
   }
 
-  /** The store has heard that a batch is durable. */
+  /** Checks the log after the store was notified of a durable batch. */
   checkLog(): void {
     const chain = this.#chain;
     this.#overdue = chain.base.firstSeq < this.#firstNeeded ? this.#overdue + 1 : 0;
@@ -100,7 +93,7 @@ export class StoreEfficiencyRules {
     this.#firstNeeded = chain.baseFor(sealing.compactTo)?.firstSeq ?? 0;
   }
 
-  /** The store has nothing more to write. A few deletions may wait for the next batch. */
+  /** Checks the snapshots while the store is idle. A few deletions may wait for the next batch. */
   checkSnapshots(): void {
     let left = 0;
     for (const id of this.#dropped) {
@@ -112,16 +105,16 @@ export class StoreEfficiencyRules {
     throw storeViolation('S22.store-space', `keeps ${left} chunks of snapshots that were dropped`);
   }
 
-  /** `isAsked`: by the durability of the disk, or because the last change is some time ago. */
+  /** Checks a sync of the tail marker. `isAsked` is true if the durability setting or a timer demands it. */
   syncsWitness(bytes: Uint8Array, isAsked: boolean): void {
     const opened = openTailMarker(bytes);
     if (opened.status !== 'intact')
-      throw storeViolation('S22.store', 'writes a witness that cannot be read');
+      throw storeViolation('S22.store', 'writes a tail marker that cannot be read');
     const { term, votedFor } = this.#synced;
     const next = opened.witness.hardState;
     this.#synced = next;
     if (isAsked || next.term !== term || next.votedFor !== votedFor) return;
-    throw storeViolation('S25.sync', 'syncs its witness file, although term and vote are the same');
+    throw storeViolation('S25.sync', 'syncs its tail marker, although term and vote are the same');
   }
 
   /**

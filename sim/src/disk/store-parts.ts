@@ -1,4 +1,4 @@
-/** The stores of a disk of bytes, each by itself: copied, set back or deleted between two boots. */
+/** Copies, rolls back or deletes single stores of a disk of bytes between two boots. */
 import { parseKey, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
 import type { StorePart } from '../plan/observer.ts';
 import type { DiskHost } from './disk.ts';
@@ -28,7 +28,7 @@ export class StoreParts {
     this.#writeBuffer = writeBuffer;
   }
 
-  /** False: this disk has no such store. */
+  /** Copies a store. Returns false if the disk does not have it. */
   copy(part: StorePart): boolean {
     if (part === 'log' || part === 'witness') {
       const setBack = this.#files.copy(part === 'log' ? isLog : isWitness);
@@ -49,12 +49,12 @@ export class StoreParts {
     return isSetBack;
   }
 
-  /** After a disk went back in time, other copies may show a future that it no longer has. */
+  /** Drops all copies. After a rollback they may contain writes that the disk no longer has. */
   forgetCopies(): void {
     this.#copies.clear();
   }
 
-  /** False: this disk has no such store. */
+  /** Deletes a store. Returns false if the disk does not have it. */
   lose(part: StorePart): boolean {
     if (part === 'log') return this.#files.removeAll(isLog);
     if (part === 'witness') return this.#files.removeAll(isWitness);
@@ -66,7 +66,7 @@ export class StoreParts {
     return this.#files.removeAll((name) => name === lost);
   }
 
-  /** The bytes of snapshots are records in the database of the log. */
+  /** Deletes the chunks of snapshots, which are records in the log's database. */
   #loseSnapshots(): boolean {
     const { records, defects } = scanLevelDirectory(this.#files);
     const kept = records.filter(({ key }) => parseKey(key)?.kind !== 'chunk');

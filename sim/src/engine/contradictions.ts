@@ -1,13 +1,10 @@
-/**
- * Messages between members whose fields are well-typed, and exclude each other. The production
- * decoder refuses them.
- */
+/** Builds peer messages whose fields are well-typed but contradict each other. The production decoder must refuse them. */
 import { PEER_TYPES } from 'seedraft/wire';
 
 type Type = (typeof PEER_TYPES)[number];
 /** The fields of a message, as docs/wire-protocol.md lists them. */
 type Fields = readonly unknown[];
-/** Null: this message has nothing that could contradict. */
+/** Returns contradictory fields, or null if this message offers no such change. */
 type Change = (fields: Fields) => Fields | null;
 
 const TERM = 3;
@@ -35,7 +32,7 @@ const earlyEntry = entry((e) => (number(e, 5) > 1 ? e.with(0, number(e, 5) - 1) 
 const boundNoop = entry((e) => (e[1] === 1 ? e.with(3, new Uint8Array(1)) : null));
 const crowd = entry((e) => (e[1] === 2 ? e.with(3, crowded(e[3] as Fields)) : null));
 
-/** A member that is there twice. */
+/** Lists one member twice. */
 const crowded = (configuration: Fields): Fields => {
   const members = list(configuration, 0);
   return configuration.with(0, [...members, members[0] ?? []]);
@@ -67,7 +64,7 @@ const CHANGES: Partial<Readonly<Record<Type, readonly Change[]>>> = {
   About: [termless],
 };
 
-/** Null: this one cannot contradict itself. */
+/** Makes a message contradict itself; `word` chooses how. Returns null if it cannot. */
 export function contradictory(message: Fields, word: number): Fields | null {
   const changes = CHANGES[PEER_TYPES[number(message, 0) - 1]!] ?? [];
   const change = changes[word % Math.max(1, changes.length)];

@@ -1,12 +1,7 @@
 /**
- * The engine of a simulation: virtual time, event queue, processes, and the network between them.
- * It passes inputs to processes and collects their outputs, independently of any protocol.
- * Subclasses define the processes, the part of their state that is hashed, and the reaction to
- * errors: world.ts for a Raft cluster, protocol/world.ts for a user's own protocol.
+ * The engine of a simulation: virtual time, the event queue, processes, and the network between them. It knows no protocol. Subclasses define the processes, the state that is hashed, and the reaction to errors: raft/world.ts for a Raft cluster, protocol/world.ts for a user's protocol.
  *
- * The engine is single-threaded and synchronous: an event ends before the next one begins. All
- * randomness depends on keys (random.ts), so a plan determines its run. An event is an input that a
- * process, a client or a fault executes; cancelled ones do not count.
+ * The engine is single-threaded and synchronous: an event ends before the next one begins. All random draws are keyed (time/random.ts), so a plan determines its run. An event is an input that a process, a client or a fault executes; cancelled ones do not count.
  */
 
 import type { FaultFacts, Observer } from '../plan/observer.ts';
@@ -34,7 +29,7 @@ const CLIENT = 5;
 const LATER = 6;
 const DRAIN = 7;
 
-/** Between steps the traps are removed and set again, which costs as much as some events. */
+/** Many events share a step, because removing and setting the traps between steps is costly. */
 const EVENTS_PER_STEP = 4_096;
 
 /** Ends a run without a finding: a limit of the plan was reached. */
@@ -75,7 +70,7 @@ interface Deferred {
   readonly kind: number;
   readonly id: number;
   readonly action: () => void;
-  /** The event that scheduled it; -1: before the first one. */
+  /** The event that scheduled it, or -1 before the first event. */
   readonly by: number;
 }
 
@@ -99,14 +94,14 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
    * its own limit.
    */
   timeLimit: Micros;
-  /** Raised after the safety phase, which cancels all actions that faults have postponed. */
+  /** Incremented after the safety phase, which cancels all actions that faults have postponed. */
   faultEpoch = 0;
   /** Counts of notable events, by name. */
   readonly notes = new Map<string, number>();
   /** See EngineOptions.digests. */
   readonly digests: string[] = [];
 
-  /** Most events of one call of `advance`. */
+  /** The maximum of events in one call of `advance`. */
   protected readonly eventsPerStep: number = EVENTS_PER_STEP;
   readonly #noted: EngineOptions['digests'];
   readonly #queue = new EventQueue();
@@ -129,7 +124,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   /** All members in order of id. */
   abstract get members(): readonly P[];
   abstract member(id: number): P;
-  /** Adds the state of all processes to the hash; `final`: the run is over. */
+  /** Adds the state of all processes to the hash. `final` is true at the end of the run. */
   protected abstract mixState(final: boolean): void;
   /** The state of a process as text; null if it has none. */
   protected abstract digestOf(process: P): string | null;
@@ -193,11 +188,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   // --- the loop
 
-  /**
-   * Runs events until the wait is over, and returns whether its condition was met; the time is then
-   * the end of the wait. Null: the events of one step are done. Throws Violation, LimitReached, or
-   * errors of the simulator.
-   */
+  /** Runs events until the wait is over, and returns whether its condition was met. Returns null if one step's share of events is done first. Throws Violation, LimitReached, or errors of the simulator. */
   advance(wait: Wait): boolean | null {
     for (;;) {
       try {
@@ -312,7 +303,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.stepped();
   }
 
-  // --- book-keeping
+  // --- bookkeeping
 
   /** Called at the start of each event. */
   executed(kind: number, a: number, b: number, ordinal: number): void {

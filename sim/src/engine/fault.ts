@@ -1,9 +1,4 @@
-/**
- * The interface of a fault. Each fault is a file in faults/ with a name, a description of what
- * recovery must remain possible, a schema for its parameters, a function that draws them from a
- * seed, and inject/heal. faults/index.ts lists all faults, for `--help`, the random selection, and
- * the check that each one occurs.
- */
+/** The interface of a fault. Each fault is a file in faults/ with a name, a schema for its parameters, a function that draws them from a seed, and one that injects it. faults/index.ts lists all faults. */
 
 import type { MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -43,7 +38,7 @@ export interface FaultWorld extends WorldView {
    * order of id.
    */
   readonly voters: readonly MemberView[];
-  /** Null if there is no leader, or the protocol has none. */
+  /** Returns the leader, or null if there is none or the protocol has no leaders. */
   leader(): MemberView | null;
   /**
    * Drops messages from -> to (only `types`, if given). The endpoint CLIENTS stands for all
@@ -63,9 +58,9 @@ export interface FaultWorld extends WorldView {
    * with a new id.
    */
   restart(id: MemberId): void;
-  /** Afterwards, timers fire in a burst, and waiting messages are handled. */
+  /** Pauses the member. When it resumes, its timers fire in a burst and it handles waiting messages. */
   pause(id: MemberId): () => void;
-  /** Each step of the member takes this much longer. */
+  /** Makes each step of the member take `delay` longer. */
   slow(id: MemberId, delay: Micros): () => void;
   /**
    * Restarts with the old id and flags on an empty disk. A Raft member must refuse this
@@ -76,7 +71,7 @@ export interface FaultWorld extends WorldView {
   /** Sets the rate error in ppm. */
   clockDrift(id: MemberId, ppm: number): () => void;
   clockFreeze(id: MemberId): () => void;
-  /** False if the fault is not allowed (too few intact copies), or there was nothing to damage. */
+  /** Injects a disk fault. Returns false if too few intact copies would remain, or there was nothing to damage. */
   disk(id: MemberId, fault: DiskFault): boolean;
   /** Runs an action later, also if members crash before. */
   after(delay: Micros, action: () => void): void;
@@ -85,7 +80,7 @@ export interface FaultWorld extends WorldView {
    * otherwise runs `otherwise`.
    */
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void;
-  /** Begins a fault of the user's own system at this member. Undefined: this system has none. */
+  /** Starts a user-defined fault at this member. Absent if the system has none. */
   strike?(id: MemberId, fault: string): () => void;
   /** True while a write of this member is in progress. */
   isPersisting(id: MemberId): boolean;
@@ -114,10 +109,7 @@ export interface RaftFaultWorld extends FaultWorld {
    * member asks to join as a learner.
    */
   wipe(id: MemberId, rejoinAfter: Micros): void;
-  /**
-   * Copies the disk, sets it back to the copy after `age`, and restarts the member. False if there
-   * are no bytes to copy.
-   */
+  /** Copies the disk, rolls it back to the copy after `age`, and restarts the member. Returns false on a disk without bytes. */
   setBack(id: MemberId, age: Micros): boolean;
   /** Starts a new, empty member that is in no configuration, and returns its id. */
   spawn(): MemberId;
@@ -127,12 +119,12 @@ export interface RaftFaultWorld extends FaultWorld {
    */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void;
   ask(id: MemberId, request: ClientRequest): void;
-  /** Asks from within the member's process, so that no frame has checked the request. */
+  /** Sends a request from inside the member's process, so that no decoder has checked it. */
   askMalformed(id: MemberId, request: ClientRequest): void;
-  /** Copies the member's state, with a pause before each further piece. */
+  /** Copies the member's state, with a pause between pieces. */
   backUp(id: MemberId, pause: Micros): void;
   campaign(id: MemberId): void;
-  /** Tells member `id` that the process of `gone` has ended, whether that is true or not. */
+  /** Notifies member `id` that `gone` is down, whether that is true or not. */
   hears(id: MemberId, gone: MemberId): void;
 }
 
@@ -147,10 +139,7 @@ export interface Injected {
   /** True if nothing has happened yet, and `report` will follow when the fault takes effect. */
   readonly isPending?: boolean;
   readonly heal?: () => void;
-  /**
-   * The classes for which this counts; default: the fault's name. Empty: it counts later, through
-   * `report`.
-   */
+  /** The classes that this counts for. Default: the fault's name. If empty, it counts later, through `report`. */
   readonly classes?: readonly string[];
 }
 
@@ -178,13 +167,10 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
    * faults counts them (index.ts, FAULT_CLASSES).
    */
   readonly variants?: readonly string[];
-  /**
-   * Shortest and longest random duration, in microseconds. Absent: the fault needs no healing, or
-   * ends by itself.
-   */
+  /** The shortest and longest random duration, in microseconds. Absent if the fault needs no healing. */
   readonly window?: readonly [number, number];
   /** Draws random parameters in the plan's form, for one variant if there are any. */
   draw(draw: Draw, variant?: string): Given;
-  /** Null if it cannot be applied now, for instance without a target; it then does not count. */
+  /** Injects the fault. Returns null if it cannot be applied now, for instance without a target. */
   inject(world: W, parameters: Given, draw: Draw): Injected | null;
 }

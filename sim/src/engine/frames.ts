@@ -1,9 +1,4 @@
-/**
- * The way of a frame through a connection: the production decoder reads it from a stream of bytes
- * that arrives in pieces. In runs with bytes, members and clients receive only what came out of it,
- * and the rules of this file hold: what arrives is what was sent, and what no correct program sends
- * is refused.
- */
+/** Passes frames through the production decoder, as a stream of bytes that arrives in pieces. In runs with bytes, members and clients receive only its output. Checks S22.frame: a frame arrives as it was sent, and an invalid one is refused. */
 
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
@@ -12,18 +7,14 @@ import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
-/** Larger frames are sent once, since summing them takes time. */
+/** Frames up to this size are sent twice. Checksums of larger ones take too long. */
 const SMALL = 256;
-/** The checksum stands for chance. */
+/** The offset of a frame's checksum, which serves as a random number here. */
 const CHECKSUM_AT = 8;
-/** Added to a kind of frames, gives one that does not exist. */
+/** Added to a frame kind, this gives a kind that does not exist. */
 const UNKNOWN = 64;
 
-/**
- * The frame that a receiver reads from these bytes, whose limit is as large as the frame. Small
- * frames are sent twice: one piece of the stream then has the end of the first and the beginning of
- * the second.
- */
+/** Decodes a frame from a stream that is cut at a random point, with a size limit that it just meets. A small frame is sent twice, so that one piece has the end of the first and the start of the second. */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
   const cut = bytes.length === 0 ? 0 : (bytes[CHECKSUM_AT] ?? 1) % bytes.length;
@@ -51,10 +42,7 @@ function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
 /** What a receiver reads from a frame. */
 export type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
-/**
- * A message after its way through a stream. It must be the same, and the receiver must refuse a
- * similar frame that nobody may send. `free`: see misspoken.
- */
+/** Returns a message as its receiver decodes it. Checks that it is unchanged, and sometimes that an invalid variant is refused. For `free` see `misspoken`. */
 export function arrived<M>(
   sent: M,
   bytes: Uint8Array,
@@ -87,11 +75,7 @@ export function frameViolation(message: Text): Violation {
   return violated('S22.frame', message);
 }
 
-/**
- * An undamaged frame that no correct program sends: of an unknown kind, with one field too many, or
- * with one that cannot have its value. `free`: the field that may have any value; -1: there is
- * none.
- */
+/** Returns a frame with a valid checksum that no correct program sends: it has an unknown kind, one field too many, or an impossible value. `free` is the position of a field that accepts any value, or -1. */
 export function misspoken(frame: Uint8Array, word: number, free = -1): Uint8Array {
   const message = [...fieldsOf(frame)];
   if (word % 16 === 0) return framed(frame[2]! + UNKNOWN, message);
@@ -108,7 +92,7 @@ export const fieldsOf = (frame: Uint8Array) =>
 export const framed = (kind: number, fields: readonly unknown[]): Uint8Array =>
   sealFrame(kind, encodeAfter(HEADER_BYTES, fields));
 
-/** In a list, one of its elements, since each has a type of its own. */
+/** Returns a value of another type. In a list it changes one element, since each has its own type. */
 function strange(value: unknown, word: number): unknown {
   if (Array.isArray(value) && value.length > 0 && word % 4 > 0) {
     const at = (word >>> 2) % value.length;

@@ -16,7 +16,7 @@ import { ref, Text } from '../violations/text.ts';
  */
 export const CLIENT_BASE = 0x10000;
 
-/** Messages between the members of a Raft cluster. Their numbers are part of the keys of draws. */
+/** Message types between Raft members. Their positions are part of the keys of random draws. */
 export const PEER_TYPES = [
   'RequestVote',
   'RequestVoteReply',
@@ -34,7 +34,7 @@ export const PEER_TYPES = [
   'ForwardProposalReply',
 ] as const satisfies readonly PeerMessage['type'][];
 
-/** All messages of a cluster. Only ever append. */
+/** All message types of a cluster. New types go at the end. */
 export const LINK_TYPES = [...PEER_TYPES, 'ClientRequest', 'ClientReply', 'Meet', 'About'] as const;
 
 const typeNumbers = new Map<string, number>(LINK_TYPES.map((type, number) => [type, number]));
@@ -109,7 +109,7 @@ export class Link {
   readonly damage: Stream;
   readonly evict: Stream;
 
-  /** `types`: number of message types. */
+  /** `types` is the number of message types. */
   constructor(
     from: number,
     to: number,

@@ -220,10 +220,7 @@ export class Network {
     this.#launch(copy, knobs, flight.link!.copyDelays, flight.key);
   }
 
-  /**
-   * Changes or truncates the frame. True: the message is lost at once, since this run has no
-   * frames.
-   */
+  /** Corrupts or truncates the frame at random. Returns true if the message is lost at once, since this run has no frames. */
   #damaged(flight: Flight, knobs: NetworkKnobs): boolean {
     const link = flight.link!;
     const key = flight.key;
@@ -271,10 +268,7 @@ export class Network {
 
   // --- arriving
 
-  /**
-   * Called when a flight is due. True: it arrives, and its `message` is set. False: it is held,
-   * lost or refused. After handling the message, the world returns the flight with `recycle`.
-   */
+  /** Called when a flight is due. Returns true if it arrives, with its `message` set, and false if it is held, lost or refused. After handling the message, the world returns the flight with `recycle`. */
   arrive(flight: Flight): boolean {
     const link = flight.link!;
     if (flight.evicted) {
@@ -298,7 +292,7 @@ export class Network {
     return true;
   }
 
-  /** The production decoder must refuse all changed frames, and no others. */
+  /** Decodes a frame. The production decoder must refuse all changed frames, and no others. */
   #decode(flight: Flight, bytes: Uint8Array): boolean {
     const decoded = this.#wire.decode(bytes);
     if (decoded.ok === flight.damaged) throw misjudged(flight, this.typeOf(flight), decoded);
@@ -314,7 +308,7 @@ export class Network {
     return false;
   }
 
-  /** The receiver is down. */
+  /** Drops a flight whose receiver is down. */
   undeliverable(flight: Flight): void {
     this.#lose(flight, 'down');
   }
@@ -342,7 +336,7 @@ export class Network {
     this.recycle(flight);
   }
 
-  /** Counts messages between members that were neither delivered nor lost. */
+  /** Yields the messages between members that are still in transit. */
   *underWay(): Generator<Flight> {
     for (const from of this.#members) {
       for (const to of this.#members) yield* this.#links[from]?.[to]?.flights ?? [];
@@ -365,7 +359,7 @@ export class Network {
     return once(() => change(-1));
   }
 
-  /** Overrides can overlap; for each setting, the latest one counts. */
+  /** Overrides settings of links. Overrides can overlap; for each setting, the latest one counts. */
   tune(from: number | null, to: number | null, knobs: Partial<NetworkKnobs>): () => void {
     const override: Override = { from, to, knobs };
     this.#overrides.push(override);
@@ -388,10 +382,7 @@ export class Network {
     });
   }
 
-  /**
-   * Links between these endpoints (0: the clients) work permanently: without loss or reordering,
-   * and with a uniform latency in [latency / 2, latency].
-   */
+  /** Heals the links between these endpoints for good (0 stands for the clients): no loss, no reordering, and a uniform latency in [latency / 2, latency]. */
   heal(endpoints: readonly number[], latency: Micros): void {
     const calm = overridden(this.#planned, {
       latency: {
@@ -498,10 +489,7 @@ function clientKey(from: number, to: number): number {
   return from * 0x200000 + to;
 }
 
-/**
- * Written out for speed: every message reads eight of these fields, and a spread would create
- * objects with different hidden classes.
- */
+/** Applies overrides field by field. A spread would give objects of different hidden classes, and every message reads eight of these fields. */
 function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnobs {
   const { distribution, minimum, mean } = by.latency ?? knobs.latency;
   return {
@@ -517,7 +505,7 @@ function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnob
   };
 }
 
-/** Whether endpoint `asked` (0: all clients) includes `endpoint`. */
+/** Whether `asked` includes `endpoint`. An `asked` of 0 stands for all clients. */
 function covers(asked: number, endpoint: number): boolean {
   return asked === 0 ? endpoint >= CLIENT_BASE : asked === endpoint;
 }
@@ -546,7 +534,7 @@ export function once(action: () => void): () => void {
   };
 }
 
-/** Receives messages that are sent and dropped; arrivals are events of their own. */
+/** Observes the messages of a schedule as they are sent and dropped. */
 export interface Mail {
   onPosted(message: MemberMessage, ordinal: number): void;
   onDropped(message: MemberMessage, ordinal: number): void;

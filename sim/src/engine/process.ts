@@ -1,11 +1,7 @@
 /**
- * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or
- * collecting inputs for a turn). It decides when an input is handled; subclasses handle it: a Raft
- * replica in member.ts, a user's own protocol in protocol/.
+ * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or collecting inputs for a turn). It decides when an input is handled, and subclasses handle it: raft/member.ts for a Raft replica, protocol/member.ts for a user's protocol.
  *
- * Inputs are handled in the order in which they arrived, unless a turn orders them (turn.ts).
- * Volatile state belongs to one epoch, from boot to crash, and everything that an older epoch
- * scheduled is ignored.
+ * Inputs are handled in the order of arrival, unless a turn orders them (turn.ts). Volatile state belongs to one epoch, from boot to crash, and everything that an older epoch scheduled is ignored.
  */
 
 import { EventKind } from '../time/choices.ts';
@@ -38,7 +34,7 @@ export abstract class Process {
   readonly id: number;
   readonly name: string;
   readonly time: Clock;
-  /** Raised at each crash. */
+  /** Incremented at each crash. */
   epoch = 0;
   pauses = 0;
   /** Each step takes this much longer. */
@@ -57,10 +53,7 @@ export abstract class Process {
   #drainAt: Micros = Infinity;
   /** Random durations of turns, created when first needed. */
   #turns: Stream | null = null;
-  /**
-   * Inputs that wait because the process is paused, busy, or collecting for a turn. Null: already
-   * handled.
-   */
+  /** Inputs that wait because the process is paused, busy, or collecting for a turn. A handled input is replaced by null. */
   #inbox: (Waiting | null)[] = [];
 
   constructor(world: ProcessWorld, id: number, name: string, time: Clock) {
@@ -73,10 +66,7 @@ export abstract class Process {
 
   /** True from boot to crash. */
   abstract get isRunning(): boolean;
-  /**
-   * When the process needs its next tick, by its own clock (ms); Infinity: never. Read only while
-   * it runs.
-   */
+  /** When the process needs its next tick, in ms of its own clock, or Infinity. Read only while it runs. */
   abstract get deadline(): number;
   /** Handles one input, including a due tick. Called only while the process runs. */
   protected abstract take(kind: number, a: number, ordinal: number, item: unknown): void;
@@ -101,7 +91,7 @@ export abstract class Process {
     return this.time.millis(this.#world.now);
   }
 
-  /** The process has lost its volatile state. */
+  /** Drops the volatile state after a crash. */
   stopped(): void {
     this.epoch += 1;
     this.pauses = 0;
@@ -121,7 +111,7 @@ export abstract class Process {
 
   // --- inputs
 
-  /** An input arrived: it is handled now, or after those that wait. */
+  /** Handles an input now, or queues it behind those that wait. */
   input(kind: number, a: number, ordinal: number, item: unknown): void {
     const isFree = this.pauses === 0 && this.busyUntil <= this.#world.now && this.turn === 0;
     if (!isFree || this.#inbox.length > 0) {
@@ -224,16 +214,13 @@ export abstract class Process {
     this.#performed();
   }
 
-  /** Each request of a turn is an event, and all of them together are one step. */
+  /** Handles the requests of a turn as one step, in which each is an event. */
   #performTogether(inputs: readonly Waiting[]): void {
     this.takeTogether(inputs);
     this.#performed();
   }
 
-  /**
-   * In a turn, several steps follow each other at once, and a slow process is delayed for each of
-   * them.
-   */
+  /** Ends a step. A slow process is delayed for each step of a turn. */
   #performed(): void {
     const world = this.#world;
     world.acting = null;
@@ -246,10 +233,7 @@ export abstract class Process {
 
   // --- ticks
 
-  /**
-   * Called after each step: schedules a tick for the deadline. If the deadline moved later, the
-   * pending tick stays, and checks again.
-   */
+  /** Schedules a tick for the deadline, after each step. Deadlines move with every heartbeat, and moving the event each time would be costly, so a pending tick stays and checks again when it fires. */
   arm(): void {
     if (!this.isRunning) return;
     const { deadline } = this;
@@ -263,7 +247,7 @@ export abstract class Process {
     this.#world.scheduleTick(this, at);
   }
 
-  /** The clock was changed, so the times computed from it are wrong. */
+  /** Schedules the tick again after the clock was changed. */
   rearm(): void {
     this.tickAt = Infinity;
     this.tickFor = Infinity;
@@ -271,7 +255,7 @@ export abstract class Process {
     this.arm();
   }
 
-  /** A pending tick is due. */
+  /** Handles a pending tick that is due. */
   tick(generation: number): void {
     if (generation !== this.tickGeneration || !this.isRunning) return;
     this.tickAt = Infinity;

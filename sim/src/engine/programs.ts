@@ -1,12 +1,9 @@
-/**
- * Whole programs as the system of a run. They need the host that runs the simulator, so another
- * package runs them, and returns the results.
- */
+/** Whole programs as the system under test. They need the host's runtime, so packages/programs runs them. */
 import type { Plan } from '../plan/plan.ts';
 import type { PlayOptions, RunResult } from './result.ts';
 
 export interface SimulatedPrograms {
-  /** The machines that faults strike, in the order of the plan's members. */
+  /** The machines that faults can target, in the order of the plan's members. */
   readonly machines: readonly string[];
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];

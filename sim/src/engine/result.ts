@@ -63,10 +63,7 @@ export interface RunResult {
   readonly digests?: readonly string[];
 }
 
-/**
- * `mistake`: the user's workload or model broke its contract, so the run says nothing about the
- * cluster.
- */
+/** How a run ended. `mistake` means that the user's workload or model broke its contract, so the run says nothing about the cluster. */
 export type RunVerdict = 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
 
 /** Events [from, to) are traced. */
@@ -75,7 +72,7 @@ export interface TraceRange {
   readonly to: number;
 }
 
-/** Null: nothing is traced. */
+/** Converts the `trace` option to a range. Returns null if nothing is traced. */
 export function rangeOf(asked: boolean | TraceRange = false): TraceRange | null {
   if (asked === false) return null;
   return asked === true ? { from: 0, to: Infinity } : asked;

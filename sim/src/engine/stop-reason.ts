@@ -16,7 +16,7 @@ export type RunOutcome = Pick<
 
 export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };
 
-/** `isLiveness` tells whether a rule is a liveness rule. */
+/** Converts a thrown error to an outcome. `isLiveness` identifies the liveness rules. */
 export function outcomeOfError(
   thrown: unknown,
   isLiveness: (rule: string) => boolean = () => false,
@@ -47,9 +47,7 @@ export function inconclusive(reason: string): RunOutcome {
   return { verdict: 'inconclusive', rule: null, sentence: null, reason };
 }
 
-/**
- * A plan may document a known-bad configuration, for which the expected violation counts as passed.
- */
+/** Applies the plan's `expect`: for a known-bad configuration, the expected violation is a pass. */
 export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
   if (plan.expect === 'pass') return ending;
   const { violation } = plan.expect;
@@ -79,14 +77,14 @@ export class OwnMistake extends Error {
   }
 }
 
-/** For example `TypeError: no such job (at machine.ts:12:3)` */
+/** Formats an error as `TypeError: no such job (at machine.ts:12:3)`. */
 export function describeThrown(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
   const place = placeOf(thrown);
   return `${thrown.name}: ${thrown.message}${place === null ? '' : ` (at ${place})`}`;
 }
 
-/** The first stack frame outside of our traps, and if possible outside of dependencies. */
+/** Returns the first stack frame outside our traps and, if possible, outside dependencies. */
 export function placeOf({ stack }: Error): string | null {
   const places = (stack ?? '').split('\n').flatMap((line) => {
     const [, place] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];

@@ -12,7 +12,7 @@ import type { RunResult } from './result.ts';
 import type { RunOutcome } from './stop-reason.ts';
 import type { OperationCounts } from './tally.ts';
 
-/** Ends when `isMet` holds (called after each event), or at `until`. */
+/** A wait that ends when `isMet` returns true (it is called after each event), or at `until`. */
 export interface Wait {
   readonly until: Micros;
   readonly isMet: (() => boolean) | null;
@@ -44,21 +44,15 @@ export interface System {
     finish(): void;
   };
   readonly trace: { readonly lines: readonly string[] } | null;
-  /**
-   * Boots the members, schedules the faults and starts the clients. Witnesses see each event before
-   * the rules, and observers after them.
-   */
+  /** Boots the members, schedules the faults and starts the clients. Early observers see each event before the rules, and the others after them. */
   start(witnesses: readonly Observer[], observers: readonly Observer[]): void;
-  /**
-   * Runs events until the wait is over, and returns whether its condition was met. Null: it is not
-   * over, and the host may do other work before the next call.
-   */
+  /** Runs events until the wait is over, and returns whether its condition was met. Returns null if it is not over yet, so that the host can do other work. */
   advance(wait: Wait): boolean | null;
   /** Ends all faults, and checks that the system recovers as it promises. */
   heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */
   judge(): RunOutcome;
-  /** Converts an error thrown by an event, a rule or a judge to an ending. */
+  /** Converts an error thrown by an event or a check to an outcome. */
   outcomeOfError(thrown: unknown): RunOutcome;
   /** The definition of a broken rule, if it is the user's own. */
   definitionOf?(rule: string | null): string | undefined;

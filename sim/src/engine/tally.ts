@@ -38,12 +38,12 @@ export class Tally {
   #position = 0;
   #processes: number;
 
-  /** `processes`: the initial number of processes. */
+  /** `processes` is the initial number of client processes. */
   constructor(processes: number) {
     this.#processes = processes;
   }
 
-  /** Returns its position in the order. */
+  /** Counts an invocation, and returns its position in the order. */
   begin(): number {
     this.counts.invoked += 1;
     return this.#place();

@@ -23,16 +23,13 @@ export interface Wire {
   encode(message: unknown): Uint8Array;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
-  /**
-   * Makes a frame that no correct member sends; `word` is random. Undefined: frames are only
-   * damaged.
-   */
+  /** Returns an invalid frame with a valid checksum; `word` is random. Without it, frames are only damaged. */
   misspoken?(frame: Uint8Array, word: number): Uint8Array;
-  /** Whether a message arrived as it was sent. Undefined: its receiver can tell. */
+  /** Whether a message arrived as it was sent. Absent if the receiver checks that itself. */
   isSame?(sent: unknown, received: unknown): boolean;
 }
 
-/** For one run: its encoder remembers the last message. */
+/** Creates the wire for one run. It cannot be shared, since its encoder caches the last message. */
 export function raftWire(): Wire {
   const encoder = new PeerEncoder();
   return {

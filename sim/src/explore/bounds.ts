@@ -4,9 +4,7 @@
  */
 
 export interface Bounds {
-  /**
-   * 1..5 voters. They are interchangeable, so states that differ only in their names count once.
-   */
+  /** The number of voters, 1 to 5. They are interchangeable, so states that differ only in their names count once. */
   readonly voters: number;
   /** The highest term in which an election may begin. */
   readonly terms: number;

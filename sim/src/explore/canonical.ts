@@ -1,11 +1,7 @@
 /**
- * Converts the core's state to numbers, without the parts that do not matter. Every field of the
- * state is listed here with its kind. An unknown field stops the exploration, because it could be a
- * time, an id or a number.
+ * Converts the core's state to numbers, without the parts that do not matter. Every field of the state is listed here with its kind. An unknown field stops the exploration, because it could be a time, an id or a number.
  *
- * Time (docs/design.md, Exhaustive exploration): after every step, a member's clock is reset to
- * zero and its timers are restarted. Clocks of different members are independent, and every random
- * timeout is the shortest one.
+ * After every step, a member's clock is reset to zero and its timers are restarted, each with the shortest timeout. This loses nothing: messages contain no times, and without CheckQuorum and leases the core compares its clock only with its own deadlines.
  */
 import type { Configuration, MemberId, PeerMessage, Role } from 'seedraft/core';
 import type { Hashes } from './hash.ts';
@@ -15,10 +11,7 @@ import { type Renaming, rename } from './renaming.ts';
 
 type Fields = Record<string, unknown>;
 
-/**
- * ms. The longest time is never reached: no write is slow, and no leader steps down for lack of
- * answers.
- */
+/** Timeouts in ms. The longest is never reached: no write is slow, and no leader steps down for lack of answers. */
 export const TIMES = {
   electionTimeoutMin: 2,
   electionTimeoutMax: 1 << 30,
@@ -69,7 +62,7 @@ const DERIVED: ReadonlySet<string> = new Set([
   'ledTerm',
 ]);
 
-/** Never used here: there are no snapshots, reads, forwarding or transfers. */
+/** Fields that stay empty, since exploration has no snapshots, reads, forwarding or transfers. */
 const UNUSED: ReadonlySet<string> = new Set([
   'snapshot',
   'incoming',
@@ -111,7 +104,7 @@ const NAMES: ReadonlySet<string> = new Set(['votedFor', 'leader', 'durableVotedF
 
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 
-/** The state with reset clocks, for `Raft.restore`. */
+/** Returns the state with reset clocks, for `Raft.restore`. */
 export function setBack(state: unknown): unknown {
   const fields: Fields = { ...(state as Fields) };
   const role = fields.role as Role;

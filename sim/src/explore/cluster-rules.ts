@@ -100,7 +100,7 @@ function committedStays({ before, after }: ClusterStep, history: History): Findi
   return msg`${ref.member(before.id)} truncates its log from index ${ref.index(lost)}, although its entry ${lastEntry(entry)} is committed (the cluster has committed up to ${ref.index(committed.index)})`;
 }
 
-/** S1; and S15 if members without a vote explain the missing quorum. */
+/** Checks S1, or reports S15 if non-voters explain the missing quorum. */
 function electedOnce(step: ClusterStep, history: History): Finding {
   const { before, after, bootstrap } = step;
   const { term } = after;
@@ -118,10 +118,7 @@ function electedOnce(step: ClusterStep, history: History): Finding {
   return msg`${who} with the durable votes of ${ref.members(granted)} only, which is no quorum of ${ref.configuration(configuration)}`;
 }
 
-/**
- * The members that voted for it. A received vote was durable when it was sent (S10); its own counts
- * if its disk holds it.
- */
+/** Returns the members that voted for the new leader. A received vote was durable when it was sent (S10); its own counts if its disk holds it. */
 function grantedBy({ before, after, result }: ClusterStep): readonly MemberId[] {
   const { term, id, disk } = after;
   const granted = before.role === 'candidate' && before.term === term ? before.granted.slice() : [];
@@ -140,7 +137,7 @@ function leaderComplete({ before, after }: ClusterStep, history: History): Findi
   return msg`${ref.member(after.id)} became leader of term ${ref.term(after.term)} without entry ${lastEntry(asked)}, which was committed before; its log ended at ${lastEntry(before.log)}`;
 }
 
-/** A leader that commits its own removal steps down in the same step. */
+/** Whether a leader commits new entries. One that commits its own removal steps down in the same step. */
 function isFirstCommit({ before, after }: ClusterStep, { committed }: History): boolean {
   const led = before.role === 'leader' && before.term === after.term;
   return (led || after.role === 'leader') && after.commit > committed.index;
@@ -159,10 +156,7 @@ function commitsWhatIsCommitted({ after }: ClusterStep, history: History, first:
   return msg`${ref.member(id)} takes index ${ref.index(known)} as committed with ${lastEntry(found)}, but the entry committed there is ${lastEntry(expected)}`;
 }
 
-/**
- * S6, and S15 as above. A step that commits may also append the next configuration; the previous
- * one counts.
- */
+/** Checks S6, or reports S15 as above. If the step also appends the next configuration, the previous one counts. */
 function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   const { after, members, result, bootstrap } = step;
   const holds: Holds = (id) => {
@@ -178,7 +172,7 @@ function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(votersEver(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}`;
 }
 
-/** The voters were not enough: checks whether other members were counted. */
+/** Reports S15 if non-voters would complete the missing quorum. */
 function countsStrangers(
   { members }: ClusterStep,
   configuration: Configuration,

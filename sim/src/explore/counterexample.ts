@@ -16,7 +16,7 @@ export interface Line {
   readonly steps: readonly ScheduleStep[];
   /** The received message, if any, and the member's actions. */
   readonly happened: readonly string[];
-  /** The member's state afterwards; empty: it stopped. */
+  /** The member's state afterwards, or '' if it stopped. */
   readonly state: string;
 }
 

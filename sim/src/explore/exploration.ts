@@ -1,9 +1,4 @@
-/**
- * Visits every state within the bounds, breadth first, so that the first violation found is one of
- * the shortest. The search can be interrupted:
- *
- * `advance` visits a number of states, and the caller checks time and memory between calls.
- */
+/** Visits every state within the bounds, breadth first, so that the first violation found is one of the shortest. `advance` visits a number of states, so the caller can check time and memory between calls. */
 
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { Violation } from '../violations/violation.ts';
@@ -39,7 +34,7 @@ export interface ExplorationOptions {
    * a member throws.
    */
   readonly rules?: readonly string[];
-  /** False: states that differ only in the names of members count separately (for comparisons). */
+  /** Set to false to count states separately that differ only in the names of members (for comparisons). */
   readonly symmetry?: boolean;
   /** Receives each state when it is found (for comparisons). */
   readonly onState?: (
@@ -147,7 +142,7 @@ export class Exploration {
     };
   }
 
-  /** Visits up to `states` more states. False: all have been visited. */
+  /** Visits up to `states` more states. Returns false when the search is over. */
   advance(states: number): boolean {
     for (let i = 0; i < states && this.#found === null; i += 1) {
       if (this.#current.rows === 0) {
@@ -216,7 +211,7 @@ export class Exploration {
     this.#enter({ before, after, history, chances, delivered, sent }, this.#at, code);
   };
 
-  /** Null if a rule is broken. */
+  /** Checks the rules for a step. Returns the new history, or null if a rule is broken. */
   #judge(before: MemberState, result: Result, code: number): History | null {
     for (const violation of result.violations) this.#report(violation, code);
     const after = result.next;
@@ -349,7 +344,7 @@ interface Change {
   readonly after: MemberState;
   readonly history: History;
   readonly chances: number;
-  /** The message that is no longer in transit; -1: none. */
+  /** The message that is no longer in transit, or -1. */
   readonly delivered: number;
   readonly sent: readonly number[];
 }

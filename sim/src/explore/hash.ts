@@ -45,7 +45,7 @@ export type Hashes = Int32Array;
 
 const mixer = new Mixer();
 
-/** `encode` returns the object as numbers under a renaming. */
+/** Hashes an object under each renaming. `encode` returns it as numbers. */
 export function hashesOf(
   renamings: number,
   kind: number,

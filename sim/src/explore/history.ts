@@ -11,14 +11,14 @@ import { type Renaming, rename } from './renaming.ts';
 
 export interface History {
   readonly number: number;
-  /** By term; 0: none, or no longer needed. */
+  /** The leader of each term, or 0 if there was none or it no longer matters. */
   readonly leaders: readonly MemberId[];
   /** The longest committed log. */
   readonly committed: LogNode;
-  /** By index: term of the leader that committed it first; 0: earlier than any future election. */
+  /** By index: the term of the leader that committed it first, or 0 if that is before every future election. */
   readonly commitTerms: readonly Term[];
   readonly hashes: Hashes;
-  /** By the lowest term in which a leader may still be elected. */
+  /** Cached results of `settle`, by its term. */
   readonly settled: (History | undefined)[];
 }
 

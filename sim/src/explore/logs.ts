@@ -14,7 +14,7 @@ export interface LogNode {
   readonly number: number;
   readonly index: Index;
   readonly term: Term;
-  /** Null: the empty log. */
+  /** The last entry, or null for the empty log. */
   readonly entry: Entry | null;
   readonly parent: LogNode | null;
   readonly hashes: Hashes;
@@ -72,7 +72,7 @@ export class Logs {
 const KINDS: readonly Entry['kind'][] = ['command', 'noop', 'configuration'];
 const ROLES = ['voter', 'learner', 'leaving'];
 
-/** Encodes a configuration as numbers; `renaming` null: with unchanged ids. */
+/** Encodes a configuration as numbers. Without a renaming, ids stay as they are. */
 export function encodeConfiguration(
   configuration: Configuration | null,
   renaming: Renaming | null,

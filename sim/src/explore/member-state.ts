@@ -55,20 +55,20 @@ export interface MemberState {
 
 /** The result of one input. */
 export interface Result {
-  /** Null: the member broke one of its own rules, and stopped. */
+  /** The next state, or null if the member threw an error and stopped. */
   readonly next: MemberState | null;
   /** Numbers of the messages that were sent. */
   readonly sent: readonly number[];
   /** The core's effects, for descriptions. */
   readonly effects: readonly Effects[];
   readonly becameLeader: boolean;
-  /** The sender of the vote in this step's message; 0: none. */
+  /** The sender of the vote in this step's message, or 0. */
   readonly granting: MemberId;
   /** The configuration before the step. */
   readonly configurationBefore: Configuration;
   /** Violations by this member alone, in the order of the rulebook. */
   readonly violations: readonly Violation[];
-  /** The input changed nothing, so the step can be skipped. */
+  /** True if the input changed nothing, so the step can be skipped. */
   readonly idle: boolean;
 }
 

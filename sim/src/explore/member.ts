@@ -80,7 +80,7 @@ export class MemberStates {
     return this.#boot(id, { term: 0, vote: 0, log: this.#logs.empty }, 0, 0);
   }
 
-  /** The result of an input; cached. */
+  /** Returns the result of an input, from the cache if possible. */
   step(member: MemberState, input: Input): Result {
     const code = codeOf(input);
     const known = member.results.get(code);
@@ -182,7 +182,7 @@ export class MemberStates {
     return { ...base, next: null, configurationBefore, violations };
   }
 
-  /** A crash with a restart: other members cannot distinguish a stopped member from a slow one. */
+  /** Crashes and restarts a member in one step, since others cannot tell a stopped member from a slow one. */
   #crash(member: MemberState, kept: number): Result {
     const violations: Violation[] = [];
     const judge = checkInto((violation) => violations.push(violation));

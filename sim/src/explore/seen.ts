@@ -32,7 +32,7 @@ export class Seen {
   #table = new Uint32Array(2 << 16);
   #mask = (1 << 16) - 1;
 
-  /** False if it was already in the set. */
+  /** Adds a hash. Returns false if it was already in the set. */
   add(hi: number, lo: number): boolean {
     // Two zeros mark an empty slot.
     const low = hi === 0 && lo === 0 ? 1 : lo;

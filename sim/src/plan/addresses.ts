@@ -1,7 +1,7 @@
 /** Addresses of simulated members. */
 import type { MemberId } from 'seedraft/core';
 
-/** Empty for 0, which stands for no member. */
+/** Returns the address of a member, or '' for id 0. */
 export function addressOf(member: MemberId): string {
   return member === 0 ? '' : `n${member}:1`;
 }

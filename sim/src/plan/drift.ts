@@ -1,4 +1,4 @@
-/** When the clocks of a plan run further apart than leases assume. */
+/** Decides when the clocks of a plan drift further apart than leases assume. */
 import type { Micros } from '../time/clock.ts';
 import type { FaultPlan, Plan } from './plan.ts';
 import { largestDrift, longestTimeout } from './settings.ts';
@@ -23,7 +23,7 @@ function endOf(planned: FaultPlan, { faults, duration }: Plan): Micros {
   const end = planned.at + planned.duration;
   if (planned.duration === 0 || end >= duration) return Infinity;
 
-  // A drift that begins during another one goes back to that one at its end.
+  // A drift that begins during another one restores that one when it ends.
   const keepsIt = (other: FaultPlan): boolean =>
     other !== planned && other.fault === 'clock-drift' && other.at >= planned.at && other.at <= end;
   return planned.fault === 'clock-drift' && faults.some(keepsIt) ? Infinity : end;

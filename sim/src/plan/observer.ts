@@ -37,17 +37,14 @@ export interface MemberView {
   readonly incarnation: string;
   readonly replica: Replica | null;
   readonly machine?: StateMachine | null;
-  /** = replica.raft */
+  /** The core of `replica`. */
   readonly raft: Raft | null;
   /** Raft's settings in its latest boot. Default: those of the plan. */
   readonly settings?: RaftConfig;
   readonly status: 'up' | 'down' | 'paused' | 'gone';
   /** Whether its disk was damaged between its previous and its latest boot. */
   readonly metDamage: boolean;
-  /**
-   * `hindered`: it has heard of a failed write, which has not succeeded since. Otherwise `damaged`:
-   * stored bytes are wrong, until the next recovery. A slow disk has no fault.
-   */
+  /** The state of its disk. `hindered` means that a write has failed and has not succeeded since. `damaged` means that stored bytes are wrong, until the next recovery. A slow disk is `none`. */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
   /** The write to its state on disk that is not durable yet. */
   readonly rowStep?: RowStep | null;
@@ -112,12 +109,9 @@ export interface Observer {
   onDiskFault?(member: MemberView, fault: DiskFault): void;
   /** One step of the core, before its effects are carried out. */
   onStep?(member: MemberView, message: Message, effects: Effects): void;
-  /**
-   * The write `seq` and all before it are really on the disk, whether or not the member has been
-   * told.
-   */
+  /** The write `seq` and all before it are durable, whether or not the member has been notified. */
   onDurable?(member: MemberView, seq: number): void;
-  /** An own snapshot is durable, and is now the base of the log. */
+  /** The member's own snapshot is durable, and is now the base of the log. */
   onSealed?(member: MemberView, snapshot: SnapshotMetadata): void;
   /**
    * Requests are about to enter the member together (`Replica.requestAll`), even if there is only
@@ -128,7 +122,7 @@ export interface Observer {
   onOrder?(member: MemberView, request: AskedRequest['request']): void;
   onApply?(member: MemberView, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(member: MemberView, snapshot: SnapshotMetadata, digest: Digest): void;
-  /** The member gave up its first snapshot, and its state is empty again. */
+  /** The member discarded its first snapshot, and its state is empty again. */
   onReset?(member: MemberView): void;
   onRead?(
     member: MemberView,
@@ -194,7 +188,7 @@ export type DiskFault =
   | { readonly kind: 'full'; readonly on: boolean }
   | { readonly kind: 'stall'; readonly duration: number }
   | { readonly kind: 'slow'; readonly factor: number }
-  /** No fault by itself: a later `old-store` sets the store back to this copy. */
+  /** Takes the copy to which a later `old-store` rolls the store back. */
   | { readonly kind: 'copy-store'; readonly store: StorePart }
   | { readonly kind: 'old-store'; readonly store: StorePart }
   | { readonly kind: 'lost-store'; readonly store: StorePart }

@@ -9,22 +9,16 @@ import type { LatencyKnobs } from '../time/latency.ts';
 
 export interface NetworkKnobs {
   readonly latency: LatencyKnobs;
-  /**
-   * Each link's latency is multiplied by its own factor from [1/x, x], in ppm of 1; 1_000_000:
-   * symmetric.
-   */
+  /** Each link's latency is multiplied by its own factor from [1/x, x]. x is in ppm, so 1_000_000 makes all links alike. */
   readonly asymmetry: number;
   readonly drop: number;
   readonly duplicate: number;
-  /**
-   * Additional delay of up to this much, which changes the order of messages. 0: links keep the
-   * order.
-   */
+  /** Share (ppm) of messages that get an additional delay of up to `reorderWindow`. */
   readonly reorder: number;
   readonly reorderWindow: number;
   readonly corrupt: number;
   readonly truncate: number;
-  /** Most messages in transit per link; beyond them a random one is dropped. */
+  /** The maximum of messages in transit per link. Beyond it a random one is dropped. */
   readonly capacity: number;
 }
 
@@ -42,19 +36,13 @@ export const WORKLOAD_KINDS = [
 ] as const;
 
 export interface WorkloadPlan {
-  /**
-   * `ring`, `expiry`, `sketches`, `locks`: parts of the built-in state machine, with their own
-   * models (systems/). `own`: a user's state machine, passed to the run.
-   *
-   * `protocol`: a user's protocol, and then nothing in the run is Raft. `programs`: whole programs
-   * and their clients.
-   */
+  /** `ring`, `expiry`, `sketches` and `locks` exercise parts of the built-in state machine, each with its own model (workloads/). `own` is a user's state machine, `protocol` a user's protocol in place of Raft, and `programs` whole programs with their clients. */
   readonly kind: (typeof WORKLOAD_KINDS)[number];
   readonly clients: number;
   /** Operations per second, over all clients. */
   readonly rate: number;
   readonly keys: number;
-  /** 0: uniform; otherwise this share (ppm) of operations uses key 0. */
+  /** Share (ppm) of operations that use key 0. The others choose uniformly. */
   readonly skew: number;
   /** Relative weights of the operations, each of which may be 0. */
   readonly mix: {
@@ -93,9 +81,9 @@ export interface WorkloadPlan {
   readonly sessionless: number;
   /** Share (ppm) of clients that only read. */
   readonly readers: number;
-  /** Share (ppm) of clients that come and go; absent: 0. */
+  /** Share (ppm) of clients that come and go. Default: 0. */
   readonly visitors?: number;
-  /** Share (ppm) of clients that ask a cluster that is not theirs, and are refused; absent: 0. */
+  /** Share (ppm) of clients that belong to another cluster, and are refused. Default: 0. */
   readonly strangers?: number;
   /** Share of the clients that are given one address, and must learn the others. */
   readonly newcomers?: number;
@@ -106,10 +94,7 @@ export interface WorkloadPlan {
   readonly sessionTimeout: number;
 }
 
-/**
- * A fault that begins at `at` and is healed after `duration` (0: it has no duration, or ends by
- * itself).
- */
+/** A fault that begins at `at` and is healed after `duration`. A duration of 0 means no healing. */
 export interface FaultPlan {
   /**
    * Unique within the plan. Shrinking removes faults by id, and their random draws depend on it.
@@ -129,12 +114,10 @@ export interface FaultPlan {
 export interface MemberPlan {
   readonly name: string;
   readonly learner: boolean;
-  /** Members with a higher one are preferred as leader; absent: 0. */
+  /** Members with a higher priority are preferred as leader. Default: 0. */
   readonly priority?: number;
   readonly clock: { readonly offset: number; readonly drift: number };
-  /**
-   * Terms of the entries in its initial log (for the paper's figures), and its vote; null: empty.
-   */
+  /** The terms of the entries in its initial log (for the paper's figures), or null for an empty log. */
   readonly log: readonly number[] | null;
   readonly term: number;
 }
@@ -172,16 +155,9 @@ export interface Plan {
   };
   /** What each member accepts from clients. Default: more than any run needs. */
   readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
-  /**
-   * Members work in turns, like the production node: they collect inputs for up to this long, with
-   * a random duration for each turn, and handle them together, with all client requests in one
-   * call. 0: each input is handled at once.
-   */
+  /** The longest turn. Like the production node, members collect inputs for a random time up to this, and handle them together. With 0 each input is handled at once, which covers orders that a turn hides. */
   readonly turn: number;
-  /**
-   * Members have their state on disk; `mixed`: each start of a member decides anew. Default: in
-   * memory.
-   */
+  /** Keeps the members' state on disk; with `mixed` each boot draws whether it does. Default: in memory. */
   readonly state?: 'disk' | 'mixed';
   /** The first configuration binds no id to a disk, so the first leader has to. */
   readonly unbound?: boolean;

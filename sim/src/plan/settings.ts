@@ -30,9 +30,7 @@ export function everySetting({ raft, mixed }: Settings): readonly RaftConfig[] {
   return mixed === undefined ? [raft] : mixed.map((own) => over(raft, own).raft);
 }
 
-/**
- * Whether members tell each other their versions. Otherwise the cluster stays at feature level 1.
- */
+/** Whether members exchange their versions. Otherwise the cluster stays at feature level 1. */
 export function hasVersions({ mixed }: Settings): boolean {
   return mixed?.some(({ level }) => level !== undefined) ?? false;
 }
@@ -46,7 +44,7 @@ export function clocksKeepBound(plan: Plan): boolean {
   return !plan.beyondDriftBound && plan.schedule === undefined;
 }
 
-/** Of any clock at any time, in ppm; Infinity: one jumps or stands still. */
+/** Returns the largest drift of any clock in ppm, or Infinity if one jumps or freezes. */
 export function largestDrift({ members, faults }: Pick<Plan, 'members' | 'faults'>): number {
   let largest = Math.max(0, ...members.map(({ clock }) => Math.abs(clock.drift)));
   for (const { fault, parameters } of faults) {

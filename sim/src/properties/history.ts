@@ -25,8 +25,8 @@ export const LINEARIZABILITY: RuleDefinition = {
   id: 'LIN',
   name: 'Linearizability',
   definition:
-    'There is one order of all operations that respects real time and that the machine allows; the order by log index, which the system claims, is such an order.',
-  antecedent: 'operations judged',
+    'Some order of all operations respects real time and is legal for the state machine, and the order by log index is one.',
+  antecedent: 'operations checked',
   catches: [
     'M16',
     'M17',
@@ -47,7 +47,7 @@ export type HistoryVerdict =
   | { readonly outcome: 'inconclusive'; readonly reason: string };
 
 export interface HistoryOptions {
-  /** Also runs the search (plan.blackBox). */
+  /** Also runs the search (`plan.blackBox`). */
   readonly blackBox: boolean;
   /** Default: the model of the key-value state machine. */
   readonly model?: Model;

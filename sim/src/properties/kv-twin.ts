@@ -1,8 +1,4 @@
-/**
- * The slow obvious twin of KvMachine: one plain Map, linear scans, expiry by looking at everything;
- * nothing is incremental. It knows neither hashes nor sizes in bytes, so where an answer depends on
- * them it believes the machine. Sketches have a workload with a model of their own.
- */
+/** A reference model of KvMachine, slow and obvious: one plain Map, linear scans, nothing incremental. It knows neither hashes nor sizes in bytes, so it accepts the machine's answer where that depends on them. Sketches have a workload with their own model. */
 import { utf8Encode } from 'seedraft/codec';
 import type {
   KvChangeKind,
@@ -21,7 +17,7 @@ interface Cell {
   readonly namespace: string;
   readonly key: string;
   readonly type: KvType;
-  /** Null for a sketch. */
+  /** The value, or null for a sketch. */
   readonly value: KvValue;
   readonly revision: number;
   readonly expires: number | null;
@@ -30,17 +26,17 @@ interface Cell {
 type Spot = Pick<Cell, 'namespace' | 'key'>;
 type Named<Word> = Extract<KvCommand, readonly [Word, ...unknown[]]>;
 
-/** A command with the key that it names, if it names one. */
+/** The context of one command. */
 interface Turn {
   readonly spot: Spot;
   readonly cell: Cell | undefined;
   readonly index: number;
   readonly time: number;
-  /** The machine's answer. */
+  /** The answer of the real machine. */
   readonly told: KvResult;
 }
 
-/** Equal values, equal texts. */
+/** Returns a canonical text, which is equal for equal values. */
 export function show(value: unknown): string {
   return JSON.stringify(value, (_, v) => {
     if (v instanceof Uint8Array) return { bytes: [...v] };
@@ -53,14 +49,14 @@ export function show(value: unknown): string {
   });
 }
 
-/** Reasons are for people, and the twin leaves them empty. */
+/** Removes the messages of refusals, which the model does not produce. */
 export function withoutReasons(answer: KvResult): KvResult {
   if (answer.status === 'refused') return { ...answer, reason: '' };
   if (answer.status !== 'done') return answer;
   return { ...answer, results: answer.results.map(withoutReasons) };
 }
 
-/** Their answers have no items, and no run appends megabytes. */
+/** Commands that are never too large: their answers have no items, and no run appends megabytes. */
 const NEVER_TOO_LARGE: ReadonlySet<string> = new Set([
   'append',
   'increment',
@@ -90,10 +86,10 @@ const isOther = (cell: Cell | undefined, type: KvType): boolean =>
 
 export class Twin {
   readonly cells = new Map<string, Cell>();
-  /** What watchers must hear. Whoever reads it empties it. */
+  /** The changes that watchers must receive. The reader empties the list. */
   readonly changes: Change[] = [];
 
-  /** `told`: the machine's answer, without reasons. */
+  /** Returns the expected answer. `actual` is the machine's answer, without messages. */
   apply(command: KvCommand, index: number, time: number, told: KvResult = MISSING): KvResult {
     const isTooLarge = told.status === 'refused' && told.code === 'TOO_LARGE';
     if (isTooLarge && !NEVER_TOO_LARGE.has(command[0])) return told;
@@ -310,10 +306,7 @@ export class Twin {
     return { status: 'scanned', items: items.slice(0, length), more: items.length > length };
   }
 
-  /**
-   * A page has keys that are there, as many as were asked for unless it is the last; one that is
-   * first and last has all.
-   */
+  /** Accepts a page whose keys all exist, and that is full unless it is the last. A page that is both first and last must have all keys. */
   #keys([, , cursor, limit]: Named<'keys'>, { spot, told }: Turn): KvResult {
     const all = this.#in(spot).map(({ key }) => key);
     if (told.status === 'keys') {
@@ -332,7 +325,7 @@ export class Twin {
     return [...this.cells.values()].filter((c) => c.namespace === namespace);
   }
 
-  /** Keeps the expiry. */
+  /** Replaces a value and keeps its expiry. */
   #replace({ spot, cell, index }: Turn, type: KvType, value: KvValue): void {
     const next = { ...spot, type, value, revision: index, expires: cell?.expires ?? null };
     this.#set(next, type === 'ring' ? 'ring' : 'put');
@@ -345,7 +338,7 @@ export class Twin {
     this.changes.push({ kind, namespace, key, item: item(cell), previous: old ? item(old) : null });
   }
 
-  /** False: it was not there. */
+  /** Removes a key. Returns false if it did not exist. */
   #remove({ namespace, key }: Spot, kind: KvChangeKind): boolean {
     const old = this.#at({ namespace, key });
     if (old === undefined) return false;
@@ -366,7 +359,7 @@ function described({ type, revision, expires, value }: Cell, time: number): KvRe
   return { status: 'described', type, revision, expires, remaining, length };
 }
 
-/** Null: it is no text, no bytes and no number. */
+/** Returns a value as text or bytes, or null if it is not a string, bytes or a number. */
 function textOf(value: KvValue): string | Uint8Array | null {
   if (typeof value === 'number') return `${value}`;
   return typeof value === 'string' || value instanceof Uint8Array ? value : null;

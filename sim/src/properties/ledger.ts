@@ -1,12 +1,7 @@
 /**
- * The ledger: the data that all rules use. For each event it records what every member claims and
- * what is really durable. This gives the history of the whole cluster: every entry ever appended,
- * the list of committed entries, the leader of each term, the configurations along each log, and
- * acknowledgements to clients in true time.
+ * The ledger: the data that all rules use. It records what every member claims and what is really durable. This gives the history of the whole cluster: every entry ever appended, the committed entries, the leader of each term, the configurations along each log, and acknowledgements to clients in true time.
  *
- * It is filled only from events of the simulation, and never asks a member, whose answer could be
- * wrong. Entries are immutable and stored by reference, so comparing an entry with its copy is a
- * comparison of references.
+ * It is filled only from writes and their completions, and never asks a member, whose answer could be wrong. Entries lost to damaged disks stay on record, since the commits that relied on them were correct. Entries are immutable, so copies are compared by reference.
  */
 
 import type {
@@ -66,7 +61,7 @@ export class Ledger {
   readonly #shadows: (MemberShadow | undefined)[] = [];
   #memberCount = 0;
   readonly #recorded: (Recorded | undefined)[] = [];
-  /** canonical[i] is the committed entry at index i (0: none). */
+  /** The committed entries by index. Index 0 holds null. */
   readonly canonical: (Recorded | null)[] = [null];
   /** The terms of the leaders that first committed each entry. */
   readonly commitTerms: Term[] = [0];
@@ -86,7 +81,7 @@ export class Ledger {
   acknowledged: Index = 0;
   /** Digests of the state machine by applied index, as first reported. */
   readonly digests: ({ readonly digest: Digest; readonly by: MemberId } | undefined)[] = [];
-  /** What each entry has changed in the key-value store, as its twin says (S28). */
+  /** What each entry changed in the key-value store, according to the reference model (S28). */
   readonly changes: (readonly Change[] | undefined)[] = [];
   /** Bytes of the largest command so far. */
   largestEntry = 0;
@@ -121,7 +116,7 @@ export class Ledger {
     return this.#shadows[view.id] ?? this.#begin(view);
   }
 
-  /** Undefined if this id never booted. */
+  /** Returns the shadow of a member, or undefined if it never booted. */
   shadowOf(id: MemberId): MemberShadow | undefined {
     return this.#shadows[id];
   }
@@ -211,8 +206,7 @@ export class Ledger {
 
   boot(shadow: MemberShadow, recovered: RecoveredMember): void {
     const { core } = recovered;
-    // Before it was founded it had promised nothing, so a new disk in place of a lost one is no
-    // amnesia.
+    // A member promises nothing before its bootstrap, so losing its disk until then is not amnesia.
     if (!shadow.founded) {
       shadow.incarnation = recovered.incarnation;
       shadow.wiped = false;
@@ -274,9 +268,7 @@ export class Ledger {
     shadow.configurations.absorb(persist);
   }
 
-  /**
-   * A leader commits entries for the first time: collects the facts for the rules, before `extend`.
-   */
+  /** Collects the facts about a leader's first commit of entries. Called before `extend`. */
   weigh(step: Step): void {
     const { shadow, commit: index } = step;
     const from = this.committed + 1;
@@ -299,7 +291,7 @@ export class Ledger {
     return { by: id, configuration: configurations.latest!.configuration, index: 0, holds };
   }
 
-  /** Called after the rules have accepted the commit. */
+  /** Appends to the committed entries, after the rules have accepted the commit. */
   extend(shadow: MemberShadow, commit: Index, term: Term): void {
     for (let index = this.committed + 1; index <= commit; index += 1) {
       const recorded = this.find(index, shadow.claimed.termAt(index));
@@ -314,7 +306,7 @@ export class Ledger {
     this.committing = null;
   }
 
-  /** Everything up to `seq` is durable. Calls `each` for every write before it is recorded. */
+  /** Records that everything up to `seq` is durable. Calls `each` before recording each write. */
   durable(shadow: MemberShadow, seq: number, each: (persist: Persist) => void): void {
     const { pending } = shadow;
     let count = 0;
@@ -329,9 +321,7 @@ export class Ledger {
     dropFirst(pending, count);
   }
 
-  /**
-   * The member has been told that everything up to `seq` is durable; its later messages rely on it.
-   */
+  /** Records that the member knows that everything up to `seq` is durable, and may rely on it. */
   tell(shadow: MemberShadow, seq: number): void {
     const { unheard } = shadow;
     if (unheard.length === 0) return;
@@ -352,7 +342,7 @@ export class Ledger {
     if (previous !== undefined && previous.leader !== leader) this.leaderChangedAt = this.now;
   }
 
-  /** A client received `ok`. Reads that are not linearizable create no obligation. */
+  /** Records an `ok` that a client received. Reads that are not linearizable create no obligation. */
   acknowledge(operation: ClientOperation): void {
     if (operation.outcome !== 'ok' || !this.promises(operation.mode, operation.invokedAt)) return;
     if (operation.index > this.acknowledged) this.acknowledged = operation.index;
@@ -419,9 +409,7 @@ export class Ledger {
     }
   }
 
-  /**
-   * The first boot, or one with a foreign disk: the recovered state is taken as the durable one.
-   */
+  /** Takes the recovered state as the durable one, at the first boot or with a new disk. */
   #adopt(shadow: MemberShadow, recovered: RecoveredMember): void {
     const { hardState } = recovered.core;
     shadow.durableTerm = hardState.term;
@@ -432,12 +420,7 @@ export class Ledger {
     loadLog(shadow.durable, recovered);
   }
 
-  /**
-   * A later boot: the recovered state must equal the durable one, plus as many of the writes in
-   * progress as the crash kept. Entries may be missing only if recovery reports it (`repairUntil`),
-   * and only up to the durable end. The old log is then kept as `former`. Recovery cannot notice a
-   * disk that was set back as a whole.
-   */
+  /** Checks a later boot. The recovered state must equal the durable one, plus as many of the writes in progress as the crash kept. Entries may be missing only if recovery reports it (`repairUntil`), and only up to the durable end; the old log is then kept as `former`. Recovery cannot notice a disk that was rolled back as a whole. */
   #reconcile(shadow: MemberShadow, recovered: RecoveredMember): void {
     if (shadow.forgotten > 0) {
       this.#keepFormer(shadow);
@@ -482,11 +465,7 @@ export class Ledger {
     );
   }
 
-  /**
-   * Damage may remove writes that were durable before the member was told. The store cannot
-   * distinguish this from a torn tail, since the witness file does not name them yet, and no
-   * message relied on them. So they count as writes in progress again.
-   */
+  /** Treats durable writes as in progress again if the member had not been notified of them. Damage may remove such writes: the tail marker does not name them yet, so the store sees a torn tail, and no message relied on them. */
   #rewind(shadow: MemberShadow): void {
     const { unheard, told, toldTerm, votes } = shadow;
     if (unheard.length === 0) return;
@@ -520,16 +499,13 @@ function mayReturn(shadow: MemberShadow): boolean {
   return !shadow.wiped && !shadow.hasAmnesia && shadow.view.status !== 'gone';
 }
 
-/** Avoids holes in arrays, which make them slow. */
+/** Sets an element without leaving holes, which make arrays slow. */
 export function put<T>(list: (T | undefined)[], index: number, value: T): void {
   while (list.length < index) list.push(undefined);
   list[index] = value;
 }
 
-/**
- * There is nearly always exactly one element, for which a pop is faster than a splice or setting
- * the length.
- */
+/** Removes the first `count` elements. There is nearly always one, and `pop` is fastest for that. */
 function dropFirst(list: unknown[], count: number): void {
   if (count < list.length) list.splice(0, count);
   else while (list.length > 0) list.pop();
@@ -567,10 +543,7 @@ function isRecovered(shadow: MemberShadow, recovered: RecoveredMember): boolean 
   return last.index === shadow.durable.lastIndex && last.term === shadow.durable.lastTerm;
 }
 
-/**
- * A snapshot may be followed by entries that it covers, kept for slow followers; the log then
- * begins with those.
- */
+/** Loads a recovered log. Entries that the snapshot covers, kept for slow followers, are skipped. */
 function loadLog(log: LogShadow, recovered: RecoveredMember): void {
   const { entries, snapshot } = recovered.core;
   log.reset(snapshot?.lastIncludedIndex ?? 0, snapshot?.lastIncludedTerm ?? 0);

@@ -1,8 +1,4 @@
-/**
- * The votes and acknowledgements that each candidate and leader received since it took its role.
- * They explain a decision without a quorum: it counted a promise that is not true, or members
- * without a vote.
- */
+/** The votes and acknowledgements that each candidate and leader received since it took its role. They explain a decision without a quorum: it counted a false promise, or non-voters. */
 import type {
   AppendEntriesReply,
   Configuration,
@@ -15,17 +11,17 @@ import { type Holds, incomingVoters, isQuorum, votersEver } from './quorum.ts';
 
 type Given = RequestVoteReply | AppendEntriesReply;
 
-/** An election, or a commit up to `index`, for which the members with `holds` are no quorum. */
+/** An election or a commit, with the members that really support it (`holds`). */
 export interface Decision {
   readonly by: MemberId;
   readonly configuration: Configuration;
-  /** 0: an election. */
+  /** The committed index, or 0 for an election. */
   readonly index: Index;
   readonly holds: Holds;
 }
 
 export class Promises {
-  /** By receiver, then by sender: its vote, or the acknowledgement that reaches furthest. */
+  /** By receiver, then by sender: its vote, or its highest acknowledgement. */
   readonly #given: (Given | undefined)[][] = [];
 
   receive(by: MemberId, message: PeerMessage): void {
@@ -38,12 +34,12 @@ export class Promises {
     if (known === undefined || reachOf(known) <= reachOf(message)) given[message.from] = message;
   }
 
-  /** The member became a candidate or a leader. */
+  /** Starts counting for a member that became a candidate or a leader. */
   begin(by: MemberId): void {
     this.#given[by] = [];
   }
 
-  /** The promises of voters that are not true, if a quorum was counted with them. */
+  /** Returns the false promises of voters, if they complete a quorum. */
   untrue({ by, configuration, index, holds }: Decision): Given[] {
     const untrue: Given[] = [];
     for (const id of votersEver(configuration)) {
@@ -55,10 +51,7 @@ export class Promises {
   }
 }
 
-/**
- * Members without a vote that would have completed the quorum; none if something else explains the
- * decision.
- */
+/** Returns the non-voters that complete the quorum, or none if false promises explain it. */
 export function strangersCounted(
   promises: Promises,
   members: readonly { readonly id: MemberId }[],

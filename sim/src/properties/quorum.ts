@@ -12,10 +12,7 @@ function majorityOf(voters: readonly MemberId[], holds: Holds): boolean {
   return count * 2 > voters.length;
 }
 
-/**
- * The incoming voters. `counting` adds other members, for the diagnosis that they were counted by
- * mistake.
- */
+/** Returns the voters of the new half of a configuration. */
 export function incomingVoters(configuration: Configuration): MemberId[] {
   const voters: MemberId[] = [];
   for (const member of configuration.members) if (member.role === 'voter') voters.push(member.id);
@@ -62,7 +59,7 @@ export function quorumsIntersect(one: Configuration, other: Configuration): bool
   return !canSplit([], [...alike.values()]);
 }
 
-/** Voters of both halves. */
+/** Returns the voters of both halves. */
 export function votersEver(configuration: Configuration): MemberId[] {
   const voters = incomingVoters(configuration);
   for (const id of configuration.outgoing ?? []) if (!voters.includes(id)) voters.push(id);
@@ -78,10 +75,7 @@ export function countVoters({ members, outgoing }: Configuration): number {
   return count;
 }
 
-/**
- * Whether both say the same of every member. Copies of an entry share its configuration, except
- * after a restart.
- */
+/** Whether two configurations are equal. Copies of an entry share one object, except after a restart. */
 export function isSameConfiguration(
   one: Configuration | null,
   other: Configuration | null,

@@ -1,7 +1,4 @@
-/**
- * The slow obvious twin of the ring: the checker's model, which places one vnode at a time, in the
- * words of the machine.
- */
+/** The reference model of the ring: the checker's model, converted to the types of the machine. */
 import { placeAnew } from 'seedraft/check';
 import type { KvRelocation, KvRing } from 'seedraft/kv';
 

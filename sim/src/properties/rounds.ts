@@ -1,11 +1,8 @@
-/**
- * The rounds of heartbeats of each leader, and the reads that wait for one. A read without a lease
- * needs the answers of a quorum to a round that began after the read arrived; older answers do not
- * prove that nobody else led by then.
- */
+/** Tracks the heartbeat rounds of each leader, and the reads that wait for one. A read without a lease needs a quorum's answers to a round that began after the read arrived. Older answers do not prove that no other member led by then. */
 import type { MemberId, Term } from 'seedraft/core';
 import type { Holds } from './quorum.ts';
 
+/** One leader in one term. */
 interface Office {
   readonly term: Term;
   /** The latest round, and the step in which it began. */
@@ -19,9 +16,9 @@ interface Office {
   readonly reads: Map<string, number>;
   /** Reads without an answer, with the number of their copies. */
   readonly open: Map<string, number>;
-  /** Those of them that arrived after the first commit of the term, oldest first. */
+  /** The open reads that arrived after the first commit of the term, oldest first. */
   readonly ready: Set<string>;
-  /** It has told a follower to campaign, which overrides all promises. */
+  /** True once it has sent TimeoutNow, which overrides all promises. */
   hasHandedOver: boolean;
 }
 
@@ -40,7 +37,7 @@ export class Rounds {
     office.began = this.#step;
   }
 
-  /** False: it had answered this round before. */
+  /** Records an answer. Returns false if the member had answered this round before. */
   answered(leader: MemberId, term: Term, by: MemberId, round: number): boolean {
     const { answered } = this.#office(leader, term);
     if (round <= (answered[by] ?? 0)) return false;
@@ -81,10 +78,7 @@ export class Rounds {
     ready.delete(read);
   }
 
-  /**
-   * Called after the messages of the step: the read may have begun a round. A request that is
-   * repeated counts from its first copy.
-   */
+  /** Records a read, after the messages of its step, since it may have begun a round. A repeated request counts from its first copy. */
   asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
     const { round, began, reads, open, ready } = this.#office(leader, term);
     open.set(read, (open.get(read) ?? 0) + 1);
@@ -93,9 +87,7 @@ export class Rounds {
     if (hasCommitted) ready.add(read);
   }
 
-  /**
-   * Whether a member has confirmed the leader since the read arrived; null: the read is not known.
-   */
+  /** Returns a test for the members that confirmed the leader since the read arrived, or null for an unknown read. */
   confirming(leader: MemberId, term: Term, read: string): Holds | null {
     const { answered, reads } = this.#office(leader, term);
     const first = reads.get(read);

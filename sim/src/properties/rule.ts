@@ -31,7 +31,7 @@ export interface RuleDefinition {
   /** S1..S29, LIN, L1..L7. Ids never change. */
   readonly id: string;
   readonly name: string;
-  /** One sentence, shown by --help and with every violation. */
+  /** A short statement, shown with every violation. */
   readonly definition: string;
   /** Describes the cases that the `checks` counter counts. */
   readonly antecedent: string;
@@ -80,16 +80,13 @@ export interface Hooks {
    */
   readonly receives?: readonly PeerMessage['type'][];
   onReceive?(step: Step, message: PeerMessage): void;
-  /** Called for every step, so it must cost next to nothing when nothing has changed. */
+  /** Called for every step, so it must be very cheap when nothing has changed. */
   onStep?(step: Step): void;
   /** A write became durable; `shadow.durable` does not contain it yet. */
   onDurable?(shadow: MemberShadow, persist: Persist): void;
-  /**
-   * An own snapshot is durable, and the core learns of it in this step, which the ledger has not
-   * recorded yet.
-   */
+  /** The member's own snapshot is durable. The core learns of it in this step, which the ledger has not recorded yet. */
   onSealed?(shadow: MemberShadow, snapshot: SnapshotMetadata): void;
-  /** Requests enter a member together. */
+  /** Requests enter a member in one batch. */
   onRequests?(shadow: MemberShadow, requests: readonly ClientRequest[]): void;
   onApply?(shadow: MemberShadow, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(shadow: MemberShadow, snapshot: SnapshotMetadata, digest: Digest): void;
@@ -141,10 +138,7 @@ export function seconds(micros: number): string {
   return `${(micros / 1e6).toFixed(3)} s`;
 }
 
-/**
- * For requests that take a while if they are accepted: whether this one was answered in its own
- * step.
- */
+/** Whether the request of this step was answered at once, which for a slow request means refused. */
 export function isRefused({ message, effects }: Step): boolean {
   return effects.replies.some(({ id }) => 'id' in message && id === message.id);
 }

@@ -258,10 +258,7 @@ export class Rulebook implements Observer {
     return step;
   }
 
-  /**
-   * A member learns that its own snapshot is durable from the Compact that its replica sends to the
-   * core. Later ones may repeat it, or a received one.
-   */
+  /** Detects a new snapshot of the member's own from the Compact that the replica sends to the core. A later Compact may repeat it, or name a received snapshot. */
   #seal(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     if (snapshot.id === shadow.snapshotId) return;
     shadow.snapshotId = snapshot.id;
@@ -298,7 +295,7 @@ export class Rulebook implements Observer {
   }
 }
 
-/** Position in MESSAGE_TYPES, without a search for the two types of heartbeats. */
+/** Returns the position in MESSAGE_TYPES, without a search for the two heartbeat types. */
 function numberOf(type: PeerMessage['type']): number {
   if (type === 'AppendEntries') return 0;
   return type === 'AppendEntriesReply' ? 1 : MESSAGE_TYPES.indexOf(type);

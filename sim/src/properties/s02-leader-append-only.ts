@@ -18,7 +18,7 @@ export class LeaderAppendOnly extends Rule implements Hooks {
     id: 'S2',
     name: 'Leader Append-Only',
     definition:
-      'A leader never overwrites or deletes entries in its own log; it appends, in its own term.',
+      'A leader never overwrites or deletes entries in its log, and appends only entries of its own term.',
     antecedent: 'writes of entries by a leader',
     catches: [],
   };

@@ -57,7 +57,7 @@ export class LogMatching extends Rule implements Hooks {
   #compare(shadow: MemberShadow, recorded: Recorded, entry: Entry, prevTerm: Term): void {
     if (recorded.by !== shadow.id) this.checks += 1;
     const isSameEntry = isSame(recorded.entry, entry);
-    // -1: unknown, because the entry lies before the base of a snapshot.
+    // A term of -1 is unknown, because the entry is covered by a snapshot.
     const isAfterSame = prevTerm < 0 || recorded.prevTerm < 0 || prevTerm === recorded.prevTerm;
     if (isSameEntry && isAfterSame) return;
     const where = ref.entry(entry.index, entry.term);

@@ -7,7 +7,7 @@ export class CommitIsDurable extends Rule implements Hooks {
     id: 'S6',
     name: 'Commit is durable on a quorum',
     definition:
-      "When an entry first commits it is durable on a quorum of the committing leader's latest configuration (both halves if joint), and everything before it commits with it.",
+      "When an entry first commits, it is durable on a quorum of the leader's latest configuration (both halves if joint).",
     antecedent: 'first commits in a configuration of more than one voter',
     catches: ['M6', 'M7', 'M8', 'M12', 'M13', 'M21', 'M13-ACK'],
   };

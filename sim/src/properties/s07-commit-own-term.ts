@@ -6,10 +6,10 @@ import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 export class CommitOwnTerm extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S7',
-    name: 'Commit by counting in the own term only',
+    name: 'Leaders commit only their own term',
     definition:
       'A leader advances commitIndex only to an entry of its own current term; earlier entries commit with it.',
-    antecedent: 'commits by a leader while entries of former terms were waiting',
+    antecedent: 'commits by a leader while entries of earlier terms were waiting',
     catches: ['M5'],
   };
 

@@ -1,13 +1,7 @@
 /**
- * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically): within one
- * boot neither decreases, entries are applied one by one, and always purged <= snapshot <= commit
- * <= last and applied <= commit. An own snapshot covers only applied entries. Entries that only
- * left the memory are not purged: the member can still send them from its disk. A member that
- * cannot read its snapshot, or those entries, from a bad disk gives them up and takes another
- * snapshot; until then it must not purge more entries.
+ * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically). Within one boot neither decreases, entries are applied one by one, purged <= snapshot <= commit <= last, and applied <= commit. A member's own snapshot covers only applied entries.
  *
- * A member that forgets a commit applies entries twice, and one that purges entries without a
- * snapshot cannot help a follower any more. Counted: steps in which commitIndex moved.
+ * Entries that only left the memory are not purged, since the member can still send them from its disk. A member that cannot read them or its snapshot from a bad disk discards them and takes another snapshot; until then it must not purge more. Counted: steps in which commitIndex moved.
  */
 
 import type { Compact, Entry, Index, SnapshotMetadata } from 'seedraft/core';
@@ -22,7 +16,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     id: 'S8',
     name: 'Indexes in order',
     definition:
-      'commitIndex and lastApplied never go back, nor does the durable index while the log stays, entries are applied in order, and purged <= snapshot <= applied <= commit <= last. No member counts on entries that it has let its disk delete.',
+      'Commit, applied and durable indexes never decrease, entries are applied in order, and purged <= snapshot <= applied <= commit <= last. No member relies on entries that it has deleted.',
     antecedent: 'steps in which commitIndex moved',
     catches: ['M11', 'M15', 'COMPACT-AHEAD'],
   };
@@ -72,7 +66,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     }
   }
 
-  /** Otherwise committed entries would wait for a write that is long done. */
+  /** The durable index must not decrease, or committed entries would wait for a finished write. */
   #checkDurable({ shadow, raft, effects }: Step): void {
     const before = this.#durable[shadow.id]!;
     const { durableIndex } = raft;
@@ -86,9 +80,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     );
   }
 
-  /**
-   * A member that fails to read entries stops counting on its disk, and sends snapshots instead.
-   */
+  /** Only a member that fails to read entries may stop serving them from its disk. */
   #checkStored({ shadow, member, raft }: Step, { storedFrom, snapshot }: Compact): void {
     if (storedFrom !== 0 || !this.ledger.world.plan.snapshot.storedBytes) return;
     if (member.diskFaults !== 'none' || snapshot.id !== raft.snapshot?.id) return;

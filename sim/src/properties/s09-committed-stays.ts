@@ -1,13 +1,7 @@
 /**
- * S9, committed entries stay: no member ever drops or overwrites a committed entry, neither because
- * of a conflict (5.3) nor by installing a snapshot (Figure 13: matching entries after the snapshot
- * are retained), and snapshots contain only committed entries.
+ * S9, committed entries stay: no member drops or overwrites a committed entry, whether for a conflict (5.3) or for a snapshot (Figure 13), and snapshots contain only committed entries.
  *
- * Rewriting an entry with itself in the same write is allowed, since nothing is lost. So is
- * dropping an entry of whose commit the member cannot know: if it has heard nothing of the term in
- * which the entry was committed, it was not counted for it, and may still obey a leader of an older
- * term that lacks the entry, as S4 allows. Counted: truncations and installations of snapshots at
- * members that hold committed entries.
+ * Two cases are allowed. Rewriting an entry with itself loses nothing. And a member that has not reached the term in which an entry was committed was not counted for it, so it may still obey an older leader that lacks the entry. Counted: truncations and snapshot installations at members that hold committed entries.
  */
 
 import type { Index, Persist } from 'seedraft/core';
@@ -20,7 +14,7 @@ export class CommittedStays extends Rule implements Hooks {
     id: 'S9',
     name: 'Committed entries stay',
     definition:
-      'A member never drops an entry it holds that was committed in a term up to its own, by truncation or by a snapshot, and a snapshot stands for committed entries only.',
+      'A member never drops an entry that was committed in its term or an earlier one, and a snapshot covers only committed entries.',
     antecedent: 'truncations and snapshot installations after something was committed',
     catches: ['M10', 'M15'],
   };
@@ -49,10 +43,7 @@ export class CommittedStays extends Rule implements Hooks {
     );
   }
 
-  /**
-   * The first index from `from` on of whose commit the member knows, or for which it may have been
-   * counted.
-   */
+  /** Returns the first index from `from` on that the member knows to be committed, or may have been counted for. */
   #firstVouchedFor({ shadow, term }: Step, from: Index): Index {
     const { commitTerms, committed } = this.ledger;
     let index = from;

@@ -29,7 +29,7 @@ export class OneDurableVote extends Rule implements Hooks {
     id: 'S10',
     name: 'One vote a term, durable before it is sent',
     definition:
-      "A member's term never goes back and it votes for one candidate a term, across crashes; its term and vote are durable before a message that depends on them leaves.",
+      "A member's term never decreases and it votes once per term, even across crashes. Both are durable before a message depends on them.",
     antecedent: 'votes granted, and restarts with a vote on record',
     catches: ['M1', 'M2', 'M3'],
   };

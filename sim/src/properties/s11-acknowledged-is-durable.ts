@@ -20,7 +20,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     name: 'Acknowledged appends are durable',
     definition:
       "A follower that acknowledges entries up to an index has the leader's entries up to that index on its disk, and keeps them while that leader's term lasts.",
-    antecedent: 'acknowledgements of something new',
+    antecedent: 'acknowledgements of new entries',
     catches: [
       'M7',
       'M8',
@@ -63,11 +63,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     );
   }
 
-  /**
-   * Damage to a write that replaced an entry restores the replaced one, which nobody had
-   * acknowledged to this leader: the former durable log, or the committed entries, then have
-   * another entry there. By log matching, this also applies to all later entries.
-   */
+  /** Whether damage has restored an entry that a later write had replaced. That entry was never acknowledged to this leader: the former durable log, or the committed log, has another one there. By log matching, the same holds for all later entries. */
   #isStale({ former, claimed }: MemberShadow, index: Index): boolean {
     if (former === null) return false;
     const before = former.termAt(index);
@@ -100,7 +96,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
   }
 }
 
-/** -1: inside a snapshot, and so committed, which S9 checks. */
+/** Compares two terms. A term of -1 is inside a snapshot and so committed, which S9 checks. */
 function agree(one: number, other: number): boolean {
   return one === other || one < 0 || other < 0;
 }

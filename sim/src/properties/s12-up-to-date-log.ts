@@ -1,13 +1,7 @@
 /**
- * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least
- * as up-to-date as its own: a later last term, or the same last term and a log at least as long.
+ * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least as up to date as its own, going by the log at the time of the vote.
  *
- * Checked in the step that decides the vote, with the log at that time. Also: a candidate never
- * overstates its log; a member with missing durable entries does not vote at all; and a leader that
- * stays until its successor has won (dissertation 3.10) sends TimeoutNow only to a member that has
- * its whole log, and appends nothing more. Otherwise the successor would be refused, and the
- * cluster would be without a leader for nothing. Counted: RequestVotes from candidates whose log
- * differs from the voter's, and TimeoutNow messages of such leaders.
+ * Also, a candidate never overstates its log, and a member that lacks once-durable entries does not vote. A leader that transfers leadership (dissertation 3.10) sends TimeoutNow only to a member with its whole log, and appends nothing more; otherwise the successor would lose the election. Counted: RequestVotes from candidates whose log differs from the voter's, and transfers.
  */
 
 import type {

@@ -20,7 +20,7 @@ import { isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
-/** When a leader heard from each member, in ms of its own clock. */
+/** When a leader last had contact with each member, in ms of its own clock. */
 interface Ears {
   term: number;
   configurationIndex: number;
@@ -36,7 +36,7 @@ export class NoDisruption extends Rule implements Hooks {
     id: 'S13',
     name: 'PreVote changes nothing; a leader without a majority steps down',
     definition:
-      'PreVote changes no durable state, a leader of an older term resets no election timer, and with CheckQuorum a leader that has not heard from a quorum within two longest election timeouts and a heartbeat no longer leads.',
+      'PreVote changes no durable state, and a stale leader resets no election timer. With CheckQuorum, a leader steps down after two election timeouts and a heartbeat without a quorum.',
     antecedent:
       'PreVotes and messages of older leaders received, and quorum checks by leaders that had not heard from everybody',
     catches: ['M14', 'M28', 'CHECK-QUORUM-OFF', 'STALE-LEADER'],

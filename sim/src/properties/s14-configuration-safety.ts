@@ -21,7 +21,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     id: 'S14',
     name: 'Configuration safety',
     definition:
-      'One uncommitted configuration change at a time, each configuration overlaps its predecessor in every quorum, single-server changes come after a commit in the own term, the latest configuration in the log is in force, and only an operator promotes a member that was demoted for good.',
+      'At most one change is uncommitted, and its quorums overlap those of its predecessor. A single-server change follows a commit in the leader's term. The latest configuration in the log is in force. Only an operator promotes a demoted member.',
     antecedent: 'configuration entries appended by a leader that change who votes',
     catches: ['M19', 'M20', 'M21', 'HALF-FORGOTTEN'],
   };

@@ -1,15 +1,7 @@
 /**
- * S15, only voters count (dissertation 4.2.1, 4.2.2; the store's incarnations): learners, removed
- * members, and a leader that is no longer in its own configuration are never counted for a commit
- * or an election; and an id never answers with another incarnation.
+ * S15, only voters count (dissertation 4.2.1, 4.2.2): learners, removed members, and a leader outside its own configuration are never counted for a commit or an election. S1 and S6 leave a missing quorum to this rule if non-voters would complete it.
  *
- * The first part explains a missing quorum: S1 and S6 leave the case to this rule if counting
- * members without a vote would have given a quorum. The second part tracks votes and
- * acknowledgements that a member with a lost disk sends under its old id, and reports peers that
- * accept them. A removed member may have lost its disk, or gone on to later terms. If its late
- * answers were heard, they could be untrue, or depose a leader that works. Counted: commits and
- * elections in configurations that had members without a vote, and messages of members with
- * amnesia.
+ * Also, an id never answers with another incarnation. The rule tracks the votes and acknowledgements that a member with a lost disk sends under its old id, and reports peers that accept them. Answers of removed members must be ignored too, since they may be false or depose a working leader. Counted: commits and elections beside non-voters, and messages of members with amnesia.
  */
 
 import { memberOf, type PeerMessage } from 'seedraft/core';
@@ -28,7 +20,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     definition:
       'Learners and removed members are never counted towards a commit or an election, answers of a removed member are ignored, and an id never answers under another incarnation.',
     antecedent:
-      'commits and elections with members around that have no vote, and messages of members that lost their disk',
+      'commits and elections beside non-voters, and messages of members that lost their disk',
     catches: ['M22', 'M23', 'M32', 'FOUNDING-LAST', 'M32-REMOVED'],
   };
   readonly receives = [
@@ -94,7 +86,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     );
   }
 
-  /** `isRight`: the voters alone are a quorum. */
+  /** Checks a decision. `isRight` is true if the voters alone are a quorum. */
   #judge(decision: Decision, isRight: boolean, what: () => Text): void {
     const { ledger } = this;
     const { by, configuration } = decision;
@@ -119,7 +111,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
   }
 }
 
-/** Identifies a vote or an acknowledgement; null if the message promises nothing. */
+/** Returns a key for a vote or an acknowledgement, or null if the message promises nothing. */
 function promise(message: PeerMessage): string | null {
   const { type, from, to, term } = message;
   if (type === 'RequestVoteReply') {

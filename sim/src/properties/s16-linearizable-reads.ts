@@ -1,15 +1,7 @@
 /**
- * S16, linearizable reads in true global time (dissertation 6.4): a linearizable read is served
- * from a state that contains every commit acknowledged to any client before the read began.
+ * S16, linearizable reads in true time (dissertation 6.4): a read is served from a state that contains every commit acknowledged to any client before the read was invoked. Only a simulator knows this global order.
  *
- * The order of events is that of true time, which only a simulator knows; a read begins when its
- * client invokes it. The rule applies to both read modes, ReadIndex and lease. While clocks exceed
- * the drift bound of leases (plan/drift.ts), only lease reads are skipped. A lease relies on
- * promises of followers to vote for nobody else. A vote that breaks one is reported even if no read
- * needed it. Without a lease, a quorum must have confirmed the leader since the read arrived, even
- * if nobody else led. A round that no read needs, and a read that waits longer than for its round,
- * only cost time, so no other rule would notice them. Counted: reads served within two longest
- * election timeouts of a change of leader, after something had been acknowledged.
+ * The rule also checks the means, even where no stale read resulted. A lease relies on followers' promises to vote for nobody else; without one, a quorum must have confirmed the leader since the read arrived. Lease reads are skipped while clocks exceed the drift bound (plan/drift.ts). Counted: reads served within two election timeouts of a leader change, after something was acknowledged.
  */
 
 import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from 'seedraft/core';
@@ -58,19 +50,17 @@ export class LinearizableReads extends Rule implements Hooks {
     'InstallSnapshotReply',
   ] as const;
   readonly #rounds = new Rounds();
-  /** In this step a leader has heard an answer to a later round. */
+  /** True if a leader received an answer to a newer round in this step. */
   #isAnswerNews = false;
   /** Reads that a leader has answered in this step. */
   readonly #ended: string[] = [];
   readonly #hasLeases: boolean;
   readonly #recent: Micros;
-  /**
-   * By member: when it last heard the leader of which term, and until when it has promised to vote
-   * for nobody else.
-   */
+  /** By member: the time and term of its last message from a leader. */
   readonly #heard: ({ readonly at: Micros; readonly term: Term } | undefined)[] = [];
   /** By member: the highest round that the leader of its newest term has sent it. */
   readonly #got: { term: Term; round: number }[] = [];
+/** By member: until when it has promised to vote for nobody else. */
   readonly #promisedUntil: Micros[] = [];
   /** By operation: the highest acknowledged index when it was invoked. */
   readonly #floors = new Map<number, Index>();
@@ -92,7 +82,7 @@ export class LinearizableReads extends Rule implements Hooks {
       else if (message.round > got.round) got.round = message.round;
       if (message.type === 'InstallSnapshot') return;
       if (message.from === raft.leader) this.#heard[shadow.id] = { at: this.ledger.now, term };
-      // The answer may also end its office: that of a leader which is removed.
+      // The answer may also end the leadership, if the leader is being removed.
     } else if (shadow.role === 'leader' && 'round' in message) {
       this.#isAnswerNews = this.#rounds.answered(shadow.id, term, message.from, message.round);
     }
@@ -116,10 +106,7 @@ export class LinearizableReads extends Rule implements Hooks {
     }
   }
 
-  /**
-   * A leader counts its rounds anew after a restart, so the number of an older term may be one that
-   * is yet to come.
-   */
+  /** A follower may confirm only rounds of the current term: a restarted leader counts from the beginning, so an old number may still be in its future. */
   #checkEcho({ id }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
     const got = this.#got[id];
     if (round === 0 || (got?.term === term && round <= got.round)) return;
@@ -165,10 +152,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (this.#isAnswerNews && step.role === 'leader') this.#checkDelay(step);
   }
 
-  /**
-   * Whether the read may be answered as it arrives. Where true time says nothing about leases, the
-   * member is believed.
-   */
+  /** Whether a lease allows answering the read at once. In runs where leases cannot be checked, the member is trusted. */
   #isLeased({ message, shadow, term }: Step, read: number): boolean {
     if (message.type !== 'Read' || message.id !== read || message.mode !== 'lease') return false;
     if (this.#rounds.hasHandedOver(shadow.id, term)) return false;
@@ -243,17 +227,14 @@ export class LinearizableReads extends Rule implements Hooks {
   }
 }
 
-/** The name of the read that arrives; null: none does. */
+/** Returns a key for the read that arrives in this step, or null if none does. */
 function readOf(message: Message): string | null {
   if (message.type === 'Read') return `${message.id}`;
   if (message.type !== 'Receive' || message.rpc.type !== 'ReadIndex') return null;
   return `${message.rpc.from}:${message.rpc.id}`;
 }
 
-/**
- * A leader that hands over releases its followers from their promise, and a repair notes a vote for
- * the leader itself.
- */
+/** Whether a vote is exempt from the promise: a transfer releases the followers, and a repair records a vote for the leader itself. */
 function isOrdered(message: Message): boolean {
   if (message.type !== 'Receive') return false;
   const { rpc } = message;

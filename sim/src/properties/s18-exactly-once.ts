@@ -16,7 +16,7 @@ import { put, type SessionOutcome } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
-/** Milliseconds: each leader may add one, since it reads clocks in whole milliseconds. */
+/** Tolerance in ms. Each leader may add one, since it reads clocks in whole milliseconds. */
 const ROUNDING = 100;
 
 export class ExactlyOnce extends Rule implements Hooks {
@@ -24,7 +24,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     id: 'S18',
     name: 'Sessions execute exactly once',
     definition:
-      'Within a session a sequence number is executed at most once, duplicates get the same result, every member agrees on what became of each entry, and the time by which sessions expire does not run ahead.',
+      'A session's command is executed at most once, and its duplicates get the same result. All members agree on the outcome of each entry, and no session expires early.',
     antecedent:
       'duplicates answered from the session table, and commands of expired sessions refused',
     catches: ['M16', 'M17', 'M18', 'EXPIRY-OWN-CLOCK', 'CLOCK-IN-LOG'],
@@ -125,7 +125,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     );
   }
 
-  /** Sequence 0: the session itself expired when the entry at `index` was applied. */
+  /** Checks the expiry of a whole session, which is reported with sequence 0. */
   #onExpiry(shadow: MemberShadow, sessionId: number, index: Index): void {
     const { expired } = this.ledger;
     const known = expired.get(sessionId) ?? index;

@@ -21,7 +21,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     id: 'S19',
     name: 'Snapshot and tail equal full replay',
     definition:
-      'A machine restored from a snapshot is in the state reached by applying every entry up to its lastIncludedIndex, and the snapshot carries the configuration in force there. A backup restores the state that the member had.',
+      'Restoring a snapshot or a backup gives the state and the configuration that applying every entry up to its index gives.',
     antecedent: 'restores at an index that some member had reached entry by entry',
     catches: ['M15', 'M16', 'SNAPSHOT-HALF', 'SESSIONS-CUT', 'STATE-CUT'],
   };
@@ -53,10 +53,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     if (snapshot !== null) this.#checkConfiguration(shadow, snapshot);
   }
 
-  /**
-   * The committed entries tell which configuration was in force, since a member may have it from a
-   * wrong snapshot.
-   */
+  /** Compares with the committed entries, since the member may have its configuration from a wrong snapshot. */
   #checkConfiguration(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     const { lastIncludedIndex, configurationIndex, configuration } = snapshot;
     const inForce = this.ledger.configurationAt(lastIncludedIndex);
@@ -67,8 +64,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
         msg`${has} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
       );
     }
-    // Members know different incarnations of each other in the configuration that they were founded
-    // with.
+    // In the bootstrap configuration, members know different incarnations of each other.
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;
     throw this.violation(

@@ -4,7 +4,7 @@
  *
  * The digest covers all replicated state, so any non-determinism (iteration order, a local clock, a
  * floating-point result) shows at the first entry where it matters, and so does a restart whose
- * replay gives another state. Half of the members have watchers, which must hear the same changes
+ * replay gives another state. Half of the members have watchers, which must receive the same changes
  * and change nothing. Counted: entries applied whose resulting state is known from another member.
  */
 
@@ -17,7 +17,7 @@ import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
 
-/** What clients of the key-value store change. */
+/** The namespaces that clients of the key-value store write to. */
 const WATCHED = ['default', 'any'];
 
 export class EqualStates extends Rule implements Hooks {
@@ -25,14 +25,14 @@ export class EqualStates extends Rule implements Hooks {
     id: 'S20',
     name: 'Equal states at equal applied index',
     definition:
-      'Members that have applied up to the same index hold the same machine, sessions and cluster time, and have told watchers the same.',
+      'Members that have applied the same index have the same state, sessions and cluster time, and have sent watchers the same changes.',
     antecedent: 'entries applied whose resulting state is known from another member',
     catches: ['M16', 'M33', 'OWN-CLOCK'],
   };
 
-  /** By index, as the first member told them. */
+  /** The changes by index, as the first member reported them. */
   readonly #changes: (readonly KvChange[] | undefined)[] = [];
-  /** What the present entry of a member has changed. */
+  /** By member: the changes of the entry that it is applying. */
   readonly #news = new Map<MemberShadow, KvChange[]>();
 
   onBoot(shadow: MemberShadow): void {

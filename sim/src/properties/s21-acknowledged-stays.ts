@@ -21,7 +21,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     id: 'S21',
     name: 'Acknowledged writes stay',
     definition:
-      'A write acknowledged to a client is committed at the acknowledged index, and at the end it is durable on a quorum, on a disk that is left, and no quorum could go on without it.',
+      'An acknowledged write is committed at the acknowledged index. At the end of the run it is still durable, and no quorum could elect a leader without it.',
     antecedent: 'writes acknowledged to clients',
     catches: ['M1', 'M4', 'M5', 'M7', 'M8', 'M15', 'FORWARD-OLDEST'],
   };

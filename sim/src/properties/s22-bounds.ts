@@ -29,13 +29,13 @@ import type { MemberShadow } from './shadow.ts';
 interface Window {
   term: Term;
   readonly ends: Index[];
-  /** Last index of the snapshot that was sent last; 0: entries were sent since. */
+  /** Last index of the snapshot that was sent last, or 0 if entries were sent since. */
   snapshot: Index;
   /** The highest match that the follower reported, since answers may overtake each other. */
   match: Index;
 }
 
-/** Commands of a few clients may wait, in addition to messages between members. */
+/** Held messages that are always allowed, for the commands of a few clients. */
 const HELD_BY_CHANCE = 32;
 /** Number of message types that may wait for one write, for each peer. */
 const HELD_FOR_A_PEER = 8;
@@ -62,15 +62,12 @@ export class Bounds extends Rule implements Hooks {
   /** By leader, then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
-  /**
-   * By member: bytes appended since its log last became shorter; -Infinity: it has asked for a
-   * snapshot since.
-   */
+  /** By member: bytes appended since its log last became shorter, or -Infinity once it has asked for a snapshot. */
   readonly #grown: number[] = [];
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
     this.#grown[id] = 0;
-    // A disk that was damaged or set back no longer has what its member said.
+    // A damaged or rolled-back disk no longer has what its member acknowledged.
     if (forgotten === 0 && repairUntil === 0) return;
     for (const followers of this.#windows) {
       const window = followers?.[id];
@@ -166,7 +163,7 @@ export class Bounds extends Rule implements Hooks {
     while (window.ends.length > 0 && window.ends[0]! <= message.matchIndex) {
       window.ends.shift();
     }
-    // A member that may not acknowledge entries says in its refusal which ones it has.
+    // A member under repair may not acknowledge, and reports its entries in a refusal.
     const holds = !message.success && message.conflictIndex >= message.rejectedIndex;
     const match = holds ? message.conflictIndex : message.matchIndex;
     window.match = Math.max(window.match, match);
@@ -178,7 +175,7 @@ export class Bounds extends Rule implements Hooks {
   onEnd(): void {
     for (const { id, raft } of this.ledger.world.members) {
       for (const [list, items] of Object.entries(raft?.state() ?? {})) {
-        // Answered proposals leave their list many at a time.
+        // Answered proposals are removed in batches.
         if (!Array.isArray(items) || items.length <= BOUNDS.listItems || list === 'proposals')
           continue;
         // A disk may still be stalled.
@@ -253,7 +250,7 @@ export class Bounds extends Rule implements Hooks {
   }
 }
 
-/** The core leaves it to the replica to fill in entries from the disk. */
+/** Whether a message has entries, or will get them from the replica's disk. */
 function hasEntries(message: PeerMessage): boolean {
   if (message.type !== 'AppendEntries') return false;
   return message.entries.length > 0 || message.stored === true;

@@ -58,7 +58,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
   /** Forwarded requests, by sender and id. */
   readonly #appended = new Set<string>();
   readonly #rejected = new Set<string>();
-  /** Open reads with their start by the member's own clock, the oldest first. By boot. */
+  /** By boot: the open reads with their start on the member's clock, oldest first. */
   readonly #reads = new WeakMap<Raft, Map<number, number>>();
   readonly #patience: number;
 
@@ -105,12 +105,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  /**
-   * The former leader goes on without writes until it hears of a refusal, and tries no other
-   * member.
-   */
+  /** Checks a refusal to take over. The old leader accepts no writes until it receives one, and tries no other member. */
   #checkRefusal({ shadow, raft, message, member, term }: Step, { to, reason }: TimeoutNowReply) {
-    // One that waited for a write was true when it was decided.
+    // A refusal that waited for a write was true when it was decided.
     if (message.type !== 'Receive' || message.rpc.type !== 'TimeoutNow') return;
     const holds: Partial<Record<RefusalCode, boolean>> = {
       NOT_VOTER: !raft.status().isElectable,

@@ -1,16 +1,9 @@
 /**
- * S24, what has expired goes (dissertation 6.3): cluster time advances only by entries, so a leader
- * without clients must write one when a session is due. Otherwise the lock of a dead client would
- * stay taken until somebody else writes.
+ * S24, expired sessions are removed (dissertation 6.3). Cluster time advances only by entries, so an idle leader must write one when a session is due. Otherwise a dead client's lock would stay taken until another client writes.
  *
- * The deadlines are computed from the entries. The rule waits until the leader has had nothing in
- * its log that could end the session, on its own clock for as long as the session had left, and
- * then for a longest election timeout. A leader may be unable to write: its disk is faulty, its log
- * full, or it hands over. It then refuses all commands, and the rule waits anew.
+ * Deadlines are computed from the entries. The rule waits until the leader has been idle, on its own clock, for the session's remaining time plus an election timeout. It starts again whenever the leader cannot write: its disk is faulty, its log is full, or it is handing over.
  *
- * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A
- * change of leader loses at most the second that the manual allows, and the time without a leader.
- * Counted: entries that were written only to advance the time.
+ * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A leader change loses at most the second that the manual allows, plus the time without a leader. Counted: entries written only to advance the time.
  */
 
 import type { Entry, Raft, Reply } from 'seedraft/core';
@@ -23,19 +16,19 @@ import type { MemberShadow } from './shadow.ts';
 
 interface Lifetime {
   readonly timeout: number;
-  /** Of cluster time, ms. */
+  /** In ms of cluster time. */
   deadline: number;
 }
 
 /** What a change of leader may add to a ttl, ms (docs/key-value.md, Expiry). */
 const LOST_AT_CHANGE = 1000;
 
-/** A leader whose log has no entry that is not applied. */
+/** A period in which a leader has applied its whole log and writes nothing. */
 interface Silence {
   readonly raft: Raft;
   readonly term: number;
   readonly index: number;
-  /** On its own clock. */
+  /** The start, on the leader's clock. */
   readonly since: number;
   /** The last Tick. A leader has one with every heartbeat, unless its clock jumps. */
   ticked: number;
@@ -44,9 +37,9 @@ interface Silence {
 export class ExpiredGoes extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S24',
-    name: 'What has expired goes',
+    name: 'Expired sessions are removed',
     definition:
-      'A leader ends a session that has expired within a longest election timeout, even if no client writes. Cluster time falls behind true time only by the drift bound, and while a key has a ttl, at a change of leader by one second and the time in which no leader could write.',
+      'A leader removes an expired session within an election timeout, even if no client writes. Cluster time lags only by clock drift, and at a leader change by one second plus the time without a leader.',
     antecedent: 'entries that leaders wrote only because something expired',
     catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART'],
   };
@@ -54,7 +47,7 @@ export class ExpiredGoes extends Rule implements Hooks {
   #applied = 0;
   readonly #silences: (Silence | undefined)[] = [];
   readonly #patience: number;
-  /** The last command, and the longest silence of a leader after it while a key had a ttl. */
+  /** The last command, and the longest idle period of a leader after it while a key had a ttl. */
   #last = { index: 0, time: 0, silence: 0 };
   /**
    * The command of the latest term at which cluster time was furthest ahead of the slowest clock.
@@ -151,7 +144,7 @@ export class ExpiredGoes extends Rule implements Hooks {
   #judge({ shadow, member, raft }: Step, silence: Silence, now: number): void {
     const time = member.replica!.clusterTime + now - silence.since;
     for (const [id, { deadline }] of this.#sessions) {
-      // A leader that was cut off and deposed does not know of it.
+      // A deposed leader that was cut off does not know this session.
       if (id > silence.index) continue;
       if (time <= deadline + this.#patience || raft.status().transferringTo !== 0) continue;
       throw this.violation(

@@ -1,11 +1,7 @@
 /**
- * S25, work makes progress: a leader does not send a follower the same entries or the same part of
- * a snapshot again and again. It repeats them after a loss, which it notices at a heartbeat or
- * after an election timeout. Also, a follower does not answer an AppendEntries before its entries
- * are durable, unless that confirms a new round.
+ * S25, work makes progress: the part that concerns replication. The other checks of S25 sit beside the code that they observe; violations/checks.ts lists them all.
  *
- * Otherwise two members keep their disks and the network busy for ever, and only a bill shows it.
- * Counted: snapshots that were begun.
+ * A leader repeats entries or parts of a snapshot only after a loss, which it notices at a heartbeat or an election timeout. Without this rule, two members could keep their disks and the network busy for ever and lose nothing. Counted: snapshot transfers that began.
  */
 
 import type { AppendEntriesReply, Index, MemberId, PeerMessage } from 'seedraft/core';
@@ -22,7 +18,7 @@ import type { MemberShadow } from './shadow.ts';
 interface Sending {
   readonly index: Index;
   readonly since: Micros;
-  /** How often it went back to what it had sent already. */
+  /** How often it repeated what it had already sent. */
   times: number;
   /** Offset of the last chunk of a snapshot. */
   offset: number;
@@ -38,7 +34,7 @@ export class NoIdleWork extends Rule implements Hooks {
   };
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntries'] as const;
-  /** By member: its last answer about a round alone, in this boot. */
+  /** By member: its last answer in this boot that confirmed only a round. */
   readonly #rounds: (AppendEntriesReply | undefined)[] = [];
   readonly #entries: Sendings;
   readonly #snapshots: Sendings;

@@ -1,5 +1,5 @@
 /**
- * S26, elections are neither forced nor held up (section 5.2; dissertation 4.2.3 and 9.6). The
+ * S26, elections are neither forced nor delayed (section 5.2; dissertation 4.2.3 and 9.6). The
  * other rules allow a cluster that elects leaders too often or too late, which its users notice as
  * pauses.
  *
@@ -26,30 +26,30 @@ import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './r
 import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
 
-/** A member in one boot. */
+/** The election state of a member in one boot. */
 interface Elector {
   readonly config: RaftConfig;
   /** Earlier boots may have promised to vote for nobody until then. */
   readonly boundUntil: number;
-  /** The latest time that it was told, since a clock may go back. */
+  /** The highest clock reading so far, since a clock may go back. */
   now: number;
-  /** When it last heard its leader, and whether it was told since that the leader is gone. */
+  /** When its leader last contacted it, and whether that leader was reported down since. */
   heardAt: number;
   isAlarmed: boolean;
   /** Whether any of its configurations gave another voter a higher priority. */
   isOutranked: boolean;
   /** The configuration that `isOutranked` has seen last. */
   ranked: Configuration | null;
-  /** Who granted it a vote or a pre-vote in its present attempt. */
+  /** The members that granted it a vote or a pre-vote in its current attempt. */
   granted: MemberId[];
-  /** It was asked to hand over, and has not yet told its successor to campaign. */
+  /** True from a transfer request until it sends TimeoutNow. */
   isHandingOver: boolean;
 }
 
 export class FairElections extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S26',
-    name: 'Elections are neither forced nor held up',
+    name: 'Elections are neither forced nor delayed',
     definition:
       'A follower waits at least an election timeout for its leader. Only a voter with a complete log campaigns, and with PreVote only if a quorum would elect it. No member votes while it is bound to a leader.',
     antecedent: 'requests for a vote or a pre-vote received',
@@ -92,9 +92,7 @@ export class FairElections extends Rule implements Hooks {
     }
   }
 
-  /**
-   * A voter of any configuration that may be the committed one may be needed (dissertation 4.2.2).
-   */
+  /** Checks that the member may campaign. It may if it votes in any configuration that could be the committed one (dissertation 4.2.2). */
   #checkRight({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
       throw this.violation(msg`${shadow} starts an election, although its log must be repaired`);
@@ -208,7 +206,7 @@ export class FairElections extends Rule implements Hooks {
       if (isBound && !isAlarmed) {
         throw this.violation(msg`${shadow} grants ${what()}, although it is bound to a leader`);
       }
-      // Other rules judge real votes. A leader may append in any step, after it has answered.
+      // Other rules check real votes. A leader may append in any step, after it has answered.
       if (rpc.type === 'RequestVote' || step.effects.persist !== null || mayGrant(step, rpc))
         return;
       throw this.violation(msg`${shadow} grants ${what()}, although it could not grant the vote`);
@@ -223,10 +221,7 @@ function hasQuorum({ shadow, raft }: Step, { granted }: Elector): boolean {
   return isQuorum(raft.configuration, (id) => id === shadow.id || granted.includes(id));
 }
 
-/**
- * Whether the request was granted; null: the answer waits for a write, or the vote was given
- * before.
- */
+/** Whether the request was granted. Returns null if the answer waits for a write, or the vote was given before. */
 function answerTo(
   { shadow, effects, term, vote }: Step,
   rpc: RequestVote | PreVote,

@@ -1,8 +1,4 @@
-/**
- * S27, reasons hold: a refusal of the core names a cause that is there, and its events tell what
- * has happened. Clients decide by the cause whether to wait or to ask elsewhere, and the events
- * become logs, metrics and back-pressure. Counted: refusals.
- */
+/** S27, reasons hold: a refusal of the core names a true cause, and its events report what happened. Clients use the cause to decide whether to wait or to ask elsewhere, and the events become logs, metrics and back-pressure. Counted: refusals. */
 
 import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
 import { msg, ref } from '../violations/text.ts';
@@ -11,7 +7,7 @@ import type { MemberShadow } from './shadow.ts';
 
 type Refused = Extract<Reply['result'], { outcome: 'rejected' }>;
 
-/** These carry the refusals of another member. */
+/** Messages that carry the refusal of another member. */
 const RELAYED: ReadonlySet<string> = new Set([
   'ForwardProposalReply',
   'ReadIndexReply',
@@ -73,7 +69,7 @@ export class ReasonsHold extends Rule implements Hooks {
       case 'NOT_LEADER':
         return step.role !== 'leader' && (type === 'ReadReply' || raft.leader !== 0);
       case 'NO_LEADER':
-        // A read that has waited in vain gets the same answer.
+        // A read that timed out gets the same answer.
         return (
           raft.leader === 0 ||
           (type === 'ReadReply' && (message.type !== 'Read' || message.id !== id))

@@ -1,9 +1,4 @@
-/**
- * S28, the key-value store answers like its twin. Members that make the same mistake agree with
- * each other, and the models of linearizability know only a few commands. So where clients send any
- * command or watch, the log is also applied to a slow and obvious store. Counted: commands that
- * were compared.
- */
+/** S28, the key-value store matches a reference model. Members with the same bug agree with each other, and the linearizability models know only a few commands. So where clients send arbitrary commands or watch, the log is also applied to the model (kv-twin.ts). Counted: commands compared. */
 
 import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
@@ -16,7 +11,7 @@ import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
 import { anyWatch, brief, mistakeOfWatch } from './watch-oracle.ts';
 
-/** A watch within a member's process, with what it has heard of the present entry. */
+/** A watch inside a member's process, with the events of the current entry. */
 interface LocalWatch {
   readonly query: KvWatch;
   readonly index: Index;
@@ -30,10 +25,10 @@ const MAX_WATCHES = 6;
 export class StoreFollowsTwin extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S28',
-    name: 'The store answers like its twin',
+    name: 'The store matches its model',
     definition:
-      'The built-in key-value store answers every command, as a slow and obvious store does, and a watch hears every change after its index.',
-    antecedent: 'commands compared with the twin, in workloads with any command',
+      'The key-value store answers every command as a simple reference model does, and a watch receives every change after its index.',
+    antecedent: 'commands compared with the model, in workloads with arbitrary commands',
     catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD'],
   };
   readonly #twin = new Twin();
@@ -41,12 +36,12 @@ export class StoreFollowsTwin extends Rule implements Hooks {
   readonly #watches = new Map<MemberShadow, Set<LocalWatch>>();
   #begun = 0;
 
-  /** The others must work without watchers. */
+  /** Only odd members get watches, so that the others are tested without any. */
   onBoot(shadow: MemberShadow): void {
     if (this.#judges(shadow) && shadow.id % 2 === 1) this.#watches.set(shadow, new Set());
   }
 
-  /** This step also follows when an entry has begun, and waits for its rows. */
+  /** Starts watches after each Applied, which also occurs while an entry waits for its rows. */
   onStep({ message, shadow, raft }: Step): void {
     if (message.type !== 'Applied') return;
     const watches = this.#watches.get(shadow);

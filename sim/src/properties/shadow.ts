@@ -1,10 +1,4 @@
-/**
- * The shadow of a member, which the ledger keeps beside the real one: the state that the member
- * claims (from its steps), and the state that is really durable (from completions of the disk,
- * whether or not the member has been told). Damage to a disk never changes the durable shadow. When
- * a disk is wiped, the old shadow is kept as `former`, because acknowledgements before the loss
- * were valid.
- */
+/** The shadow of a member, which the ledger keeps beside the real one. It has the state that the member claims (from its steps), and the state that is really durable (from completions of the disk, whether or not the member was notified). Damage never changes the durable shadow. After a wipe the old one is kept as `former`, because earlier acknowledgements were valid. */
 import type {
   Configuration,
   Entry,
@@ -17,7 +11,7 @@ import type {
 } from 'seedraft/core';
 import type { MemberView } from '../plan/observer.ts';
 
-/** The terms of a log by index. Everything up to `base` lies in a snapshot. */
+/** The terms of a log by index. A snapshot covers everything up to `base`. */
 export class LogShadow {
   base: Index = 0;
   baseTerm: Term = 0;
@@ -32,7 +26,7 @@ export class LogShadow {
     return length === 0 ? this.baseTerm : this.terms[length - 1]!;
   }
 
-  /** -1 if unknown: before the base, or beyond the end. */
+  /** Returns the term at an index, or -1 before the base and beyond the end. */
   termAt(index: Index): Term {
     if (index === this.base) return this.baseTerm;
     const term = this.terms[index - this.base - 1];
@@ -44,10 +38,7 @@ export class LogShadow {
     if (length < this.terms.length) this.terms.length = length;
   }
 
-  /**
-   * Appends at lastIndex + 1. At or before lastIndex, keeps an equal entry, and truncates from a
-   * different one on. False: a gap.
-   */
+  /** Writes an entry. An equal entry is kept, and a different one truncates the log from there. Returns false if the write would leave a gap. */
   write(index: Index, term: Term): boolean {
     if (index === this.lastIndex + 1) {
       this.terms.push(term);
@@ -71,7 +62,7 @@ export class LogShadow {
     for (const term of other.terms) this.terms.push(term);
   }
 
-  /** Applies a write as a store does (see `Persist`). False: it would leave a gap. */
+  /** Applies a write as a store does (see `Persist`). Returns false if it would leave a gap. */
   absorb(persist: Persist): boolean {
     const { snapshot, truncateFrom, entries } = persist;
     if (snapshot !== null) this.reset(snapshot.lastIncludedIndex, snapshot.lastIncludedTerm);
@@ -84,7 +75,7 @@ export class LogShadow {
   }
 }
 
-/** The first index whose entry `log` would lose through the write; Infinity: none. */
+/** Returns the first index that the write removes from `log`, or Infinity if it removes none. */
 export function firstLost(log: LogShadow, persist: Persist): Index {
   const { snapshot, truncateFrom, entries } = persist;
   const last = log.lastIndex;
@@ -150,7 +141,7 @@ export class ConfigurationStack {
     }
   }
 
-  /** Newest first, while `index` is above `after`. */
+  /** Yields the configurations above index `after`, newest first. */
   *above(after: Index): Generator<ConfigurationAt> {
     for (let i = this.stack.length - 1; i >= 0; i -= 1) {
       const candidate = this.stack[i]!;
@@ -173,9 +164,9 @@ export class MemberShadow {
   readonly view: MemberView;
   boots = 0;
   up = false;
-  /** The incarnation of its first boot, or of the last one before it was founded. */
+  /** The incarnation of its first boot, or of the last one before its bootstrap. */
   incarnation = '';
-  /** Whether it was ever allowed to make a promise. */
+  /** True once it has bootstrapped, and so may make promises. */
   founded = false;
   /** Its disk was lost, so it may never answer again with this id. */
   wiped = false;
@@ -189,10 +180,7 @@ export class MemberShadow {
   readonly durable = new LogShadow();
   durableTerm: Term = 0;
   durableVote: MemberId = 0;
-  /**
-   * Durable writes of which the member has not been told, oldest first; `told` is the durable state
-   * without them. Used only in runs with real bytes (`plan.bytes`).
-   */
+  /** Durable writes that the member has not been notified of, oldest first. `told` is the durable state without them. Used only in runs with real bytes (`plan.bytes`). */
   readonly unheard: Persist[] = [];
   readonly told = new LogShadow();
   toldTerm: Term = 0;
@@ -209,17 +197,11 @@ export class MemberShadow {
    * acknowledge entries before they are restored.
    */
   repairUntil: Index = 0;
-  /**
-   * The disk was set back, and the member has not yet recorded that entries up to here are missing;
-   * 0: it has, or none are.
-   */
+  /** After a rollback of the disk: the last lost index, until the member has recorded the loss. Otherwise 0. */
   forgotten: Index = 0;
   /** The snapshot that it took, received or started with last. */
   snapshotId = '';
-  /**
-   * Of the writes in progress at its latest crash: how many recovery found, and how many it did
-   * not.
-   */
+  /** How many of the writes in progress at its latest crash were kept, and how many were lost. */
   kept = 0;
   lost = 0;
 
@@ -243,14 +225,14 @@ export class MemberShadow {
     this.view = view;
   }
 
-  /** The member is told that its next write is durable. */
+  /** Records that the member was notified of its next durable write. */
   hear(persist: Persist): void {
     this.told.absorb(persist);
     this.toldTerm = persist.hardState.term;
     this.toldVote = persist.hardState.votedFor;
   }
 
-  /** The member starts from the whole durable state. */
+  /** Records that the member knows the whole durable state, as it does at a boot. */
   hearAll(): void {
     this.told.copyFrom(this.durable);
     this.toldTerm = this.durableTerm;

@@ -1,8 +1,4 @@
-/**
- * The `sometimes` points: rare situations that a campaign must have produced, since it would
- * otherwise prove nothing (the check is in ../vacuity.ts). Each point counts how often its
- * situation occurred. Points never fail a run.
- */
+/** The `sometimes` points: rare situations that a campaign must reach to prove anything (see run/vacuity.ts). Each point counts how often its situation occurred, and never fails a run. */
 
 import type { Entry, Index, MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
 import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
@@ -14,7 +10,7 @@ import type { Hooks, Step } from './rule.ts';
 import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
 
-/** Descriptions of all points. */
+/** The names of all points. They are keys in JSON output, so they never change. */
 export const SOMETIMES = [
   'a leader changed while a joint configuration was in force',
   'a leader changed while a configuration was uncommitted',

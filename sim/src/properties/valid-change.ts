@@ -1,13 +1,7 @@
-/**
- * Which changes of members are valid (dissertation 4.1, 4.3), and what comes of them, decided
- * without the code of the core.
- */
+/** Decides which membership changes are valid (dissertation 4.1, 4.3) and what they result in, without the code of the core. */
 import type { ChangeMembership, Configuration, Member, MemberId } from 'seedraft/core';
 
-/**
- * The roles of the members that stay; null: the change is impossible. `configuration` must not be
- * joint.
- */
+/** Returns the roles of the members that stay, or null if the change is invalid. The configuration must not be joint. */
 export function rolesAfter(
   { members, highestId }: Configuration,
   { changes, mode }: ChangeMembership,
@@ -26,11 +20,11 @@ export function rolesAfter(
     } else if (change.type === 'update') {
       const { incarnation } = change.member;
       if (role !== change.member.role) return null;
-      // An id stays with the data directory that first bore it.
+      // An id stays bound to its first data directory.
       if (![undefined, '', incarnation].includes(directories.get(id))) return null;
     } else if (change.type === 'remove') {
       if (!roles.delete(id)) return null;
-      // A voter of the old half must go on to receive entries until the change is over.
+      // A voter of the old half must keep receiving entries until the change is over.
       if (mode !== 'single' && role === 'learner' && before.includes(id)) return null;
     } else {
       const isPromotion = change.type === 'promote';

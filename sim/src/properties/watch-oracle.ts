@@ -1,11 +1,11 @@
-/** What a watch of the key-value store must hear of the changes that the twin has made. */
+/** Computes the events that a watch must receive from the changes of the reference model. */
 import type { KvChange, KvWatch, WatchOptions } from 'seedraft/kv';
 import { isEqual } from './s18-exactly-once.ts';
 
-/** A change with all that any watch may hear of it. */
+/** A change with every field that a watch can ask for. */
 export type Change = Omit<KvChange, 'ring'>;
 
-/** The changes of each entry; undefined where the twin has not followed the log. */
+/** The changes of each entry, or undefined where the model has not followed the log. */
 export type ChangesByIndex = readonly (readonly Change[] | undefined)[];
 
 /** Namespaces and prefixes: all keys of the clients, some, one, and none. */
@@ -30,7 +30,7 @@ const OPTIONS: readonly (readonly [WatchOptions?])[] = [
   [{ previous: false, conflicts: false }],
 ];
 
-/** Consecutive numbers give all valid watches in turn. */
+/** Returns a valid watch. Consecutive numbers cycle through all of them. */
 export function anyWatch(number: number): KvWatch {
   return [
     'watch',
@@ -39,7 +39,7 @@ export function anyWatch(number: number): KvWatch {
   ];
 }
 
-/** Describes how the events of one entry differ from its changes; null: they do not. */
+/** Describes how the events of one entry differ from its changes. Returns null if they match. */
 export function mistakeOfWatch(
   [, namespace, prefix, options = {}]: KvWatch,
   events: readonly KvChange[],
@@ -61,7 +61,7 @@ export function mistakeOfWatch(
     : `hears ${brief(heard)}, but must hear ${brief(expected)}`;
 }
 
-/** Keys that expire together do so in any order, before all other changes of the entry. */
+/** Sorts the expiries, which come first in an entry and in any order. */
 function inOrder(changes: readonly Change[]): readonly Change[] {
   const other = changes.findIndex(({ kind }) => kind !== 'expire');
   const expired = changes.slice(0, other < 0 ? undefined : other);

@@ -1,7 +1,4 @@
-/**
- * Backups: an operator copies the state of a member, piece by piece, while it works. The copy,
- * restored elsewhere, must have the digest that the member told before (S19).
- */
+/** An operator's backup: copies the state of a running member piece by piece. Restored elsewhere, the copy must have the digest that the member reported (S19). */
 
 import { hexOf } from 'seedraft/codec';
 import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
@@ -17,7 +14,7 @@ export class Backup {
   readonly #member: SimMember;
   readonly #boots: number;
   readonly #createMachine: () => StateMachine;
-  /** Until the operator reads the next piece. */
+  /** Delay until the operator reads the next piece. */
   readonly #pause: Micros;
   readonly #pieces: Uint8Array[] = [];
 

@@ -1,15 +1,12 @@
-/**
- * What is wrong with a member's disk at this moment. Rules excuse a member only for that, so each
- * excuse ends with its reason (docs/faults-and-rules.md, Exceptions).
- */
+/** Tracks what is wrong with a member's disk right now. Rules are suspended for a member only while the cause lasts (docs/faults-and-rules.md, Exceptions). */
 import type { MemberView } from '../plan/observer.ts';
 
 export class DiskFaults {
   /** Stored bytes are wrong or missing, and no recovery has seen them yet. */
   #isDamaged = false;
-  /** The member has heard of a failure other than a full disk. */
+  /** True once the member was notified of a failure other than a full disk. */
   #hasFailed = false;
-  /** What a full disk has refused, and not accepted since. */
+  /** The writes that a full disk has refused, and not accepted since. */
   readonly #refused = new Set<'log' | 'rows'>();
 
   get current(): MemberView['diskFaults'] {
@@ -17,7 +14,7 @@ export class DiskFaults {
     return this.#isDamaged ? 'damaged' : 'none';
   }
 
-  /** A full disk is no reason to stop. */
+  /** Whether the member may stop. A full disk is no reason to. */
   get excusesStop(): boolean {
     return this.#isDamaged || this.#hasFailed;
   }
@@ -26,7 +23,7 @@ export class DiskFaults {
     this.#isDamaged = true;
   }
 
-  /** The member hears that an operation has failed. `what`: it will repeat this write. */
+  /** Records a failure that the member is notified of. `what` is the write that it will retry. */
   failed(code: string, what?: 'log' | 'rows'): void {
     if (code !== 'NO_SPACE') this.#hasFailed = true;
     else if (what !== undefined) this.#refused.add(what);
@@ -36,7 +33,7 @@ export class DiskFaults {
     if (this.#refused.size > 0) this.#refused.delete(what);
   }
 
-  /** Recovery has found all damage, and the new process has heard of no failure. */
+  /** Clears all faults: recovery has found all damage, and the new process has seen no failure. */
   recovered(): void {
     this.#isDamaged = false;
     this.#hasFailed = false;

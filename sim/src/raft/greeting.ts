@@ -1,8 +1,4 @@
-/**
- * The frames with which a member begins its connections. The simulated network knows who sends a
- * message, so it needs none of them; in runs with bytes each member tries at its start whether
- * others could read its own.
- */
+/** Exercises the handshake frames. The simulated network knows who sends a message, so it needs none; in runs with bytes each member instead checks at boot that its own frames can be decoded. */
 
 import type { MemberId } from 'seedraft/core';
 import { type About, HIGHEST_LEVEL } from 'seedraft/replica';

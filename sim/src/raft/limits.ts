@@ -1,7 +1,4 @@
-/**
- * The limits of a member for its clients. They hold (S22), and a request is refused for a limit
- * only if that is reached (S27).
- */
+/** Checks a member's limits for clients: they hold (S22), and a request is refused for a limit only if that is reached (S27). */
 
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
@@ -14,22 +11,22 @@ import type { SimMember } from './member.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
 
-/** The commands that the manual allows at the limit of the state, as far as clients delete. */
+/** The clients' commands that the manual allows even when the state is at its limit. */
 const DELETIONS: readonly unknown[] = ['delete', 'deleteMany', 'flush'];
 
 interface Arrival {
-  /** Open requests, with this one. */
+  /** The number of open requests, including this one. */
   readonly open: number;
   readonly stateBytes: number;
   /** The names of its commands. */
   readonly names: readonly unknown[];
 }
 
-/** One for each boot. */
+/** Checks one member in one boot. */
 export class Limits {
   readonly #member: SimMember;
   readonly #limits: ReturnType<typeof memberLimits>;
-  /** Null: no limit can be reached. */
+  /** The state at the arrival of each open request. Null if the plan sets no limits. */
   readonly #arrivals: Map<number, Arrival> | null;
 
   constructor(member: SimMember, plan: Plan) {
@@ -44,7 +41,7 @@ export class Limits {
     this.#arrivals.set(requestId, { open, stateBytes, names: namesIn(request) });
   }
 
-  /** `open`: requests without an answer, with this one. */
+  /** Checks a reply. `open` is the number of unanswered requests, including this one. */
   answered(requestId: number, reply: ClientReply, open: number): void {
     const arrival = this.#arrivals?.get(requestId);
     if (arrival === undefined) return;

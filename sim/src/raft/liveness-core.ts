@@ -1,9 +1,4 @@
-/**
- * Selects the core of the liveness phase (liveness.ts): randomly drawn members that have a quorum
- * of every configuration that may be in force. There are two cases in which nothing can be
- * demanded: damage that the atlas knows of, and a bootstrap that a lost disk prevents. Invariant:
- * everything that was committed is on a disk of the core.
- */
+/** Selects the core of the liveness phase (liveness.ts): random members that have a quorum of every configuration that may be in force. Everything that was committed must be on a disk of the core. Liveness cannot be demanded in two cases: damage that the atlas knows of, and a bootstrap that a lost disk prevents. */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
@@ -18,11 +13,7 @@ import { Violation } from '../violations/violation.ts';
 export interface CoreWorld extends RaftFaultWorld {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
   readonly draw: Draw;
-  /**
-   * Starts a member of the core: restarts it from its disk if it is down, resumes it if it is
-   * paused, and does nothing if it is up. False: its disk is damaged beyond repair or was wiped, so
-   * it cannot return under this id.
-   */
+  /** Restarts a member of the core if it is down, or resumes it if it is paused. Returns false if its disk is wiped or beyond repair, so that it cannot return under this id. */
   revive(id: MemberId): boolean;
   /**
    * Messages between members that the receiver has not processed: on the links, or waiting for a
@@ -31,7 +22,7 @@ export interface CoreWorld extends RaftFaultWorld {
   messagesUnderWay(): Iterable<MemberMessage>;
 }
 
-/** Liveness cannot be demanded, for a reason in the state before the phase. */
+/** Thrown if the state before the phase makes liveness impossible. The run is then inconclusive. */
 export class Excuse extends Error {}
 
 /**
@@ -74,8 +65,7 @@ class CorePicker {
     }
     const lacking = missing();
     if (lacking !== undefined) this.#excuse(lacking);
-    // Adds some more members, to test catching up and larger cores too; but not to a core of those
-    // that make it hard.
+    // Add some more members to test catching up and larger cores, unless the core was chosen to be hard.
     const latest = configurations[0]!;
     for (const shadow of order) {
       const known = latest.members.some(({ id }) => id === shadow.id);
@@ -88,11 +78,7 @@ class CorePicker {
     return this.#core;
   }
 
-  /**
-   * A first member that has not been bootstrapped has to hear all others. If one of them lost its
-   * disk before, the cluster has to be created again: no member has promised anything yet, so
-   * nothing is demanded.
-   */
+  /** Adds all initial members if one has not bootstrapped yet, since it must hear from all of them. If one has lost its disk, the cluster must be created again; nothing was promised yet, so nothing is demanded. */
   #gatherFounders(): void {
     const world = this.#world;
     const unfounded = this.#core.filter((id) => world.member(id).replica?.founding != null);
@@ -108,14 +94,7 @@ class CorePicker {
     }
   }
 
-  /**
-   * The only excuse for a cluster that was bootstrapped: too many voters of a configuration have
-   * damaged or lost disks. The atlas permits no damage that would cost the quorum of a
-   * configuration in force. But another one may come into force after the damage, which cannot be
-   * predicted (a learner that has caught up is promoted by its leader, or a change was in
-   * progress). All members without damage must have been started; otherwise the simulator has a
-   * bug.
-   */
+  /** Ends the phase because too many voters of a configuration have damaged or lost disks. The atlas prevents this for configurations in force, but another may take effect after the damage, as when a learner is promoted. If undamaged members would suffice, the simulator has a bug. */
   #excuse(lacking: Configuration): never {
     const { impaired } = this.#world;
     const left = votersEver(lacking).filter((id) => !impaired.includes(id));
@@ -127,11 +106,7 @@ class CorePicker {
     throw new Error(`liveness phase: ${ref.members(left)} are undamaged and were not revived`);
   }
 
-  /**
-   * The latest committed configuration, and every later one that is in the log of a member that can
-   * still replicate it, or in a message: the leader may have crashed before it had it in its own
-   * log.
-   */
+  /** Returns the latest committed configuration and every later one in a log or in a message. A leader may have sent one and crashed before writing it. */
   #configurationsThatMatter(candidates: readonly MemberShadow[]): Configuration[] {
     const committed = this.#ledger.latestConfiguration;
     if (committed === undefined) throw new Error('liveness phase: no configuration was ever known');
@@ -157,11 +132,7 @@ class CorePicker {
     }
   }
 
-  /**
-   * With autoPromote a leader may promote any learner that was healthy until now, and then depends
-   * on it. Therefore all learners that can be started are in the core, and the others count as
-   * missing voters.
-   */
+  /** Returns the configurations that autoPromote could create. A leader may promote any learner that was healthy until now, so all learners that can start join the core, and the others count as missing voters. */
   #promotable(
     known: readonly Configuration[],
     candidates: readonly MemberShadow[],
@@ -198,10 +169,7 @@ class CorePicker {
     return this.#core.includes(id) && !this.#world.impaired.includes(id);
   }
 
-  /**
-   * Every quorum of intact disks overlaps with the one that committed an entry, so the last
-   * committed one must be on a disk of the core.
-   */
+  /** Checks that the last committed entry is on a disk of the core, as quorum overlap guarantees. */
   #checkIntact(): void {
     const index = this.#ledger.committed;
     const last = this.#ledger.canonical[index];
@@ -219,10 +187,7 @@ class CorePicker {
   }
 }
 
-/**
- * Members that are alone in a late term, or lack the most entries, come first: the core then
- * depends on them.
- */
+/** Sorts the candidates. Those in the latest term, or with the shortest log, come first, so that the core depends on them. */
 function inOrder(
   candidates: readonly MemberShadow[],
   preferred: (typeof PREFERENCES)[number],

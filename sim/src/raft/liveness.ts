@@ -1,13 +1,7 @@
 /**
- * The liveness phase at the end of a run: a random core that has a quorum of every configuration
- * that may be in force is healed, all other members fail permanently, and within a defined time the
- * core must be a working cluster again (L1..L7). This file defines the demands; the world only
- * executes operations (`LivenessWorld`). The demands follow from the paper's timing requirement
- * (5.6): inside the core the broadcast time is far below the election timeout, so a failure cannot
- * be bad luck. liveness-core.ts selects the core, and decides when there can be none. Outsiders
- * fail in ways that leave no doubt about who leads: they remain down, are disconnected, or can only
- * receive or only send. The last two are used only with PreVote and CheckQuorum, since Raft without
- * them guarantees nothing in that case.
+ * The liveness phase at the end of a run. A random core with a quorum of every possible configuration is healed (liveness-core.ts selects it), and all other members fail for good. Within a time limit the core must be a working cluster again (L1..L7). Inside the core the broadcast time is far below the election timeout (Raft paper, 5.6), so a failure cannot be bad luck.
+ *
+ * Members outside the core stay down, are disconnected, or can only receive or only send. Partial failures are left out, since Raft allows a standstill when some members hear a leader and others do not. One-way members are used only with PreVote and CheckQuorum, without which Raft guarantees nothing.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
@@ -26,28 +20,11 @@ import { bearableForAll, type Calm } from './timing.ts';
 
 /** The operations of the engine for the liveness phase, except for running events. */
 export interface LivenessHost extends CoreWorld {
-  /**
-   * Ends the safety phase. No planned fault is injected or healed from here on. Actions scheduled
-   * by faults (`after`, `when`, restarts, rejoins, repeated requests of operators) and operators'
-   * requests that were not processed yet are dropped. Clients start no new operations, while open
-   * ones still end. Members keep their state: those that are down, paused or slow remain so, and
-   * links do not change.
-   */
+  /** Ends the safety phase. No planned fault is injected or healed any more, and scheduled actions of faults and operators are dropped. Clients finish their open operations and start no new ones. Members and links keep their state: down, paused, slow or blocked. */
   freezeFaults(): void;
-  /**
-   * Heals the core permanently. Links between its members, and between them and the clients: no
-   * block, no clog (clogged messages are delivered), no drop, duplicate, reordering, corruption or
-   * capacity limit, latency uniform in [latency / 2, latency]. Its members: not slow, clock within
-   * `drift` of true time (no freeze, no further step), turns of at most `latency`, disk working (no
-   * stall, not full, no scheduled error) with every operation taking at most `latency`. Existing
-   * damage to their data remains. Returns when the messages that are under way have arrived.
-   */
+  /** Heals the core for good. Its links, also those to clients, lose and reorder nothing, and have a latency in [latency / 2, latency]. Its members are not slow, their clocks stay within `drift`, and their turns and disk operations take at most `latency`. Existing damage to data remains. Returns the time by which all messages in transit have arrived. */
   healCore(core: readonly MemberId[], calm: Calm): Micros;
-  /**
-   * A write by a separate client, which knows all members and can reach only the core. `first` is
-   * the first address that the client is given. It is added to the history like any other. Its
-   * `outcome` remains 'open' until the client knows the result; the client never gives up before.
-   */
+  /** Starts a write by a separate client, which knows all members, reaches only the core, and tries `first` first. The client never gives up, so `outcome` stays 'open' until it knows the result. */
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
   /**
    * Linearizable reads of these keys, one after the other, by a client like that of `submitFresh`:
@@ -100,7 +77,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
   {
     id: 'L3',
     name: 'The core keeps its leader',
-    definition: 'A healed core in working order keeps its leader for ten election timeouts.',
+    definition: 'A working healed core keeps its leader for ten election timeouts.',
     antecedent: 'liveness phases',
     catches: ['M34'],
   },
@@ -123,7 +100,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L6',
     name: 'No livelock because of a one-way connection',
     definition:
-      'A member that hears nobody, or that nobody hears, does not keep the healed core from any of this.',
+      'A member that can only send or only receive does not prevent L1 to L7.',
     antecedent:
       'liveness phases with a running member outside the core that is connected in one direction only',
     catches: ['M34'],
@@ -132,8 +109,8 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
     id: 'L7',
     name: 'Every request ends',
     definition:
-      'Within the bound every member of the core has answered every request that it was handed since it started.',
-    antecedent: 'requests open at a member of the core when it was healed, or handed to it since',
+      'Within the bound every member of the core has answered every request that it received since it started.',
+    antecedent: 'requests open at a member of the core when it was healed, or received since',
     catches: ['BATCH-INDEX', 'BATCH-END'],
   },
 ];
@@ -179,7 +156,7 @@ class LivenessPhase {
   #oneWay: MemberView[] = [];
   readonly #timeout: Micros;
   #latency: Micros = 0;
-  /** Until then messages from before the healing arrive, such as an order to campaign. */
+  /** Until then, messages from before the healing may arrive, such as a TimeoutNow. */
   #lateUntil: Micros = 0;
   readonly #checks: Record<string, number> = { L1: 1, L2: 1, L3: 1, L4: 0, L5: 0, L6: 0, L7: 0 };
 
@@ -225,7 +202,7 @@ class LivenessPhase {
     const calm = bearableForAll(everySetting(this.#world.plan));
     if (calm === null) {
       throw new Excuse(
-        'between the heartbeat and the shortest election timeout lies one millisecond, as much as reading a clock in whole ones takes: no leader can stay',
+        'the shortest election timeout is only one millisecond above the heartbeat, which is the resolution of the clocks: no leader can stay',
       );
     }
     this.#latency = calm.latency;
@@ -258,11 +235,7 @@ class LivenessPhase {
 
   // --- demands
 
-  /**
-   * Time for the elections, and for the slowest way of catching up: one entry or chunk per message,
-   * one message at a time, each taking a few latencies (request, write, reply, and as much again
-   * for a race that was lost).
-   */
+  /** Returns the time limit of a demand. It covers the elections and the slowest way of catching up: one entry or chunk per message, one message at a time, each taking eight latencies. */
   #bound(): Micros {
     const { heartbeatInterval, snapshotChunkBytes } = this.#world.plan.raft;
     let last = this.#ledger.committed;
@@ -291,11 +264,7 @@ class LivenessPhase {
     return null;
   }
 
-  /**
-   * Members of the core to which this leader replicates. A member whose damaged disk is only
-   * detected now stops and may be lost: it never counted as a voter, so the core must work without
-   * it.
-   */
+  /** Returns the members of the core to which this leader replicates. One that stops because it only now detects damage is left out: it never counted as a voter, so the core must work without it. */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members
       .filter(({ id }) => id !== leader.id && this.#core.includes(id))
@@ -303,10 +272,7 @@ class LivenessPhase {
       .filter(({ id, replica }) => replica !== null || !this.#world.impaired.includes(id));
   }
 
-  /**
-   * Everything that was acknowledged before must still exist: the rules compare it with the results
-   * of these reads. A read takes at most two round trips and its answer.
-   */
+  /** Reads the written keys, so that the rules can compare them with what was acknowledged. A read takes at most two round trips and its answer. */
   *#readBack(bound: Micros): Phase<void> {
     const { draw } = this.#world;
     const keys = draw.shuffle('keys', this.#world.writtenKeys()).slice(0, SAMPLE);
@@ -322,10 +288,7 @@ class LivenessPhase {
     );
   }
 
-  /**
-   * A request ends when its entry is applied or superseded, its read is confirmed, or its member no
-   * longer leads, and by now one of these must have happened.
-   */
+  /** Demands an answer to every request. By now its entry must be applied or superseded, its read confirmed, or its member deposed. */
   *#answerAll(bound: Micros, within: string): Phase<void> {
     const silent = (): MemberId[] => this.#core.filter((id) => this.#world.unanswered(id) > 0);
     yield* this.#demand(
@@ -352,10 +315,7 @@ class LivenessPhase {
     );
   }
 
-  /**
-   * An explicit joint configuration is not left automatically, but by the operator. One may come
-   * into force late, from a message or a repeated request of an operator whose leader was deposed.
-   */
+  /** Waits until no joint configuration is in force, and acts as the operator who ends an explicit one. Such a configuration may take effect late, from a delayed message or a retried request. */
   *#leaves(bound: Micros, left: () => boolean): Phase<boolean> {
     const world = this.#world;
     let asked: Index = 0;
@@ -400,10 +360,7 @@ class LivenessPhase {
     throw this.#violation('L3', msg`does not keep its leader for ${TENURE} election timeouts`);
   }
 
-  /**
-   * A leader may hand over to members that are preferred to it, one after the other, and must if a
-   * late request of an operator removes it.
-   */
+  /** Whether a leader lasts for the whole tenure. It may first hand over to members of higher priority, or because a late request of an operator removes it. */
   *#keptFor(bound: Micros): Phase<boolean> {
     let former = -Infinity;
     while (yield* this.#runUntil(() => this.#leader() !== null, bound)) {
@@ -455,10 +412,7 @@ class LivenessPhase {
     return false;
   }
 
-  /**
-   * Stops members of the core that are no longer in the committed configuration, as an operator
-   * would; false: there are none.
-   */
+  /** Stops members of the core that were removed from the configuration, as an operator would. Returns false if there are none. */
   #stopRemoved(): boolean {
     const members = this.#ledger.latestConfiguration?.configuration.members ?? [];
     const removed = this.#core.filter((id) => !members.some((member) => member.id === id));
@@ -502,10 +456,7 @@ function follows({ raft }: MemberView, leader: Raft): boolean {
   return raft !== null && raft.leader === leader.id && raft.currentTerm === leader.currentTerm;
 }
 
-/**
- * A repair up to an index beyond the leader's log depends on entries that do not exist yet, so it
- * cannot be demanded now.
- */
+/** Whether a member lags. A repair beyond the leader's log does not count, since those entries do not exist yet. */
 function isBehind({ replica, raft }: MemberView, target: number, leader: Raft): boolean {
   if (replica === null || raft === null || replica.appliedIndex < target) return true;
   return raft.repairUntil > 0 && raft.repairUntil <= leader.log.lastIndex;

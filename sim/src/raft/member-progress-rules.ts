@@ -1,7 +1,4 @@
-/**
- * What a member must do without being asked, and the steps of its core do not show. It is checked
- * at its ticks, except while it waits for rows on its disk, which may take any time.
- */
+/** Checks what a member must do unprompted, which the steps of its core do not show. It runs at the member's ticks, except while that waits for rows on its disk, which may take any time. */
 
 import type { Replica } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
@@ -10,14 +7,11 @@ import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Order, SimMember } from './member.ts';
 
-/** One for each boot. */
+/** Checks one member in one boot. */
 export class MemberProgressRules {
   readonly #member: SimMember;
   readonly #plan: Plan;
-  /**
-   * Its newest snapshot, and what it had applied at the first tick with it. A member looks whether
-   * the next is due when it applies an entry.
-   */
+  /** Its newest snapshot, and its applied index at the first tick with it. A member decides on the next snapshot only when it applies an entry. */
   #base = { id: '', applied: 0 };
   #failedAt = 0;
 
@@ -26,7 +20,7 @@ export class MemberProgressRules {
     this.#plan = plan;
   }
 
-  /** The next attempt follows after the usual number of entries. */
+  /** Restarts the count: the next attempt is due after the usual number of entries. */
   snapshotFailed({ appliedIndex }: Replica): void {
     this.#failedAt = appliedIndex;
   }
@@ -38,7 +32,7 @@ export class MemberProgressRules {
     this.#checkSnapshots(replica);
   }
 
-  /** Only a leader brings further entries, and there may never be one. */
+  /** No request may wait without a leader, since only a leader brings further entries. */
   #checkWaiting({ raft, appliedIndex }: Replica, open: Iterable<Submission | Order>): void {
     if (raft.leader !== 0 || appliedIndex < raft.commitIndex) return;
     for (const asked of open) {
@@ -53,13 +47,12 @@ export class MemberProgressRules {
     const { everyEntries } = this.#plan.snapshot;
     const id = raft.snapshot?.id ?? '';
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
-    // A snapshot on disk shows the rows that were saved last, which may be older than its time.
+    // A snapshot of a state on disk holds the rows that were saved last, so its index may lag.
     const takenAt = member.rows?.isUsed ? this.#base.applied : 0;
     const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
     const entries = appliedIndex - since;
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
-    // Without a snapshot, a member may wait for its first change of members: only that tells it the
-    // configuration for certain.
+    // Without a snapshot, a member may wait for its first membership change, since only that gives it the configuration for certain.
     const isUnknown =
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;

@@ -83,18 +83,13 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   rows: WatchedRows | null = null;
   replica: Replica | null = null;
   machine: StateMachine | null = null;
-  /**
-   * The member is permanently lost, because its disk is lost or it ran with an empty one. Its id
-   * will not return.
-   */
+  /** True if the member is lost for good, because its disk is lost or it ran with an empty one. */
   gone = false;
-  /** Runs under an old id with an empty disk. */
+  /** True if it runs under an old id with an empty disk. */
   hasAmnesia = false;
   readonly faultsOfDisk = new DiskFaults();
   metDamage = false;
-  /**
-   * The disk was set back to an older state, and the member had acknowledged entries up to here.
-   */
+  /** After a rollback of the disk: the last index that the member had acknowledged. */
   forgotten = 0;
   boots = 0;
   settings: RaftConfig;
@@ -103,15 +98,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
    * send and read.
    */
   level = HIGHEST_LEVEL;
-  /** The member requires the newest version, and runs it from its next start on. */
+  /** True if it runs the newest version from its next boot on. */
   isUpgraded = false;
   startedAt: Micros = 0;
-  /** Null: all members always run the same version. */
+  /** Null if all members always run the same version. */
   versions: Versions | null = null;
-  /**
-   * Time in ms on its own clock for which it may have promised to vote for nobody else, by earlier
-   * boots and by the current one, and the start of the current boot.
-   */
+  /** The lease promises of earlier boots and of this one, as durations in ms of its own clock, and the start of this boot. */
   #promised = 0;
   #own = 0;
   #bootedAt = 0;
@@ -182,10 +174,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#reception.close();
   }
 
-  /**
-   * The promises of earlier boots, which a node keeps in a file: the longest one, until it has
-   * expired.
-   */
+  /** Returns the longest promise of earlier boots that has not expired. A real node keeps it in a file. */
   recall(raft: RaftConfig): number {
     const now = this.clock();
     const isOver = now - this.#bootedAt >= this.#promised;
@@ -318,7 +307,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     return submission;
   }
 
-  /** Null: the member answered without its replica. */
+  /** Registers a request for the replica. Returns null if the member answered it without the replica. */
   #open(asked: Submission | Order): ClientsRequest | null {
     if ('client' in asked && this.#reception.takes(asked)) return null;
     const requestId = this.#world.nextRequestId();

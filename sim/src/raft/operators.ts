@@ -34,7 +34,7 @@ const DEFINITE: ReadonlySet<string> = new Set<RefusalCode | string>([
   'BAD_REQUEST',
 ]);
 
-/** The others are asked by the driver of a member. */
+/** Requests that travel as frames. The others come from a member's own driver. */
 const ON_WIRE: ReadonlySet<string> = new Set([
   'ChangeMembership',
   'TransferLeadership',
@@ -50,12 +50,7 @@ export class Operators {
     this.#faults = faults;
   }
 
-  /**
-   * A change that was safe when it was planned may not be safe when a leader receives it: disks
-   * were lost meanwhile, or another change has removed voters on which this one relied. The atlas
-   * knows the configurations in force but not the requested ones, so an operator checks again
-   * before each attempt.
-   */
+  /** Requests a change, and checks before each attempt that it is still safe. Disks may have been lost meanwhile, or another change may have removed voters that this one relied on. The atlas knows only the configurations in force. */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void {
     const isWise = () => keepsQuorum(this.#faults, changes);
     const request: ClientRequest = { type: 'ChangeMembership', changes, mode };
@@ -83,10 +78,7 @@ export class Operators {
     });
   }
 
-  /**
-   * Asks the leader for the features of its version, once. S23: it does not say that they are there
-   * while a member holds them back.
-   */
+  /** Asks the leader once to raise the feature level, and checks its answer (S23.level). */
   raiseLevel(): void {
     const leader = this.#faults.leader();
     if (leader === null) return;
@@ -124,7 +116,7 @@ export class Operators {
     this.changeMembership([{ type: 'remove', id: lost }], 'single');
   }
 
-  /** In the latest configuration known to be committed. */
+  /** Returns a member's role in the latest configuration known to be committed. */
   #roleOf(id: MemberId): 'voter' | 'learner' | 'leaving' | null {
     for (const member of this.#world.committedConfiguration.members) {
       if (member.id === id) return member.role;

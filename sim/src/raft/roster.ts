@@ -26,14 +26,14 @@ import { WatchedRows } from './watched-rows.ts';
 import { WatchedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
-/** Adds what the driver remembers of earlier boots. */
+/** Adds the lease promises of earlier boots to a recovered state. */
 function recalling(recovered: RecoveredMember, promised: number): RecoveredMember {
   return { ...recovered, core: { ...recovered.core, promised } };
 }
 
 /** The log and term of a disk to which nothing was ever written. */
 const BLANK = { log: null, term: 0 };
-/** So small that batches, full caches and waiting entries are frequent. */
+/** Small limits, so that batches, full caches and waiting entries are frequent. */
 const ROWS = {
   batchBytes: 3072,
   batchAfter: 200,
@@ -139,10 +139,7 @@ export class Roster {
     return incarnationOf(this.#world.randomness, id, this.#byId[id]?.boots ?? 0);
   }
 
-  /**
-   * The content of an empty disk under this old id, as the flags of its first start would create
-   * it.
-   */
+  /** Returns the content of an empty disk under this old id, as the flags of its first start would create it. */
   bootstrapFor(member: SimMember, incarnation: string): RecoveredMember {
     const isFirst = member.id <= this.#world.plan.members.length;
     return bootstrapMember(BLANK, isFirst ? this.bootstrap : EMPTY_CONFIGURATION, incarnation);
@@ -161,7 +158,7 @@ export class Roster {
     });
   }
 
-  /** The disk is lost, and the member will boot under its old id with an empty one. */
+  /** Replaces the disk with an empty one, from which the member will boot under its old id. */
   forget(member: SimMember): void {
     this.crash(member, 'dropped');
     for (const observer of this.#world.observers.wipe) observer.onWipe(member);
@@ -170,10 +167,7 @@ export class Roster {
     this.format(member, this.bootstrapFor(member, this.newIncarnation(member.id)));
   }
 
-  /**
-   * Damages or hinders a disk. False: there was nothing that the fault could affect, or recovery
-   * would become impossible.
-   */
+  /** Injects a disk fault. Returns false if there was nothing that it could affect, or if recovery would become impossible. */
   spoil(member: SimMember, fault: DiskFault): boolean {
     const { atlas, observers } = this.#world;
     if (member.disk === null || member.hasAmnesia) return false;
@@ -188,10 +182,7 @@ export class Roster {
     return true;
   }
 
-  /**
-   * Sets the disk of a member that is down back to an older copy of itself, without the entries up
-   * to `until`.
-   */
+  /** Rolls the disk of a stopped member back to `copy`. The member had acknowledged entries up to `until`. */
   setBack(member: SimMember, copy: () => void, until: Index): void {
     copy();
     this.#world.atlas.impair(member.id);
@@ -201,7 +192,7 @@ export class Roster {
     }
   }
 
-  /** Starts a member from its disk. False: the disk is damaged, and the member stays down. */
+  /** Starts a member from its disk. Returns false if the disk is damaged, and the member stays down. */
   boot(member: SimMember): boolean {
     if (member.replica !== null || member.disk === null) return member.replica !== null;
     this.#world.executed(EventKind.Boot, member.id, 0, member.boots);
@@ -262,7 +253,7 @@ export class Roster {
     return state === 'disk' || this.#world.randomness.draw('state', id).chance(`${boots}`, 500_000);
   }
 
-  /** A power failure or the end of the process: volatile state is lost. */
+  /** Crashes a member, which loses its volatile state. */
   crash(member: SimMember, how: CrashFate): void {
     if (member.replica === null) return;
     for (const observer of this.#world.observers.crash) observer.onCrash(member);
@@ -280,10 +271,7 @@ export class Roster {
     return true;
   }
 
-  /**
-   * A member stopped by itself, perhaps before it was running. Its machine continues to run, so no
-   * written data is lost.
-   */
+  /** Handles a member that stopped by itself, perhaps during its boot. Its host keeps running, so no written data is lost. */
   fell(member: SimMember): void {
     if (member.replica === null) this.#halt(member, 'kept');
     else this.crash(member, 'kept');
@@ -295,10 +283,7 @@ export class Roster {
     this.#versions?.disconnect(member);
   }
 
-  /**
-   * Recovery must detect damage, and must not report any that does not exist: an incomplete last
-   * write, or a disk that was repaired, is no reason to give up a member.
-   */
+  /** Checks that reported damage is real. An incomplete last write, or a disk that was repaired, is no reason to give up a member. */
   #assertDamaged(member: SimMember, sentence: string): void {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(

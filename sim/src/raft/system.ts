@@ -73,10 +73,7 @@ export class RaftSystem implements System {
     return PASS;
   }
 
-  /**
-   * Checks the state machine that has applied most. The others are equal, or another rule is
-   * violated.
-   */
+  /** Runs the user's `settled` check on the machine that has applied most. The others are equal, or another rule is broken. */
   *#settle(own: OwnSystem, core: readonly MemberId[]): Phase<void> {
     yield { until: this.world.now + (own.settles ?? 0) * 1_000, isMet: null };
     const appliedBy = (id: MemberId): number => this.world.member(id).replica?.appliedIndex ?? 0;

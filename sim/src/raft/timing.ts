@@ -1,9 +1,4 @@
-/**
- * The timing requirement (Raft, 5.6) of a healed core. There is limited time between a heartbeat
- * and the shortest election timeout. All delays of a heartbeat relative to the one before must fit
- * into it, or no leader could stay in office: clock drift, the network, turns, and clocks that show
- * whole milliseconds.
- */
+/** The timing requirement (Raft paper, 5.6) of a healed core. The jitter of a heartbeat must fit between the heartbeat interval and the shortest election timeout, or no leader could last. It comes from clock drift, the network, turns, and clocks that show whole milliseconds. */
 
 import type { RaftConfig } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
@@ -24,12 +19,7 @@ const READING: Micros = 1_000;
  */
 const LATENCIES = 4;
 
-/**
- * Half of the available time is for clocks, within the limit that leases assume. The other half is
- * for the network, within a tenth of the shortest election timeout and a twentieth of the range
- * from which timeouts are drawn, since otherwise candidates would collide. Null: the timeouts leave
- * no time at all.
- */
+/** Returns the limits under which a leader can last, or null if the timeouts leave no slack. Half of the slack is for clocks, within the drift that leases assume. The other half is for the network, within a tenth of the shortest election timeout and a twentieth of the timeout range, since otherwise candidates would collide. */
 export function bearable(raft: RaftConfig): Calm | null {
   const { clockDriftBound, electionTimeoutMin, electionTimeoutMax, heartbeatInterval } = raft;
   const room = (electionTimeoutMin - heartbeatInterval) * 1_000 - READING;
@@ -44,7 +34,7 @@ export function bearable(raft: RaftConfig): Calm | null {
   };
 }
 
-/** Limits that suit all members, if they have different settings. */
+/** Returns limits that suit members with any of these settings. */
 export function bearableForAll(settings: readonly RaftConfig[]): Calm | null {
   const calms = settings.map(bearable).filter((calm) => calm !== null);
   if (calms.length < settings.length) return null;

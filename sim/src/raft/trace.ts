@@ -98,12 +98,12 @@ export class Trace implements Observer, NetworkTrace {
   }
 }
 
-/** `n1->n2 RequestVote term=4 last=11@3`. */
+/** Formats a message as `n1->n2 RequestVote term=4 last=11@3`. */
 export function formatMessage(message: MemberMessage): string {
   return `n${message.from}->n${message.to} ${message.type} ${formatContent(message)}`;
 }
 
-/** The content without sender and receiver: `term=4 last=11@3`. */
+/** Formats a message without sender and receiver: `term=4 last=11@3`. */
 export function formatContent(message: MemberMessage): string {
   return `term=${message.term}${formatFields(message)}`;
 }
@@ -152,7 +152,7 @@ function formatFields(message: MemberMessage): string {
   }
 }
 
-/** `12@3..14@3`, `12@3`, or `none`. */
+/** Formats entries as `12@3..14@3`, `12@3`, or `none`. */
 export function formatEntries(entries: readonly Entry[]): string {
   const first = entries[0];
   const last = entries[entries.length - 1];
@@ -161,7 +161,7 @@ export function formatEntries(entries: readonly Entry[]): string {
   return entries.length === 1 ? start : `${start}..${last.index}@${last.term}`;
 }
 
-/** `n1 boots term=3 vote=n2 log=1@1..7@3`. */
+/** Formats a boot as `n1 boots term=3 vote=n2 log=1@1..7@3`. */
 export function formatBoot(name: string, core: RecoveredMember['core']): string {
   const { hardState, entries, snapshot, repairUntil } = core;
   const base = snapshot === null ? '' : ` snapshot=${formatSnapshot(snapshot)}`;
@@ -169,7 +169,7 @@ export function formatBoot(name: string, core: RecoveredMember['core']): string 
   return `${name} boots term=${hardState.term} vote=${vote(hardState.votedFor)} log=${formatEntries(entries)}${base}${repair}`;
 }
 
-/** Null: the event does not help people to follow a run. */
+/** Formats an event of the core. Returns null for those that do not help to follow a run. */
 export function formatEvent(name: string, event: Event): string | null {
   if (event.type === 'BecameRole') {
     return `${name} becomes ${event.role} in term ${event.term}: ${event.reason}`;

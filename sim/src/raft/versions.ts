@@ -25,7 +25,7 @@ export class Versions {
   readonly #members: readonly SimMember[];
   /** The time when the first entry was proposed that requires a higher level. */
   #raisedAt: Micros = Infinity;
-  /** The members that its proposer knew. */
+  /** The members in the configuration at that time. */
   #counted: readonly MemberId[] = [];
 
   constructor(world: Pick<World, 'note' | 'now'>, members: readonly SimMember[]) {
@@ -33,7 +33,7 @@ export class Versions {
     this.#members = members;
   }
 
-  /** A member that has started and all running ones exchange their versions. */
+  /** Exchanges versions between a member that has started and all running ones. */
   connect(member: SimMember): void {
     for (const other of this.#members) {
       if (other === member || other.replica === null) continue;
@@ -57,10 +57,7 @@ export class Versions {
     this.#world.note('level:raised');
   }
 
-  /**
-   * Whether this member came with an older version too late. As a running member of the cluster it
-   * would have kept the level from being raised.
-   */
+  /** Whether this member has an older version and arrived after the level was raised. Had it been running before, it would have held the level back. */
   isOutdated(member: SimMember, { code }: MemberStopped): boolean {
     const isLate = member.startedAt >= this.#raisedAt || !this.#counted.includes(member.id);
     return member.level < HIGHEST_LEVEL && isLate && code === 'NEWER_FORMAT';

@@ -1,8 +1,4 @@
-/**
- * What a member asks of its rows in one boot, on the way there. A state on disk may be larger than
- * anything else, so it is read as a whole only for somebody (S25). Frozen views and dropped rows
- * take space until they are given up (S22).
- */
+/** Wraps a member's row store and checks its use in one boot. A state on disk may be very large, so it is read as a whole only for a follower or a backup (S25). Frozen views and dropped rows take space until they are released (S22). */
 
 import type { RowBatch, RowStore } from 'seedraft/replica';
 import type { CheckId } from '../violations/checks.ts';
@@ -15,22 +11,22 @@ import { violated } from '../violations/violation.ts';
 export class WatchedRows implements RowStore {
   readonly #rows: RowStore;
   readonly #name: string;
-  /** False: the state leaves the rows. */
+  /** False if this boot moves the state from the rows into memory. */
   readonly isUsed: boolean;
   /** Whether a follower or a backup has needed the whole state. */
   #isWanted: boolean;
-  /** The view of a backup cannot be told from that of a snapshot. */
+  /** True after a backup, whose view cannot be distinguished from that of a snapshot. */
   #hasBackups = false;
   readonly #views = new Set<number>();
-  /** The last view that belongs to no snapshot yet; 0: none. */
+  /** The last view that belongs to no snapshot yet, or 0. */
   #newest = 0;
   readonly #viewOf = new Map<string, number>();
   /** Views of snapshots that were dropped. */
   #ended: number[] = [];
-  /** Batches with dropped prefixes before the first of their rows were read. */
+  /** Batches with dropped prefixes that were written before any of those rows was read. */
   readonly #unswept = new Set<RowBatch>();
   #isSweeping = false;
-  /** Tokens of the reads and writes whose end the member has not heard of. */
+  /** Tokens of the reads and writes in progress. */
   readonly #awaited = new Set<number>();
 
   constructor(rows: RowStore, name: string, isUsed: boolean) {

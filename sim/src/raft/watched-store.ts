@@ -1,9 +1,4 @@
-/**
- * What a member asks of its disk, on the way there. A disk that is used without need breaks no
- * promise, but wears out or fills up: what is durable is not written again, and a full disk is
- * asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for
- * it any more (S22). A member does not count on entries that it has let the disk delete (S8).
- */
+/** Wraps a member's store and checks its use. Needless use breaks no promise, but wears out or fills the disk. So durable writes are not repeated, a full disk is retried only at intervals (S25), and a replaced snapshot is deleted once no follower reads it (S22). A member also must not rely on entries that it has let the disk delete (S8). */
 
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
@@ -17,12 +12,12 @@ import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import type { WatchedRows } from './watched-rows.ts';
 
-/** A transfer that was broken off leaves a snapshot behind until the next one. */
+/** An aborted transfer leaves one snapshot behind until the next one. */
 const LEFT = 1;
 
 interface User {
   readonly name: string;
-  /** Whether its disk may have lost what it should delete. */
+  /** A damaged disk may have lost the record of what it should delete. */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
   readonly rows?: WatchedRows | null;
   clock(): number;
@@ -33,19 +28,19 @@ export class WatchedStore implements Store {
   readonly #user: User;
   readonly #retained: number;
   readonly readEntries?: NonNullable<Store['readEntries']>;
-  /** Snapshots that are there, with the time of their last use on the member's clock. */
+  /** The stored snapshots, with the time of their last use on the member's clock. */
   readonly #used = new Map<string, number>();
-  /** The one that replaced the others, and when. */
+  /** The snapshot that replaced the others, and when it did. */
   #base = '';
   #replacedAt = -Infinity;
   #lastDurable = 0;
-  /** By snapshot: its writes and seals whose end the member has not heard of. */
+  /** By snapshot: the number of its writes and seals in progress. */
   readonly #awaited = new Map<string, number>();
   /** The disk may have deleted the entries before this one. */
   #storedFrom: Index = 0;
   /** The same for each snapshot that is being sealed. */
   readonly #sealing = new Map<string, Index>();
-  /** True times of refusals since the first within a heartbeat. */
+  /** The true times of the full disk's refusals within the current heartbeat. */
   #refusals: Micros[] = [];
   readonly #heartbeat: Micros;
 
@@ -57,7 +52,7 @@ export class WatchedStore implements Store {
     if (store.readEntries !== undefined) this.readEntries = store.readEntries.bind(store);
   }
 
-  /** The member hears that everything up to `seq` is durable. */
+  /** Records that the member knows that everything up to `seq` is durable. */
   persisted(seq: number): void {
     this.#lastDurable = seq;
   }
@@ -136,7 +131,7 @@ export class WatchedStore implements Store {
   dropSnapshot(id: string): void {
     this.#used.delete(id);
     this.#user.rows?.dropped(id);
-    // It was given up, and has replaced nothing.
+    // It was abandoned, and has replaced nothing.
     if (id === this.#base) this.#replacedAt = -Infinity;
     this.#store.dropSnapshot(id);
   }
@@ -146,7 +141,7 @@ export class WatchedStore implements Store {
   }
 
   #replace(by: string): void {
-    // Until the one before is durable, nothing can be deleted for it.
+    // Nothing can be deleted until the previous snapshot is durable.
     if (this.#replacedAt === this.#user.clock()) {
       this.#base = by;
       return;

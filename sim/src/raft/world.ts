@@ -83,7 +83,7 @@ export class World extends Engine<SimMember> implements WorldView {
   /** Called when a member has stopped by itself; set by Nemesis. */
   onStopped: (member: SimMember) => void = () => {};
 
-  /** A member that stops itself goes down; any other error that it throws is a finding. */
+  /** Takes down a member that may stop itself. Any other error that it throws is a violation. */
   protected processFailed(member: SimMember, thrown: unknown): void {
     if (!this.roster.excuses(member, thrown)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
@@ -92,7 +92,7 @@ export class World extends Engine<SimMember> implements WorldView {
     this.onStopped(member);
   }
 
-  /** A user's state machine may throw here too, which is a finding about its member. */
+  /** Returns a replica's digest. An error from a user's state machine is a violation by its member. */
   #stateOf(name: string, replica: Replica): { readonly hi: number; readonly lo: number } {
     try {
       return replica.digest();
@@ -115,8 +115,7 @@ export class World extends Engine<SimMember> implements WorldView {
       const state = this.#stateOf(name, replica);
       choices.mix(state.hi);
       choices.mix(state.lo);
-      // Without the core's complete digest, which reads the whole log: these values distinguish
-      // most states, and the end of the run adds the rest.
+      // The core's complete digest reads the whole log, and would take a third of the run. These values distinguish most states, and the end of the run adds the rest.
       choices.mix(raft.currentTerm);
       choices.mix(raft.votedFor);
       choices.mix(raft.commitIndex);

@@ -1,9 +1,7 @@
 /**
- * A run: executes a plan and returns a verdict. The result depends on nothing else: no clock, no
- * randomness, no other runs. First the safety phase with its faults, then everything is healed, the
- * rules make their final checks, and the clients' history is judged. A verdict never claims more
- * than was established: a run that reached a limit or has an undecided history is `inconclusive`,
- * and a failure of the simulator itself is an `error`, never a finding.
+ * A run: executes a plan and returns a verdict, which depends on no clock, no randomness and no other run. The safety phase with its faults comes first. Then everything is healed, the rules make their final checks, and the clients' history is checked.
+ *
+ * A verdict never claims more than was established. A run that reached a limit or has an undecided history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
@@ -68,12 +66,12 @@ export class Run {
   readonly #plan: Plan;
   readonly #options: RunOptions;
   readonly #create: () => System;
-  /** Null: not begun, or the plan does not fit the user's system. */
+  /** Null before the first step, or if the plan does not fit the user's system. */
   #system: System | null = null;
   #phases: Phase<RunOutcome> | null = null;
   #wait: Wait | null = null;
 
-  /** `create`: for systems that are not part of the simulator. */
+  /** `create` is for systems that are not part of the simulator. */
   constructor(
     plan: Plan,
     options: RunOptions,
@@ -84,15 +82,12 @@ export class Run {
     this.#create = create;
   }
 
-  /** Executes the next step. Null: the run continues. */
+  /** Executes the next step. Returns the result, or null if the run continues. */
   next(): RunResult | null {
     return withoutAmbient(() => this.step(), this.#options.own !== undefined);
   }
 
-  /**
-   * `next` without traps, which cost more than an event: for systems whose code has no access to
-   * the time and randomness of this host.
-   */
+  /** Like `next` without the traps, which cost more than an event. For systems whose code cannot reach the host's time and randomness. */
   step(): RunResult | null {
     const ending = this.#attempt(() => this.#step());
     return ending === null ? null : this.#conclude(ending);

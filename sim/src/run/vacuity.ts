@@ -1,8 +1,4 @@
-/**
- * The vacuity guard: a campaign in which a fault class, the antecedent of a rule, a message type or
- * a `sometimes` point never occurred has not tested it. Over enough seeds, each gap is therefore a
- * failure of the campaign, described by one sentence. A pure function of the counts.
- */
+/** The vacuity guard. A campaign has not tested a fault class, a rule, a message type or a `sometimes` point that never occurred. Over enough seeds, each such gap fails the campaign. */
 
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { FAULT_CLASSES } from '../faults/index.ts';
@@ -45,7 +41,7 @@ export const EVERYTHING: Expected = {
   sometimes: SOMETIMES,
 };
 
-/** One sentence per gap, in the order of `expected`; empty: everything occurred. */
+/** Returns one message for each gap, in the order of `expected`. */
 export function vacuityGaps(counts: CampaignCounts, expected: Expected = EVERYTHING): string[] {
   const missing = (names: readonly string[], of: Counts): string[] =>
     names.filter((name) => (of[name] ?? 0) === 0);
@@ -89,7 +85,7 @@ export function expectedOfPrograms({ rules, sometimes }: SimulatedPrograms): Exp
   return { faults: [], rules, messages: [], sometimes };
 }
 
-/** Null: a rule defined by a user. */
+/** Returns the antecedent of a built-in rule, or null for a user's rule. */
 function antecedent(id: string): string | null {
   const all = [...RULES.map((rule) => rule.definition), LINEARIZABILITY, ...LIVENESS_RULES];
   return all.find((definition) => definition.id === id)?.antecedent ?? null;

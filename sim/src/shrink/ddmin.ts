@@ -1,10 +1,6 @@
-/**
- * Delta debugging (Zeller and Hildebrandt, 2002): the smallest sublist, in its order, that still
- * fails. Chunks first, from halves down to single items, until no single item can go: the result is
- * 1-minimal unless `fails` refuses to answer (a spent budget), which counts as no.
- */
+/** Delta debugging (Zeller and Hildebrandt, 2002): finds a small sublist that still fails. It removes chunks, from halves down to single items, until no single item can go. The result is 1-minimal, unless `fails` returns false because its budget is spent. */
 
-/** `items` fails; `fails` is asked about sublists only. */
+/** `items` must fail. `fails` is called only with sublists. */
 export function ddmin<T>(
   items: readonly T[],
   fails: (kept: readonly T[]) => boolean,
@@ -14,7 +10,7 @@ export function ddmin<T>(
   let chunk = Math.ceil(kept.length / 2);
   for (;;) {
     const before = kept.length;
-    // From the end: what comes last depends on what came first, seldom the other way round.
+    // Start at the end, since later items depend on earlier ones, and seldom the reverse.
     for (let end = kept.length; end > 0; end -= chunk) {
       const start = Math.max(0, end - chunk);
       const without = [...kept.slice(0, start), ...kept.slice(end)];

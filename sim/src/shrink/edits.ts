@@ -31,7 +31,7 @@ export function isSayable({ raft, workload }: Plan): boolean {
   return validateConfig(raft).length === 0 && (raft.leaseReads || leases === 0);
 }
 
-/** Null: no scenario can express the plan. */
+/** Creates an edit that gives null if no scenario can express its result. */
 const edit = (what: string, apply: Edit['apply']): Edit => ({
   what,
   apply(plan) {
@@ -40,7 +40,7 @@ const edit = (what: string, apply: Edit['apply']): Edit => ({
   },
 });
 
-/** Without the liveness phase, and without anything later than `until`. */
+/** Returns the plan without anything later than `until`. */
 export function cutAt(plan: Plan, until: number, liveness: boolean): Plan {
   const duration = Math.max(1_000, Math.min(plan.duration, Math.ceil((until + 1) / 1_000) * 1_000));
   const faults = plan.faults
@@ -56,12 +56,12 @@ export function modeEdits(): Edit[] {
     edit('the search over the history', (plan) =>
       plan.blackBox ? { ...plan, blackBox: false } : null,
     ),
-    edit('turns that gather', (plan) => (plan.turn > 0 ? { ...plan, turn: 0 } : null)),
+    edit('turns', (plan) => (plan.turn > 0 ? { ...plan, turn: 0 } : null)),
     edit('frames and disks as bytes', (plan) => (plan.bytes ? { ...plan, bytes: false } : null)),
   ];
 }
 
-/** All faults of one name at once. */
+/** Edits that each remove all faults of one name. */
 export function classEdits(plan: Plan): Edit[] {
   const names = [...new Set(plan.faults.map(({ fault }) => fault))];
   return names.map((name) =>
@@ -72,7 +72,7 @@ export function classEdits(plan: Plan): Edit[] {
   );
 }
 
-// --- who takes part
+// --- members
 
 export function memberEdits(plan: Plan): Edit[] {
   // The user decides which programs there are.
@@ -81,7 +81,7 @@ export function memberEdits(plan: Plan): Edit[] {
   for (let place = plan.members.length - 1; place >= 0; place -= 1) {
     edits.push(edit(`member n${place + 1}`, (now) => withoutMember(now, place)));
   }
-  // Some bugs live in clusters of even sizes only.
+  // Some bugs occur only in clusters of even size.
   for (let place = plan.members.length - 1; place > 0; place -= 1) {
     edits.push(
       edit(`members n${place} and n${place + 1}`, (now) => {
@@ -93,9 +93,7 @@ export function memberEdits(plan: Plan): Edit[] {
   return edits;
 }
 
-/**
- * Null: the member is needed. The others are renumbered without gaps, as scenario files require.
- */
+/** Removes a member, or returns null if it is needed. The others are renumbered without gaps, as scenario files require. */
 export function withoutMember(plan: Plan, place: number): Plan | null {
   const { members } = plan;
   if (place >= members.length || members.length === 1) return null;
@@ -118,7 +116,7 @@ const OF_CLIENTS = [
 ];
 const GONE = Symbol('names the member that goes');
 
-/** Members after the removed one move down by one. */
+/** Renumbers the members in a parameter: those after the removed one move down by one. */
 function renumbered(value: unknown, gone: number): unknown {
   if (typeof value === 'string') {
     const number = /^n([1-9][0-9]*)$/.exec(value)?.[1];
@@ -142,7 +140,7 @@ export function knobEdits(plan: Plan): Edit[] {
       ...rest,
       members: members.map((member) => ({ ...member, clock: { offset: 0, drift: 0 } })),
     })),
-    edit('the weather', (now) => ({ ...now, network: CALM_NETWORK })),
+    edit('the network settings', (now) => ({ ...now, network: CALM_NETWORK })),
     edit('the disks', (now) => ({ ...now, disk: CALM_DISK })),
     edit('the snapshots', (now) => ({ ...now, snapshot: CALM_SNAPSHOT })),
     edit('the turns', (now) => (now.turn === 0 ? null : { ...now, turn: 0 })),
@@ -272,7 +270,7 @@ function replaced(plan: Plan, place: number, fields: Partial<FaultPlan>): Plan {
   return { ...plan, faults };
 }
 
-/** The same plan with another seed: some fail sooner. */
+/** Edits that change the seed, since some seeds fail sooner. */
 export function seedEdits(plan: Plan, from: number, count: number): Edit[] {
   const [stem] = plan.seed.split('~');
   return Array.from({ length: count }, (_, n) => {

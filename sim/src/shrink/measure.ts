@@ -1,7 +1,4 @@
-/**
- * The size of a plan to a reader: everything that a scenario file would have to say. A fault weighs
- * more than a member, and a member more than a setting.
- */
+/** Measures a plan by how much its scenario file would have to say. A fault weighs more than a member, and a member more than a setting. */
 import type { Plan } from '../plan/plan.ts';
 import {
   CALM_DISK,

@@ -23,10 +23,10 @@ export interface Trial {
   readonly simulatedMicros: number;
 }
 
-/** Null: it does not fail, or not in this way, or only after more than `atMost` events. */
+/** Runs a plan. Returns null unless it fails in the same way within `atMost` events. */
 export type SameFailure = (plan: Plan, atMost: number) => Trial | null;
 
-/** The result's failure; null if other plans cannot be compared with it. */
+/** Returns the result's failure, or null if other plans cannot be compared with it. */
 export function failureOf({ verdict, rule, check }: RunResult): Failure | null {
   if (verdict !== 'violation' && verdict !== 'liveness') return null;
   // EXPECT is about what did not happen.
@@ -46,7 +46,7 @@ export function sameFailureAs(
   return (plan, atMost) => {
     const maxEvents = Math.min(plan.limits.maxEvents, atMost);
     const limited = { ...plan, limits: { ...plan.limits, maxEvents } };
-    // The limit ends a plan's run, the other a schedule's.
+    // `maxEvents` ends the run of a plan, and `stopAt` that of a schedule.
     const result = run(limited, { ...options, stopAt: maxEvents + 1 });
 
     const { verdict, rule, check = null, events, simulatedMicros } = result;

@@ -17,7 +17,7 @@ export type Sends = ReadonlyMap<string, readonly number[]>;
 
 const linkOf = ({ from, to, type }: Carried): string => `${from} ${to} ${type}`;
 
-/** Plays the steps once. */
+/** Runs the steps once, to find which step sent each message. */
 export function sendsOf(plan: Plan, steps: readonly ScheduleStep[]): Sends {
   const sends = new Map<string, number[]>();
   const watch = (world: WorldView): readonly Observer[] => {
@@ -51,7 +51,7 @@ export function onlySteps(
   return left;
 }
 
-/** Null: the message is no longer sent. */
+/** Renumbers a step's message. Returns null if the message is no longer sent. */
 function movedUp(
   step: Carried,
   senders: readonly number[],

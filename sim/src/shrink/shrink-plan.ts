@@ -1,11 +1,7 @@
 /**
- * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults,
- * single faults (delta debugging), members, clients and settings, and becomes shorter, until
- * nothing more can be removed without losing the failure.
+ * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults, single faults (delta debugging), members, clients and settings, until nothing more can be removed. Draws are keyed, so what is left of a plan draws what it drew before.
  *
- * Keyed draws make it stable: what is left of a plan draws what it drew before. A step is taken
- * when the plan says less and takes hardly more events to fail, or says no more and takes fewer; so
- * sizes never grow and it ends. Deterministic for a budget in runs.
+ * An edit is accepted if the plan gets smaller and needs at most a tenth more events to fail, or is no larger and fails sooner. Going by events alone would keep faults that only hasten the failure. The result is deterministic for a budget in runs.
  */
 
 import type { Plan } from '../plan/plan.ts';
@@ -28,7 +24,7 @@ import { planSize } from './measure.ts';
 import type { SameFailure } from './same-failure.ts';
 
 export interface ShrinkBudget {
-  /** New runs at most. */
+  /** The maximum of new runs. */
   readonly runs: number;
   /** Called before each run; true stops the search and keeps the best result so far. */
   readonly stop?: () => boolean;
@@ -50,24 +46,18 @@ export interface PlanShrink {
   readonly before: number;
   readonly events: number;
   readonly runs: number;
-  /** False: the budget ended the search. */
+  /** False if the budget ended the search. */
   readonly finished: boolean;
 }
 
-/**
- * How many other seeds are tried at a time, and the number of events below which it is not worth
- * it.
- */
+/** How many other seeds are tried at a time, and the number of events below which none are. */
 const SEEDS = 10;
 const FEW_EVENTS = 40;
-/**
- * If nothing more can be removed and the run is still longer than this, so many other seeds are
- * tried.
- */
+/** If nothing more can be removed and the run still has more events than this, `MORE_SEEDS` seeds are tried. */
 const LONG_STORY = 400;
 const MORE_SEEDS = 60;
 
-/** `plan` must fail as `sameFailure` says, and so does the result. */
+/** Shrinks a plan that fails as `sameFailure` demands. The result fails in the same way. */
 export function shrinkPlan(
   plan: Plan,
   sameFailure: SameFailure,
@@ -118,7 +108,7 @@ export function shrinkPlan(
     return changed;
   };
 
-  /** Cuts the plan at its failure. A rule that is judged at the end may fail on a shorter run. */
+  /** Cuts the plan at its failure. A rule that is checked at the end may fail on a shorter run. */
   const cut = (): boolean => {
     const { simulatedMicros } = trial;
     if (simulatedMicros < best.duration)
@@ -169,7 +159,7 @@ export function shrinkPlan(
   return { plan: best, before: first.events, events: trial.events, runs, finished: !isSpent };
 }
 
-/** The result must be expressible as a scenario, so edits that are not are refused. */
+/** Whether a scenario file can express the plan. Edits for which none can are refused. */
 function isSayable(plan: Plan): boolean {
   try {
     return readScenario(planToScenario(plan)).ok;

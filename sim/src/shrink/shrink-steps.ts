@@ -27,17 +27,17 @@ import type { ShrinkBudget } from './shrink-plan.ts';
 import { type RecordedSchedule, recordSchedule } from './steps-of-run.ts';
 
 export interface ScheduleShrink {
-  /** With a schedule. */
+  /** The shrunk plan, with its schedule. */
   readonly plan: Plan;
   /** The number of steps before and after. */
   readonly before: number;
   readonly steps: number;
   readonly runs: number;
-  /** True: no single step can be removed. */
+  /** True if no single step can be removed. */
   readonly finished: boolean;
 }
 
-/** Null: the steps alone do not fail. */
+/** Shrinks a plan to a schedule. Returns null if its steps alone do not fail. */
 export function shrinkSchedule(
   plan: Plan,
   sameFailure: SameFailure,
@@ -69,15 +69,14 @@ export function shrinkSchedule(
       const all = steps;
       const sends = sendsOf(best, all);
       runs += 1;
-      // Numbering thousands of steps anew for each of thousands of questions takes minutes: not
-      // once the budget is spent.
+      // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget is spent.
       const fails = (places: readonly number[]): boolean =>
         !isSpent && take(best, onlySteps(all, places, sends));
       ddmin([...all.keys()], fails);
     }
   };
 
-  /** Places in descending order. */
+  /** Tries to remove the members at these positions, given in descending order. */
   const dismiss = (places: readonly number[]): boolean => {
     let fewer: Plan | null = best;
     let left = steps;
@@ -121,7 +120,7 @@ export function shrinkSchedule(
   }
   fewerMembers();
   minimize();
-  // Each of these may make further steps needless, and fewer steps further members and knobs.
+  // Each of these may make more steps removable, and fewer steps may free more members and knobs.
   for (let again = true; again && !isSpent; ) {
     again = fewerMembers();
     again = calmer() || again;
@@ -131,10 +130,7 @@ export function shrinkSchedule(
   return { plan: withSteps(best, steps), before, steps: steps.length, runs, finished: !isSpent };
 }
 
-/**
- * What may fail as the run did, the first of which is shrunk. The place of a flipped bit is random,
- * and disks hold slightly different bytes without time, so for real bytes several seeds are tried.
- */
+/** Returns candidates that may fail as the run did; the first that does is shrunk. A flipped bit is random, and disks hold slightly different bytes without time, so several seeds are tried for real bytes. */
 function startsOf(
   plan: Plan,
   { steps, timed }: RecordedSchedule,
@@ -172,7 +168,7 @@ const CALMER: readonly ((plan: Plan) => Plan)[] = [
   (plan) => ({ ...plan, raft: { ...plan.raft, preVote: false } }),
 ];
 
-/** Members after the removed one move down by one. */
+/** Removes the steps of a member. Members after it move down by one. */
 function stepsWithout(steps: readonly ScheduleStep[], gone: number): readonly ScheduleStep[] {
   const left: ScheduleStep[] = [];
   for (const step of steps) {
@@ -208,12 +204,12 @@ function withoutTime(plan: Plan): Plan {
   });
 }
 
-/** The recording does not say whether a crash kept pending writes. */
+/** Makes every crash keep a pending write. The recording does not say whether it did. */
 function keeping(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
   return steps.map((step) => (step.step === 'crash' ? { ...step, kept: 1 } : step));
 }
 
-/** Nor does it say whether a crash tore them. */
+/** Makes every crash tear the pending writes. */
 function tearing(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
   return steps.map((step) =>
     step.step === 'crash' ? { step: 'tear', member: step.member } : step,

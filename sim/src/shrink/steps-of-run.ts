@@ -34,7 +34,7 @@ export function recordSchedule(plan: Plan): RecordedSchedule {
     const step = recorder.stepOf(choice, event);
     if (step !== null) {
       const member = 'ordinal' in step ? step.to : step.member;
-      // The rule that ends the run speaks before this recorder hears of the step.
+      // The rule that ends the run throws before this recorder sees the step.
       const atEnd = event === all.length - 1 ? recorder.clockOf(member) : undefined;
       const shows = recorder.clocks.get(event) ?? atEnd;
       if (shows !== undefined) timed.push({ step: 'clock', member, shows });
@@ -45,8 +45,7 @@ export function recordSchedule(plan: Plan): RecordedSchedule {
     steps.push(...losses);
     timed.push(...losses);
   });
-  // A rule that watches disks speaks before the member is told, and then the last write is none of
-  // the events.
+  // A rule that watches disks throws before the member is notified, so the last write has no event.
   const written = recorder.names().map((member): ScheduleStep => ({ step: 'persisted', member }));
   return { steps: [...steps, ...written], timed: [...timed, ...written] };
 }
@@ -77,7 +76,7 @@ class StepRecorder implements Observer, NetworkTrace {
     return [this];
   }
 
-  /** Now, in milliseconds. */
+  /** Returns the member's clock in ms. */
   clockOf(name: string): number | undefined {
     return this.#world?.members.find((member) => member.name === name)?.clock();
   }
@@ -159,7 +158,7 @@ class StepRecorder implements Observer, NetworkTrace {
     const type = LINK_TYPES[key >>> 25] as Extract<ScheduleStep, { ordinal: number }>['type'];
     const ordinal = key & 0xff_ffff;
     const name = `${from} ${to} ${type} ${ordinal}`;
-    // All deliveries of one message but the last leave it on its way.
+    // Every delivery of a message but the last leaves it in transit.
     const before = this.#delivered.get(name);
     if (before !== undefined) before.step = 'duplicate';
     const step = { step: 'deliver' as 'deliver' | 'duplicate', from, to, type, ordinal };
@@ -195,7 +194,7 @@ class StepRecorder implements Observer, NetworkTrace {
   }
 }
 
-/** An operator's request as a step; null: no step can express it. */
+/** Converts an operator's request to a step. Returns null if no step can express it. */
 function orderOf(request: AskedRequest['request'], member: string): ScheduleStep | null {
   if (request.type === 'Snapshot') return { step: 'snapshot', member };
   if (request.type === 'TransferLeadership') {
@@ -214,7 +213,7 @@ function changeOf(change: MemberChange): ScheduledChange | null {
   return { change: role === 'learner' ? 'add learner' : 'add', subject: endpointName(id) };
 }
 
-/** For a batch, its first write. */
+/** Returns the key of an operation, or of the first write in a batch. */
 function keyOf(input: unknown): string {
   const one = (Array.isArray(input) ? input[0] : input) as { key?: unknown } | null;
   return typeof one?.key === 'string' ? one.key.replaceAll(/\s/g, '-') : 'k0';

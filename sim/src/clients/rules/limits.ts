@@ -1,7 +1,4 @@
-/**
- * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it
- * makes no useless work for members (S25), and it finds those that answer (L2).
- */
+/** Checks the production client's engine under all faults: its limits hold (S22), it causes no needless work (S25), and it finds a member that answers (L2). */
 
 import {
   type Ask,
@@ -26,14 +23,14 @@ import type { Connection } from '../connection.ts';
 const SECOND: Micros = 1_000_000;
 
 export interface Limits {
-  /** Most requests of a session that are open. */
+  /** The maximum of open requests in a session. */
   readonly window: number;
   readonly batching: Batching;
-  /** Of sessions, in ms; null: there are none. */
+  /** The session timeout in ms, or null without sessions. */
   readonly sessionTimeout: number | null;
   /** The client's `timeouts.silence`, in ms. */
   readonly silence: number;
-  /** In ms: within this time it must reach a member that answers. */
+  /** The time in ms within which it must find a member that answers. */
   readonly search: number;
 }
 
@@ -54,7 +51,7 @@ export class ClientLimitRules {
     this.#limits = limits;
   }
 
-  /** It has no connection, and something to ask. */
+  /** Records that the client has a request and no connection. */
   searches(now: Micros): void {
     this.#searchesSince = now;
   }
@@ -66,7 +63,7 @@ export class ClientLimitRules {
     throw this.#broken('L2', msg`needed ${seconds(took)} to find a member that answers`);
   }
 
-  /** `operation`: the first one in the request; null: no caller asked for it. */
+  /** Checks a request. `operation` is the first one in it, or null if no caller asked for it. */
   asks(
     now: Micros,
     at: Connection,
@@ -93,7 +90,7 @@ export class ClientLimitRules {
     if (request.type !== 'Query' || request.mode !== 'stale') this.#counts(now, at.member);
   }
 
-  /** The commands of these calls share a request. */
+  /** Checks the size of a batch. */
   groups(calls: readonly Call[]): void {
     if (calls.length <= 1) return;
     const { maxCommands, maxBytes } = this.#limits.batching;
@@ -112,7 +109,7 @@ export class ClientLimitRules {
     );
   }
 
-  /** Reads, and writes in a session, can be repeated. A member that was named may not be there. */
+  /** Checks a failed call. Reads and writes in a session must be retried, except for reads at a named member. */
   settles({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
@@ -122,12 +119,12 @@ export class ClientLimitRules {
     );
   }
 
-  /** A member has answered a request of this session by saying that it has expired. */
+  /** Records that a member has reported this session as expired. */
   loses(sessionId: number): void {
     this.#lost.add(sessionId);
   }
 
-  /** `open`: the operations that use the session. */
+  /** Checks that none of the `open` operations uses a session that is being closed. */
   closes(sessionId: number, open: Iterable<ClientOperation>): void {
     for (const { id, sessionId: used } of open) {
       if (used !== sessionId) continue;
@@ -156,10 +153,7 @@ export class ClientLimitRules {
     this.#refused.set(operation, (this.#refused.get(operation) ?? 0) + 1);
   }
 
-  /**
-   * Members refuse commands of a session that has too many open. An empty batch, which keeps a
-   * session alive, needs no room.
-   */
+  /** Checks a write in a session. An empty batch, which keeps the session alive, does not count against the window. */
   #writes(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
     const { window, sessionTimeout } = this.#limits;
     const { sessionId, sequence, firstIncomplete } = request;
@@ -190,7 +184,7 @@ export class ClientLimitRules {
     if (since * BOUNDS.probes >= this.#limits.silence * 1000) return;
     throw this.#broken(
       'S25.client-probe',
-      msg`asks ${ref.member(at.member)} for a sign of life again after ${seconds(since)}`,
+      msg`asks ${ref.member(at.member)} for its status again after ${seconds(since)}`,
     );
   }
 

@@ -1,8 +1,4 @@
-/**
- * What the engine of the production client must do without delay (S25). Every operation ends
- * somehow, if only by a timeout, so no other rule notices a client that waits without a reason. All
- * times are ms on the client's clock.
- */
+/** Checks that the production client's engine does not wait without a reason (S25). Every operation ends, if only by a timeout, so no other rule would notice. All times are ms on the client's clock. */
 
 import type { Backoff, Call } from 'seedraft/client/engine';
 import type { MemberId } from 'seedraft/core';
@@ -27,7 +23,7 @@ export interface Duties {
 /** A connection as the client knows it. */
 interface Line {
   readonly member: MemberId;
-  /** 0: there was no welcome yet. */
+  /** The credits from the welcome, or 0 until it arrives. */
   credits: number;
   /** Requests without an answer, and watches without their first event. */
   readonly open: Set<number>;
@@ -41,11 +37,11 @@ export class ClientProgressRules {
   readonly #name: string;
   readonly #duties: Duties;
   readonly #lines = new Map<number, Line>();
-  /** The members that it was told of last. */
+  /** The members in the latest list that it received. */
   #told: readonly MemberId[] = [];
-  /** The members that it has dialed, or had a connection to, since it heard of any. */
+  /** The members that it has dialed or lost since it last received anything. */
   #tried: MemberId[] = [];
-  /** Since when it has calls, and asks nobody. */
+  /** Since when it has had calls and no open request. */
   #waitsSince = Infinity;
 
   constructor(client: number, duties: Duties) {
@@ -87,7 +83,7 @@ export class ClientProgressRules {
     } else if (frame.type === 'cluster') this.learns(frame.addresses);
   }
 
-  /** A member has said which members there are. */
+  /** Records a list of members that the client received. */
   learns(addresses: readonly string[]): void {
     if (addresses.length === 0) return;
     this.#told = addresses.map(memberAt);
@@ -97,7 +93,7 @@ export class ClientProgressRules {
     const line = this.#lines.get(id);
     if (line === undefined) return;
     this.#lines.delete(id);
-    // The loss of the leader's connection begins another delay.
+    // Losing the leader's connection starts another back-off.
     this.#waitsSince = Infinity;
     this.#tried.push(line.member);
   }
@@ -110,16 +106,16 @@ export class ClientProgressRules {
       );
     }
     for (const { member, open, credits, quietSince, isProbed, watches } of this.#lines.values()) {
-      // Without a credit it cannot ask, and a watch alone may be quiet for long.
+      // It cannot probe without a credit, and a watch alone may be quiet for long.
       if (isProbed || open.size === 0 || open.size >= credits || watches.size > 0) continue;
       if (at - quietSince <= silence) continue;
       throw this.#broken(
-        msg`waits ${at - quietSince} ms for ${ref.member(member)}, and asks for no sign of life`,
+        msg`waits ${at - quietSince} ms for ${ref.member(member)}, and does not probe it`,
       );
     }
   }
 
-  /** `calls`: those that are open. */
+  /** Checks the end of a turn. `calls` are those that are open. */
   endsTurn(at: number, calls: readonly Call[]): void {
     let isAsking = false;
     let spare = 0;

@@ -1,8 +1,4 @@
-/**
- * The watches of clients (S23). After its first event a watch hears every change that it selects,
- * once and in the order of the log, so a mirror that is built from them equals the store. Only a
- * malformed watch is refused as such.
- */
+/** Checks the watches of clients (S23.watch). After its first event a watch receives every change that it selects, once and in log order, so a mirror built from them equals the store. Only a malformed watch is refused as malformed. */
 
 import type { Ask, Outcome } from 'seedraft/client/engine';
 import type { Index } from 'seedraft/core';
@@ -17,7 +13,7 @@ import { violated } from '../../violations/violation.ts';
 interface Watch {
   readonly client: number;
   readonly query: KvWatch;
-  /** The indexes of its first and its last event; -1: there was none. */
+  /** The indexes of its first and last event, or -1 before the first. */
   first: Index;
   last: Index;
   readonly heard: Map<Index, KvChange[]>;
@@ -62,7 +58,7 @@ export class Watches {
     return { ask: { type: 'watch', query, onEvent }, onSettled };
   }
 
-  /** The events of an entry are several frames, so those of the last one may be incomplete. */
+  /** Checks every watch. The events of an entry are several frames, so the last entry may be incomplete. */
   judge(changes: ChangesByIndex): void {
     for (const { client, query, first, last, heard } of this.#all) {
       for (let index = first + 1; index < last; index += 1) {

@@ -5,10 +5,7 @@
  */
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
 
-/**
- * The causal past of these events, including them: ascending, and complete as far as the recording
- * goes.
- */
+/** Returns these events and all their causes in the recording, in ascending order. */
 export function causalPast(
   recording: Pick<Recording, 'events'>,
   ...events: readonly EventNumber[]
@@ -26,7 +23,7 @@ export function causalPast(
   return [...past].sort((one, other) => one - other);
 }
 
-/** By number: in a cut recording an event's number is not its position. */
+/** Indexes events by number, which in a cut recording is not their position. */
 export function numbered(
   events: readonly RecordedEvent[],
 ): ReadonlyMap<EventNumber, RecordedEvent> {

@@ -7,7 +7,7 @@ import type { EventNumber, FaultBar, RecordedEvent, Recording } from '../format/
 import { seconds } from './raft-reasons.ts';
 import type { Weighed } from './relevant-past.ts';
 
-/** `steps`: the relevant events, including the violation. */
+/** Returns the context of `steps`, which are the relevant events including the violation. */
 export function contextOf(
   recording: Recording,
   steps: readonly EventNumber[],
@@ -58,7 +58,7 @@ function livesIn(event: RecordedEvent, involved: ReadonlySet<string>): Weighed |
   return whys.length === 0 ? null : { why: whys.join('; '), weight: 4 };
 }
 
-/** Faults of the whole network or of clients name no member. */
+/** Whether a fault concerns these members. Faults of the whole network or of clients name none. */
 function touches({ members }: FaultBar, involved: ReadonlySet<string>): boolean {
   return members.length === 0 || members.some((name) => involved.has(name));
 }
@@ -78,7 +78,7 @@ const LASTING: ReadonlySet<string> = new Set([
   'disk-slow',
 ]);
 
-/** Disk damage stays, and no member's state shows it. */
+/** Disk damage, which lasts and shows in no member's state. */
 const DAMAGE: ReadonlySet<string> = new Set([
   'bit-rot',
   'record-rot',

@@ -18,13 +18,10 @@ import { relevantPast } from './relevant-past.ts';
 
 export type Range =
   | { readonly from: EventNumber; readonly to: EventNumber }
-  /** The last so many events. */
+  /** The last `last` events. */
   | { readonly last: number };
 
-/**
- * Returns the recording unchanged if the range covers it. `recording` must not have been cut
- * before.
- */
+/** Cuts a whole recording to a range. Returns it unchanged if the range covers it. */
 export function cutRecording(recording: Recording, range: Range): Recording {
   const { events, messages, operations, header } = recording;
   if (header.leftOut !== null) throw new Error('this recording has been cut already');

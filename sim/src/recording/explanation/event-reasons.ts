@@ -1,7 +1,4 @@
-/**
- * Shared by the reasons for both kinds of run: the messages that events receive, and descriptions
- * of clients' operations.
- */
+/** The base of `RaftReasons` and `ProtocolReasons`: the messages that events receive, and descriptions of clients' operations. */
 import type {
   Action,
   EventNumber,
@@ -23,7 +20,7 @@ export abstract class EventReasons {
     this.taken = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
   }
 
-  /** Null: the event is not relevant. Call it for events in ascending order. */
+  /** Returns why an event is relevant, or null if it is not. Call it for events in ascending order. */
   abstract of(event: RecordedEvent): Weighed | null;
 
   /** Describes an operation in full the first time, and by its number from then on. */
@@ -43,7 +40,7 @@ export abstract class EventReasons {
     return short;
   }
 
-  /** Null: the action is neither the beginning nor the end of an operation. */
+  /** Describes the invocation or completion of an operation. Returns null for other actions. */
   protected ofClient(
     event: EventNumber,
     { type }: Action,
@@ -64,11 +61,11 @@ const shortName = (id: number): string => `operation ${id}`;
 
 const ENDINGS = {
   fail: 'it did not happen',
-  info: 'nothing, for ever',
+  info: 'its outcome is unknown',
   open: 'nothing yet',
 } as const;
 
-/** Several reasons for one event; null: none. */
+/** Merges the reasons for one event. Returns null if there are none. */
 export function combined(found: readonly (Weighed | null)[]): Weighed | null {
   const all = found.filter((one) => one !== null);
   if (all.length === 0) return null;

@@ -1,8 +1,4 @@
-/**
- * The client operations that a violation is about: the ones in its sentence, and the write at each
- * log index in it. If the latest index has no write, the first read that was answered from there.
- * For a liveness failure: the requests that were never answered.
- */
+/** The client operations that a violation is about: those in its subject, and the write at each of its log indexes. If the latest index has no write, the first read answered from there is used. For a liveness failure they are the requests that were never answered. */
 import type { RecordedOperation, Recording } from '../format/recording.ts';
 import { owedRequests } from './waiting.ts';
 

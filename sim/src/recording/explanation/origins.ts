@@ -1,10 +1,10 @@
-/** Finds the operations that wrote the values in a rule's sentence. */
+/** Finds the operations that wrote the values in the message of a user's rule. */
 import type { RecordedOperation } from '../format/recording.ts';
 
 /** A value in more operations than this is a common key or a field, and does not identify one. */
 const RARE = 3;
 
-/** By value in the sentence: the operations whose input contains it. */
+/** Returns, for each value in the message, the operations whose input contains it. */
 export function originsOf(
   sentence: string,
   operations: readonly RecordedOperation[],
@@ -19,12 +19,12 @@ export function originsOf(
   return new Map([...origins].filter(([, ids]) => ids.length <= RARE));
 }
 
-/** Words between single spaces, so that `v6` is not found in `v61`. */
+/** Normalises a text to words between single spaces, so that `v6` is not found in `v61`. */
 export function plain(text: string): string {
   return ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
 }
 
-/** Numbers, short strings and names of fields, at any depth. */
+/** Collects the numbers, short strings and field names in a value, at any depth. */
 export function valuesIn(value: unknown, found: Set<string> = new Set()): ReadonlySet<string> {
   if (typeof value === 'number' || (typeof value === 'string' && value.length <= 60)) {
     if (value !== '') found.add(String(value));

@@ -22,9 +22,9 @@ export class ProtocolReasons extends EventReasons {
   readonly #sent = new Map<EventNumber, RecordedMessage[]>();
   /** Events with relevant writes. */
   readonly #wrote = new Set<EventNumber>();
-  /** Type and receiver of messages that were lost before. */
+  /** The types and receivers of messages that were lost earlier. */
   readonly #missed = new Set<string>();
-  /** Types of messages that carry the named values again and again. */
+  /** Types of periodic messages that carry the named values. */
   readonly #carriers: ReadonlySet<string>;
   /** The first event that brought a member one of the named values. */
   readonly #heard: EventNumber;
@@ -62,7 +62,7 @@ export class ProtocolReasons extends EventReasons {
     return isRelevant ? combined([...found, ...this.#ofWrites(event), sent]) : null;
   }
 
-  /** The named values travel on in messages that bring nothing new. */
+  /** Folds a periodic message that only repeats the named values. */
   #repeated(event: EventNumber): Weighed | null {
     const message = this.taken.get(event);
     if (message === undefined || !this.#carriers.has(message.type)) return null;
@@ -72,7 +72,7 @@ export class ProtocolReasons extends EventReasons {
     return { why: `${to} receives ${type} from ${from} again`, weight: 1, kind: type };
   }
 
-  /** 2: the subject itself; 1: related to it; 0: neither. */
+  /** Returns 2 if a message is about the subject, 1 if it is related to it, and 0 otherwise. */
   #isAbout(message: RecordedMessage | undefined): number {
     if (message === undefined) return 0;
     const { operation, marks = [] } = message.facts;
@@ -111,7 +111,7 @@ export class ProtocolReasons extends EventReasons {
       const why = this.#ofOperation(action, number);
       if (why === null || !('operation' in action)) return [];
       const id = action.operation ?? 0;
-      // The named values began with these requests.
+      // These requests introduced the named values.
       if (action.type === 'invoke' && this.#origins.has(id)) return [{ why, weight: 7 }];
       return [{ why, weight: this.#subject.central.has(id) ? 5 : 3 }];
     });
@@ -158,7 +158,7 @@ export class ProtocolReasons extends EventReasons {
   }
 }
 
-/** A type with as many messages is sent periodically, not for single operations. */
+/** A type with this many messages is sent periodically, not for single operations. */
 const FLOOD = 30;
 
 const FATES = {

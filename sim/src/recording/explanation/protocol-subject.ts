@@ -1,10 +1,4 @@
-/**
- * The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages
- * and operations about the same thing share marks such as `tx=2` or `who=guest 1` (shown.ts). The
- * subject is the marks of the message or operation that broke the rule, first of all those in the
- * rule's sentence. Marks that occur together with the rarest of them are related, such as those of
- * the request that became a transaction.
- */
+/** The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages and operations about the same thing share marks such as `tx=2` or `who=guest 1` (format/shown.ts). The subject is the marks of the message or operation that broke the rule, preferably those that the rule mentions. Marks that occur together with the rarest of them are related, such as those of the request that became a transaction. */
 
 import { RECOVERS } from '../../protocol/protocol.ts';
 import type { EventNumber, RecordedOperation, Recording } from '../format/recording.ts';
@@ -13,16 +7,13 @@ import { meantOperations } from './named-operations.ts';
 import { plain } from './origins.ts';
 
 export interface Subject {
-  /** 2: one of these marks is the subject; 1: related to it; 0: neither. */
+  /** Returns 2 if one of these marks is the subject, 1 if one is related to it, and 0 otherwise. */
   weigh(marks: readonly string[]): number;
   /** Operations about the subject, operations that led to it, and related ones. */
   readonly operations: ReadonlyMap<number, RecordedOperation>;
   /** The same without the related ones. */
   readonly central: ReadonlySet<number>;
-  /**
-   * Events in which members in the sentence heard of the subject. They need not be in the causal
-   * past of the violation.
-   */
+  /** Events in which the violation's members learned of the subject. They need not be in its causal past. */
   readonly events: readonly EventNumber[];
 }
 
@@ -71,7 +62,7 @@ function marksOfOperation({ input, output, id }: RecordedOperation): readonly st
   return [...marksOf({ operation: id }), ...marksOf(input), ...marksOf(output)];
 }
 
-/** Marks of the message or operation that broke the rule, and of the operations in the sentence. */
+/** Returns the marks of the message or operation that broke the rule, and of the operations that it names. */
 function seedsOf(
   recording: Recording,
   asked: ReadonlyMap<number, readonly string[]>,
@@ -112,7 +103,7 @@ function countsOf(bearers: readonly (readonly string[])[]): Counts {
   return counts;
 }
 
-/** Leaves out marks of too many messages, unless there are no others. */
+/** Keeps the rare marks, or the rarest one if all are common. */
 function telling(marks: readonly string[], counts: Counts, all: number): ReadonlySet<string> {
   const count = (mark: string): number => counts.get(mark) ?? 0;
   const most = Math.max(30, all / 20);

@@ -45,10 +45,10 @@ export class RaftReasons extends EventReasons {
   readonly #leading = new Set<string>();
   readonly #committed = new Set<Index>();
   readonly #acknowledged = new Set<string>();
-  /** Liveness failures only: events with requests that were never answered. */
+  /** Events with requests that were never answered. Empty unless liveness failed. */
   readonly #owed: ReadonlySet<EventNumber>;
 
-  /** `past`: the events for which `of` will be called, in this order. */
+  /** `past` has the events for which `of` will be called, in that order. */
   constructor(recording: Recording, past: readonly RecordedEvent[]) {
     super(recording);
     const { header } = recording;
@@ -240,7 +240,7 @@ export class RaftReasons extends EventReasons {
     };
   }
 
-  /** Tells whether a crash undid the write, or it was still pending at the end. */
+  /** Says so if a crash undid the write, or if it was still pending at the end. */
   #durability(event: EventNumber, member: string, { durableAt }: ActionOf<'persist'>): string {
     if (durableAt !== null) return '';
     if ((this.#downs.get(member) ?? -1) > event)
@@ -285,10 +285,7 @@ export class RaftReasons extends EventReasons {
   }
 }
 
-/**
- * A candidate always votes for itself in a new term, and a vote in a new term always moves the
- * voter to it.
- */
+/** Whether another action of the event implies this one. A candidate always votes for itself, and a vote in a new term moves the voter to it. */
 function isImplied(action: Action, { did }: RecordedEvent): boolean {
   const campaigns = did.some((one) => one.type === 'role' && one.role === 'candidate');
   const votes = did.some(({ type }) => type === 'vote');

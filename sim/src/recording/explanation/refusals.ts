@@ -1,14 +1,12 @@
-/**
- * The refusal that is repeated the most while a demand of liveness is not met: its likely cause.
- */
+/** Finds the most frequent refusal during a failed liveness phase, which is its likely cause. */
 import { lastIn } from '../format/log-runs.ts';
 import type { MessageFacts, RecordedMessage, Recording } from '../format/recording.ts';
 import { stateAt, UNBORN } from '../format/state-at.ts';
 
-/** Fewer happen in any run. */
+/** Fewer repetitions than this occur in any run. */
 const LEAST = 5;
 
-/** Null: none is repeated. */
+/** Describes the most frequent refusal. Returns null if none is repeated often enough. */
 export function repeatedRefusal(recording: Recording): string | null {
   const healed = recording.faults.find(({ name }) => name === 'healed');
   const since = recording.header.liveness?.event ?? healed?.event ?? 0;
@@ -25,7 +23,7 @@ export function repeatedRefusal(recording: Recording): string | null {
   return `Likely cause: ${what} ${count} times${reasonOf(recording, last)}.`;
 }
 
-/** Null: the message refuses nothing. A redirection to the leader is no refusal. */
+/** Describes the refusal in a message, or returns null. A redirection to the leader does not count. */
 function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
   if (facts.granted === false) return `${from} refused ${to} its vote`;
   if (type === 'AppendEntriesReply' && facts.success === false) {
@@ -36,10 +34,7 @@ function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
   return `${from} refused requests with "${refused}"`;
 }
 
-/**
- * For votes: the voter has the newer log, follows a leader, or has voted for another candidate. For
- * entries: the follower lacks the one before them, or has another one there.
- */
+/** Explains a refusal. A voter has the newer log, follows a leader, or has voted for another candidate. A follower lacks the entry before the new ones, or has another one there. */
 function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const { from, to, type, facts, sentBy } = refusal;
   if (facts.granted !== false && type !== 'AppendEntriesReply') return '';
@@ -58,7 +53,7 @@ function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   return votedFor === null || votedFor === to ? '' : `, since it had voted for ${votedFor}`;
 }
 
-/** What the latest request said that this refusal may answer. */
+/** Returns the facts of the latest request that this refusal may answer. */
 function lastAsked({ messages }: Recording, refusal: RecordedMessage): MessageFacts | null {
   const isVote = refusal.facts.granted !== undefined;
   const asked = messages.findLast(

@@ -1,10 +1,7 @@
 /**
- * The relevant part of a violation's causal past, with a reason for each step: elections, votes and
- * terms in the violation's sentence, the life of its entries (written, acknowledged, committed,
- * dropped), its operations, and crashes and faults in between.
+ * The relevant part of a violation's causal past, with a reason for each step: the elections and votes in its terms, the life of its entries, its operations, and crashes and faults in between. All causes of a late event would be nearly the whole run.
  *
- * Events in the sentence need not be causes of the violation: a stale read misses a write that
- * another leader committed. So the search starts from them as well as from the violation.
+ * The subject need not be a cause of the violation: a stale read misses a write that another leader committed. So the search starts from the subject as well as from the violation.
  */
 
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
@@ -18,32 +15,32 @@ import { covers, RaftReasons } from './raft-reasons.ts';
 
 export interface RelevantStep {
   readonly event: EventNumber;
-  /** Why it mattered, in words that stand alone. */
+  /** Why it mattered, as a complete phrase. */
   readonly why: string;
-  /** The more, the more it mattered; the violation's is Infinity. */
+  /** Its importance. The violation has Infinity. */
   readonly weight: number;
 }
 
 export interface RelevantPast {
   /** Ascending by event; the last one is the violation. */
   readonly steps: readonly RelevantStep[];
-  /** Further steps, earlier or of less weight, that were left out beyond `limit`. */
+  /** The number of steps that were left out because of `limit`. */
   readonly leftOut: number;
 }
 
-/** A reason, not yet at its event. */
+/** A reason with its weight, before it is attached to an event. */
 export interface Weighed extends Omit<RelevantStep, 'event'> {
-  /** Steps of one kind repeat each other. Absent: those with the same words do. */
+  /** Steps of one kind count as repetitions. Without a kind, steps with the same text do. */
   readonly kind?: string;
 }
 
-/** As many steps of a kind are a repetition. */
+/** This many steps of one kind are folded into one. */
 const REPEATED = 3;
 
-/** What people read to the end. */
+/** About as many steps as people will read. */
 const LIMIT = 40;
 
-/** Empty for a run that broke no rule. `limit`: steps at most. */
+/** Returns at most `limit` relevant steps, or none for a run that broke no rule. */
 export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
   const { violation } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
@@ -71,7 +68,7 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
   return heaviest(weighed, limit);
 }
 
-/** Repetitions are one step, the first of them, with their number. */
+/** Folds repetitions into their first step, which states their number. */
 function folded(
   found: ReadonlyMap<EventNumber, Weighed>,
   reasons: EventReasons,
@@ -94,12 +91,12 @@ function folded(
 }
 
 function finale({ header }: Recording, event: RecordedEvent, known: Weighed | undefined): Weighed {
-  const said = header.isJudgedAtEnd ? 'the last event; judged after it' : 'here the rule is broken';
+  const said = header.isJudgedAtEnd ? 'the last event; the rule is checked after it' : 'here the rule is broken';
   const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
   return { why: event.number === header.violation ? `${said}${also}` : said, weight: Infinity };
 }
 
-/** The violation, and what its sentence speaks of. */
+/** Returns the events at which the search starts: the violation, and those of its subject. */
 function startsOf(recording: Recording): readonly EventNumber[] {
   const { header, events } = recording;
   const { about, violation, isJudgedAtEnd } = header;
@@ -121,14 +118,14 @@ function startsOf(recording: Recording): readonly EventNumber[] {
   return starts.size > 0 ? [...starts] : lastOfEach(events);
 }
 
-/** Nothing in particular is named (a demand of liveness): all that everybody did last. */
+/** Returns the last event of every endpoint, for a violation without a particular subject. */
 function lastOfEach(events: readonly RecordedEvent[]): readonly EventNumber[] {
   const last = new Map<string, EventNumber>();
   for (const { number, where } of events) if (where !== 'world') last.set(where, number);
   return [...last.values()];
 }
 
-/** Of too many, the light ones go first, and of those the earliest. */
+/** Keeps the `limit` most important steps, and of equal ones the latest. */
 function heaviest(weighed: ReadonlyMap<EventNumber, Weighed>, limit: number): RelevantPast {
   const ordered = [...weighed].sort(
     ([one, { weight: left }], [other, { weight: right }]) =>

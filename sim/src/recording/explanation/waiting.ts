@@ -12,10 +12,10 @@ import type {
 import { stateAt, UNBORN } from '../format/state-at.ts';
 
 export interface Waiting {
-  /** A member. */
+  /** A member or a client. */
   readonly who: string;
   readonly what: string;
-  /** The event since which it waits; null: `what` is the state at the end. */
+  /** The event since which it waits, or null if `what` is its state at the end. */
   readonly event: EventNumber | null;
 }
 
@@ -26,7 +26,7 @@ interface Owed {
   readonly event: EventNumber;
 }
 
-/** Empty unless the run came to its liveness phase. */
+/** Returns the final state of each member and its unanswered requests. Empty unless the run reached its liveness phase. */
 export function whoWaits(recording: Recording): readonly Waiting[] {
   const { liveness, members, protocol } = recording.header;
   if (protocol !== undefined) return whoWaitsOfOwn(recording);
@@ -76,7 +76,7 @@ function whoWaitsOfOwn({ header, states: changes, operations }: Recording): read
   return [...standing, ...owed];
 }
 
-/** Only members of the core must answer. */
+/** Returns the requests that members of the core received since their last boot and never answered. */
 export function owedRequests({ header, events, messages, operations }: Recording): readonly Owed[] {
   const core = new Set(header.liveness?.core);
   const started = new Map<string, EventNumber>();

@@ -5,7 +5,7 @@
 import type { Entry, Index, LogView, Term } from 'seedraft/core';
 import type { LogPatch, LogRun } from './recording.ts';
 
-/** `entries`: ascending by index. */
+/** Encodes entries, which must ascend by index. */
 export function runsOf(entries: readonly Entry[]): LogRun[] {
   const runs: LogRun[] = [];
   for (const { index, term } of entries) append(runs, { first: index, last: index, term });

@@ -1,11 +1,7 @@
 /**
- * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state
- * at any event. An observer writes it while the plan is run again (record.ts).
+ * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state at any event. An observer writes it while the plan is run again (recorder/record.ts), so other runs pay nothing.
  *
- * Events are numbered as in traces and choice logs, from 0. Times are true simulated time in
- * integer microseconds; in a run of `schedule:` steps each step counts a millisecond. Endpoints are
- * `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order
- * of events. Null stands for what did not happen.
+ * Events are numbered from 0, as in traces and choice logs. Times are true simulated time in integer microseconds; in a schedule each step counts a millisecond. Endpoints are `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order of events.
  */
 
 import type { Index, Role, Term } from 'seedraft/core';
@@ -38,7 +34,7 @@ export interface RecordingHeader {
   readonly scenario: string;
   readonly seed: string;
   readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
-  /** `S1`, `L1`, `LIN`, `EXPECT` or a protocol's own rule; null: none was broken. */
+  /** The broken rule (`S1`, `L1`, `LIN`, `EXPECT` or a user's rule), or null. */
   readonly rule: string | null;
   /** The sub-id of the failed check, such as `S22.frame`. Absent if it has none. */
   readonly check?: string;
@@ -46,47 +42,42 @@ export interface RecordingHeader {
   readonly sentence: string | null;
   /** `sentence` without the states of the members. Absent if it lists none. */
   readonly summary?: string;
-  /** The likely cause of the violation, in a sentence or two; absent: none is known. */
+  /** The likely cause of the violation, if one is known. */
   readonly cause?: string;
   /** Why the run is inconclusive, or an error. */
   readonly reason: string | null;
-  /** Of the whole run, also in a cut recording. */
+  /** The hash of the whole run, even in a cut recording. */
   readonly hash: string;
-  /** Of the whole run. */
+  /** The number of events in the whole run. */
   readonly eventCount: number;
   readonly simulatedMicros: Micros;
-  /** By id, including spares and replacements. */
+  /** All members by id, including spares and replacements. */
   readonly members: readonly { readonly id: number; readonly name: string }[];
   /** Clients of the plan; the liveness phase adds more. */
   readonly clients: number;
-  /** A run of `schedule:` steps: times only give the order. */
+  /** True for a run of `schedule:` steps, whose times only give the order. */
   readonly isSchedule: boolean;
-  /**
-   * The event that broke the rule, or the last one if the rule was judged at the end; null: none
-   * was broken.
-   */
+  /** The event that broke the rule, or the last one if the rule was checked at the end. Null if no rule was broken. */
   readonly violation: EventNumber | null;
-  /** The rule was judged after the last event: LIN, S21, or a liveness bound. */
+  /** True if the rule was checked after the last event: LIN, S21, or a liveness bound. */
   readonly isJudgedAtEnd: boolean;
   readonly about: About;
-  /** The liveness phase, in which a core of members is healed; null: the run did not get there. */
+  /** The liveness phase, or null if the run did not reach it. */
   readonly liveness: {
     readonly at: Micros;
     /** The first event of the phase. */
     readonly event: EventNumber;
     readonly core: readonly string[];
   } | null;
-  /** Absent in a run of a Raft cluster. */
+  /** The user's protocol. Absent in a run of a Raft cluster. */
   readonly protocol?: {
     readonly name: string;
     /** The types of its messages. */
     readonly messages: readonly string[];
-    /**
-     * The definition of the broken rule; null: none was broken, or it is one of the simulator's.
-     */
+    /** The definition of the broken rule if it is the user's, and otherwise null. */
     readonly definition: string | null;
   };
-  /** Null: this is the whole run. */
+  /** What was cut, or null if this is the whole run. */
   readonly leftOut: LeftOut | null;
 }
 
@@ -120,11 +111,9 @@ export interface RecordedEvent {
 }
 
 interface AnyAction {
-  /**
-   * The member concerned, which need not be the event's own: a fault crashes others. Null: none.
-   */
+  /** The member concerned, or null. It need not be the event's own, since a fault crashes others. */
   readonly member: string | null;
-  /** In the words of a trace. */
+  /** The action as a trace prints it. */
   readonly line: string;
 }
 
@@ -140,11 +129,11 @@ export type Action = AnyAction &
         readonly seq: number;
         readonly term: Term;
         readonly votedFor: string | null;
-        /** Entries from this index on were removed first; 0: none. */
+        /** The index from which entries were removed first, or 0. */
         readonly truncateFrom: Index;
         readonly entries: readonly LogRun[];
         readonly snapshotIndex: Index;
-        /** Null: it never became durable in this run. */
+        /** When it became durable, or null if it never did. */
         readonly durableAt: Micros | null;
       }
     | { readonly type: 'commit' | 'apply'; readonly entries: readonly LogRun[] }
@@ -161,9 +150,7 @@ export type Action = AnyAction &
     | { readonly type: 'start' }
     | {
         readonly type: 'write';
-        /**
-         * `kept`, `torn` and `undone`: by a crash. Null: the write was pending when the run ended.
-         */
+        /** What became of it. A crash gives `kept`, `torn` or `undone`; null means still pending at the end. */
         readonly fate: 'durable' | 'kept' | 'torn' | 'undone' | null;
       }
     | { readonly type: 'answer'; readonly operation: number }
@@ -194,15 +181,12 @@ export interface RecordedMessage {
   readonly facts: MessageFacts;
   readonly sentBy: EventNumber;
   readonly sentAt: Micros;
-  /**
-   * The planned arrival; a held message arrives later. Null: lost at once, or never delivered in a
-   * schedule.
-   */
+  /** The planned arrival; a held message arrives later. Null if it was lost at once, or a schedule never delivered it. */
   readonly arrivesAt: Micros | null;
-  /** The event that received it; null: lost, or still on its way when the run ended. */
+  /** The event that received it, or null if it was lost or still in transit at the end. */
   readonly deliveredAt: EventNumber | null;
   readonly lost: {
-    /** `down`: the receiver was down, or crashed before it handled the message. */
+    /** `down` means that the receiver was down, or crashed before it handled the message. */
     readonly reason: Loss;
     readonly at: Micros;
   } | null;
@@ -229,7 +213,7 @@ export interface MessageFacts {
   readonly round?: number;
   /** A user's protocol: the scalar fields at any depth, as `tx=2`. */
   readonly marks?: readonly string[];
-  /** Values in the violation's sentence that are new to the receiver. */
+  /** Values that the violation mentions, and that are new to the receiver. */
   readonly brings?: readonly string[];
   /** A client's request or its answer; absent when a session is opened. */
   readonly operation?: number;
@@ -245,24 +229,21 @@ export interface MemberState {
   // While a member is down, the rest is as it was before.
   readonly role: Role;
   readonly term: Term;
-  /** Null: nobody. */
+  /** The candidate that it voted for, or null. */
   readonly votedFor: string | null;
-  /** The leader that it follows; null: none. */
+  /** The leader that it follows, or null. */
   readonly leader: string | null;
   readonly commitIndex: Index;
   readonly lastApplied: Index;
   /** The last entry known to be durable on its own disk. */
   readonly durableIndex: Index;
-  /** The last index in its latest snapshot; 0: none. */
+  /** The last index in its latest snapshot, or 0. */
   readonly snapshotIndex: Index;
   /** The first entry in its log; one more than the last index if the log is empty. */
   readonly firstIndex: Index;
   /** The entries in its log, ascending and without gaps. */
   readonly log: readonly LogRun[];
-  /**
-   * A user's protocol: only this, `status` and `role` have a meaning then; `leads` decides the
-   * role.
-   */
+  /** The state of a member of a user's protocol. Only this, `status` and `role` have a meaning then. */
   readonly own?: OwnState;
 }
 
@@ -276,13 +257,13 @@ export interface OwnState {
 
 export type Texts = Readonly<Record<string, string>>;
 
-/** Null: removed. Absent: unchanged. */
+/** Changes to an `OwnState`. A key that is null was removed, and an absent one is unchanged. */
 export interface OwnPatch {
   readonly fields?: Readonly<Record<string, string | null>>;
   readonly records?: Readonly<Record<string, string | null>>;
 }
 
-/** Absent fields are unchanged. */
+/** A change of one member's state. Absent fields are unchanged. */
 export interface StateChange {
   readonly event: EventNumber;
   readonly member: string;
@@ -308,7 +289,7 @@ export interface FaultBar {
   readonly isPending?: boolean;
   readonly event: EventNumber;
   readonly from: Micros;
-  /** Null: the fault has no duration, or was never healed. */
+  /** When it ended, or null if it has no duration or was never healed. */
   readonly to: Micros | null;
   readonly healedBy: EventNumber | null;
 }
@@ -319,30 +300,31 @@ export interface RecordedOperation {
   readonly client: Endpoint;
   readonly f: string;
   readonly input: unknown;
-  /** Null unless `outcome` is `ok`. */
+  /** The result if `outcome` is `ok`, and otherwise null. */
   readonly output: unknown;
-  /** `info`: unknown for ever; `open`: not over when the run ended. */
+  /** `info` means unknown for ever, and `open` not finished when the run ended. */
   readonly outcome: 'ok' | 'fail' | 'info' | 'open';
   readonly readOnly: boolean;
   /** `write`, `linearizable`, `lease` or `stale`; in a user's protocol `write` or `read`. */
   readonly mode: string;
-  /** 0: outside of any session. */
+  /** The session, or 0 outside any session. */
   readonly sessionId: number;
   readonly sequence: number;
   readonly invokedAt: Micros;
   readonly completedAt: Micros | null;
-  /** The place in the order of invocations and answers, as in histories. */
+  /** The position of its invocation in the history. */
   readonly invoked: number;
-  /** Null unless `outcome` is ok. */
+  /** The position of its answer if `outcome` is `ok`, and otherwise null. */
   readonly returned: number | null;
   /** Its invocation, requests, answers and completion; ascending. */
   readonly events: readonly EventNumber[];
   /** The member last asked. */
   readonly member: string;
-  /** The log index at which it took effect; 0: unknown or none. */
+  /** The log index at which it took effect, or 0 if that is unknown or it had none. */
   readonly index: Index;
 }
 
+/** The subject of a violation. */
 export interface About {
   /** Names: n1, n2. */
   readonly members: readonly string[];
@@ -350,8 +332,6 @@ export interface About {
   readonly indexes: readonly Index[];
   /** Ids of client operations. */
   readonly operations: readonly number[];
-  /**
-   * Protocols only: the values in the sentence that an operation wrote. Absent if there are none.
-   */
+  /** In a protocol, the values in the rule's message that an operation wrote. Absent if there are none. */
   readonly values?: readonly string[];
 }

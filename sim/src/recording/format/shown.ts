@@ -1,15 +1,12 @@
-/**
- * Formats values of users' protocols and state machines, and extracts marks that explanations
- * compare: `tx=2` stands in a Prepare and in its Commit.
- */
+/** Formats values of users' protocols and state machines. Also extracts marks such as `tx=2`, by which explanations match a Prepare with its Commit. */
 import type { Texts } from './recording.ts';
 
-/** Characters of a field of a state. */
+/** The maximum length of a state's field, in characters. */
 const FIELD = 300;
 const MARKS = 16;
 const LONGEST_MARK = 60;
 
-/** One line: JSON, with maps as objects and sets as lists. Never throws. */
+/** Formats a value as one line of JSON, with maps as objects and sets as lists. Never throws. */
 export function shown(value: unknown, limit: number = FIELD): string {
   return clipped(textOf(value), limit);
 }
@@ -37,27 +34,27 @@ const MOST = { first: 20, last: 40 } as const;
 
 const leftOut = (count: number): string => `… ${count} more …`;
 
-/** What would be cut anyway need not be written first: states grow, and are told at every step. */
+/** Keeps both ends of a long list. States grow and are formatted at every step, so this saves time. */
 function endsOf<T>(all: readonly T[], between: (count: number) => T): readonly T[] {
   const { first, last } = MOST;
   const count = all.length - first - last;
   return count <= 1 ? all : [...all.slice(0, first), between(count), ...all.slice(-last)];
 }
 
-/** Of what grows, both ends tell something. */
+/** Shortens a text in the middle, since both ends of a growing value are informative. */
 function clipped(text: string, limit: number): string {
   if (text.length <= limit) return text;
   const head = Math.floor(limit / 3);
   return `${text.slice(0, head)} … ${text.slice(text.length - (limit - head - 3))}`;
 }
 
-/** A message without its type: `{"tx":2}`; empty when there is nothing else. */
+/** Formats a message without its type, as `{"tx":2}`. Returns '' if nothing else is in it. */
 export function contentOf(message: object): string {
   const { type: _, ...rest } = message as Readonly<Record<string, unknown>>;
   return Object.keys(rest).length === 0 ? '' : shown(rest, 200);
 }
 
-/** What a member shows of itself, by field. */
+/** Formats a member's state by field. */
 export function fieldsOf(state: unknown): Texts {
   const isFielded =
     typeof state === 'object' &&
@@ -70,10 +67,7 @@ export function fieldsOf(state: unknown): Texts {
   return Object.fromEntries(told.map(([field, value]) => [field, shown(value)]));
 }
 
-/**
- * `tx=2`, `who=guest 1`: the numbers and short texts in a value, each with its field's name;
- * without the type of a message.
- */
+/** Returns the numbers and short strings in a value with their field names, as `tx=2`. A message's type is left out. */
 export function marksOf(value: unknown): readonly string[] {
   const marks = new Set<string>();
   collect('', value, marks, 0);

@@ -18,10 +18,7 @@ export const UNBORN: MemberState = {
   log: [],
 };
 
-/**
- * Every member's state, by name, after event `event` (-1: before the first). Members that have not
- * booted by then are absent. `before`: the states to which the changes are applied.
- */
+/** Returns every member's state by name after `event`, which is -1 for the start. Members that have not booted by then are absent. The changes are applied to `before`. */
 export function stateAt(
   recording: Pick<Recording, 'states'>,
   event: EventNumber,

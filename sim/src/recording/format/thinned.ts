@@ -4,7 +4,7 @@
  */
 import type { EventNumber, RecordedEvent } from './recording.ts';
 
-/** `events`: ascending. */
+/** `events` must be in ascending order. */
 export function thinned(
   events: readonly RecordedEvent[],
   isKept: (event: EventNumber) => boolean,

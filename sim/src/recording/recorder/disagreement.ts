@@ -21,7 +21,7 @@ export interface Side {
   readonly digest: Digest;
   /** The result of applying the entry; absent if the member got there by a snapshot. */
   readonly answer?: { readonly value: unknown };
-  /** The last index of the snapshot restored since the member started; 0: none. */
+  /** The last index of the snapshot that it restored since its boot, or 0. */
   readonly restored: Index;
 }
 
@@ -33,7 +33,7 @@ export interface Disagreement {
 }
 
 export class MachineLog implements Observer {
-  /** The latest. */
+  /** The latest disagreement, or null. */
   disagreement: Disagreement | null = null;
   readonly #moment: Moment;
   /** By index: the member that reached it first. */
@@ -85,10 +85,7 @@ export function haveSameAnswer({ answer: one }: Side, { answer: other }: Side): 
 
 export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => readonly Observer[];
 
-/**
- * Both answers or states, and the likely cause. `again` runs the plan once more, to read the
- * machines' states at the disagreement.
- */
+/** Describes both answers or states, and the likely cause. `again` runs the plan once more, to read the machines' states at the disagreement. */
 export function explained(
   { request, index, sides }: Disagreement,
   again: (watch: Watch) => void,
@@ -142,7 +139,7 @@ function differenceOf(
   return told.length === 0 ? '' : `: ${told.join('; ')}${more}`;
 }
 
-/** Differences shown at most. */
+/** The maximum of differences that are shown. */
 const SHOWN = 3;
 
 const LOSSY = '`snapshot()` and `restore()` do not keep the whole state';
@@ -159,7 +156,7 @@ function answerOf({ answer }: Side): string {
   return shown(answer?.value, 80);
 }
 
-/** `on n2 before it went down`, `on n2 after it restored its snapshot of entry 171`. */
+/** Describes a side as `on n2 before it went down` or `on n2 after it restored its snapshot of entry 171`. */
 function placeOf(side: Side, other: Side): string {
   const { member, restored, event } = side;
   if (restored > 0) return `on ${member} after it restored its snapshot of entry ${restored}`;

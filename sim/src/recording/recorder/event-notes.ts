@@ -24,7 +24,7 @@ type AnyOperation = ClientOperation | Invocation;
 interface Asked {
   readonly operation: AnyOperation;
   readonly events: Set<EventNumber>;
-  /** Places in the order of invocations and answers. */
+  /** Positions in the history. */
   readonly invoked: number;
   returned: number | null;
   completedAt: number | null;
@@ -34,14 +34,14 @@ interface Asked {
 
 export class EventNotes implements Observer {
   readonly actions = new Map<EventNumber, Action[]>();
-  /** One line for each event that an observer heard of. */
+  /** By event: a line that describes its input. */
   readonly inputs = new Map<EventNumber, string>();
   /** By event: the earlier events whose requests it answers. */
   readonly asked = new Map<EventNumber, EventNumber[]>();
   /** By event: the members that it took down. */
   readonly downed = new Map<EventNumber, string[]>();
   liveness: RecordingHeader['liveness'] = null;
-  /** The last event is over. */
+  /** True after the last event. */
   isOver = false;
   protected readonly moment: Moment;
   readonly #operations: Asked[] = [];
@@ -65,7 +65,7 @@ export class EventNotes implements Observer {
     this.did({ type: 'fault', member: null, line: sentence, fault, phase });
   }
 
-  /** Faults pause and resume members. */
+  /** Records the status of all members, which faults may have paused or resumed. */
   protected lookAround(): void {}
 
   // --- operations
@@ -105,7 +105,7 @@ export class EventNotes implements Observer {
     this.#places += 1;
   }
 
-  /** `messages`: all of the run. */
+  /** Returns all operations. `messages` are all those of the run. */
   operations(messages: readonly RecordedMessage[]): RecordedOperation[] {
     for (const { type, to, facts, sentBy, deliveredAt } of messages) {
       const asked = this.#operations[(facts.operation ?? 0) - 1];
@@ -121,7 +121,7 @@ export class EventNotes implements Observer {
 
   // --- writing
 
-  /** The first line stands. */
+  /** Describes the input of the current event. The first description wins. */
   protected input(line: string): void {
     const { event } = this.moment;
     if (!this.inputs.has(event)) this.inputs.set(event, line);

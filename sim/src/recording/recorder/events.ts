@@ -80,10 +80,7 @@ export function messageLine(message: RecordedMessage): string {
   return `${from}->${to} ${type}#${ordinal}${isCopy ? ' (copy)' : ''} ${detail}`;
 }
 
-/**
- * The fault's or operator's event within which a member was booted or given an order; null if there
- * is none.
- */
+/** Returns the event of a fault or an operator that booted a member or sent it a request, or null. */
 function enclosing(choices: readonly Choice[], number: EventNumber): EventNumber | null {
   const { kind, time } = choices[number]!;
   const isHanded =

@@ -21,7 +21,7 @@ interface WorldWords {
 const isOwnKind = (kind: Plan['workload']['kind']): boolean =>
   kind === 'protocol' || kind === 'programs';
 
-/** `world`: null if the run ended before it had one. */
+/** `world` is null if the run ended before it had one. */
 export function headerOf(
   { members: planned, scenario, seed, workload, schedule }: Plan,
   result: RunResult,

@@ -66,7 +66,7 @@ function linesOf(messages: readonly RecordedMessage[]): ReadonlyMap<EventNumber,
   return lines;
 }
 
-/** All rows have the same keys. */
+/** Converts rows to columns. All rows must have the same keys. */
 function columnsOf(rows: readonly object[]): Columns {
   const far: Record<string, readonly unknown[]> = {};
   const near: Record<string, readonly (number | null)[]> = {};

@@ -54,7 +54,7 @@ export class ProtocolNotes extends EventNotes {
     return this.#world.members[this.#world.names.indexOf(name)]!;
   }
 
-  /** `isDisk`: durable records may have changed too. */
+  /** Records a member's state. `isDisk` is true if its durable records may have changed too. */
   #look(member: SimProtocolMember, isDisk: boolean): void {
     const known = this.#states.known(member.name);
     this.#states.note(member.name, changeOf(known, member, this.#world.protocol.leads, isDisk));
@@ -92,7 +92,7 @@ export class ProtocolNotes extends EventNotes {
     this.#writes.set(member, [...writes, { event: this.moment.event, action, records }]);
   }
 
-  /** Writes become durable in order. */
+  /** Marks the oldest pending write as durable. */
   #durable(member: string): void {
     const [first, ...others] = this.#writes.get(member) ?? [];
     if (first === undefined) return;
@@ -107,7 +107,7 @@ export class ProtocolNotes extends EventNotes {
     this.#writes.delete(name);
   }
 
-  /** The crash has been applied to the disk. */
+  /** Finds out what became of pending writes, after the crash was applied to the disk. */
   #settle(name: string): void {
     const member = this.#member(name);
     const writes = this.#fallen.get(name) ?? [];

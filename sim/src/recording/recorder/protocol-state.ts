@@ -7,7 +7,7 @@ import type { MemberState, Texts } from '../format/recording.ts';
 import { fieldsOf, shown } from '../format/shown.ts';
 import type { Change } from './state-log.ts';
 
-/** `isDisk`: durable records may have changed too. */
+/** Returns what changed. `isDisk` is true if durable records may have changed too. */
 export function changeOf(
   known: MemberState,
   { instance, status, disk }: SimProtocolMember,
@@ -26,7 +26,7 @@ export function changeOf(
   return own === null ? set : { ...set, own };
 }
 
-/** Cache: most records are read again and again without a change. */
+/** Caches formatted records, most of which never change. */
 const texts = new WeakMap<object, string>();
 
 function recordsOf(records: ReadonlyMap<string, unknown>): Texts {
@@ -48,7 +48,7 @@ function isLeading(leads: Protocol['leads'], state: unknown): boolean {
   }
 }
 
-/** The run itself judges a `state()` that throws; the recording shows the error. */
+/** Returns the state, or the error if `state()` throws. The run itself reports that error. */
 function stateOf(instance: NonNullable<SimProtocolMember['instance']>): unknown {
   try {
     return instance.state();

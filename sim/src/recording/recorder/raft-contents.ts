@@ -68,7 +68,7 @@ function named({ operation, attempt }: Submission): MessageFacts {
   return operation === null ? {} : { operation: operation.id, attempt };
 }
 
-/** Operations hold the full value. */
+/** Shortens a value. The recorded operation has it in full. */
 function clip(value: unknown): string {
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length <= 80 ? text : `${text.slice(0, 77)}...`;

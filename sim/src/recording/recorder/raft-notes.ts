@@ -125,7 +125,7 @@ export class RaftNotes extends EventNotes {
     this.#writesOf(id).push({ event: this.moment.event, action, isTold: false });
   }
 
-  /** A completion covers all writes up to it. */
+  /** Links a completion to all writes up to it. */
   #answered(id: MemberId, seq: number): void {
     for (const write of this.#writesOf(id)) {
       if (write.action.seq > seq || write.isTold) continue;
@@ -182,7 +182,7 @@ export class RaftNotes extends EventNotes {
     for (const { name, status } of this.#world.members) this.#status(name, status);
   }
 
-  /** Does nothing for a member that has not booted yet. */
+  /** Records a member's status, unless it has not booted yet. */
   #status(name: string, status: MemberState['status']): void {
     const known = this.#states.known(name);
     if (known !== UNBORN && known.status !== status) this.#states.note(name, { status });
@@ -212,7 +212,7 @@ export class RaftNotes extends EventNotes {
   }
 }
 
-/** `7@3..9@3`. */
+/** Formats entries as `7@3..9@3`. */
 function formatRuns(runs: readonly LogRun[]): string {
   const [first, last] = [runs[0], runs.at(-1)];
   if (first === undefined || last === undefined) return 'none';

@@ -6,7 +6,7 @@ import type { LogPatch, MemberState } from '../format/recording.ts';
 import { changed } from '../format/state-at.ts';
 import type { Change } from './state-log.ts';
 
-/** `persist`: the write of the same step; null if there is none. */
+/** Returns what a step changed. `persist` is the write of that step, or null. */
 export function changeOf(
   known: MemberState,
   member: MemberView,
@@ -41,10 +41,7 @@ function fieldsOf(member: MemberView, raft: Raft): Omit<MemberState, 'log'> {
   };
 }
 
-/**
- * Derived from the write, which is cheaper than comparing logs. If the result does not end like the
- * member's log, the whole log is recorded.
- */
+/** Derives the change of the log from the write, which is cheaper than comparing logs. If the result does not end like the member's log, the whole log is recorded. */
 function patchOf(known: MemberState, { log }: Raft, persist: Persist | null): LogPatch | null {
   const whole = (): LogPatch => ({ from: 0, runs: runsFrom(log, log.firstIndex) });
   if (persist !== null && persist.snapshot !== null) return whole();

@@ -39,7 +39,7 @@ export interface RecordingPrograms extends SimulatedPrograms {
 
 type AnyWorld = World | ScheduleWorld | ProtocolWorld;
 
-/** `options` as for `run`, without a trace. */
+/** Records a run. The options are those of `run`, but no trace is made. */
 export function record(plan: Plan, options: Omit<RunOptions, 'witnesses'> = {}): Recorded {
   const { own } = options;
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
@@ -78,7 +78,7 @@ class RunRecorder implements Moment {
   readonly #states = new StateLog(this);
   readonly #faults: FaultLog;
   readonly machines = new MachineLog(this);
-  /** Null: the run ended before it had one. */
+  /** Null if the run ended before it had a world. */
   #world: AnyWorld | null = null;
   #messages = new MessageLog(this, RAFT_CONTENTS);
   #notes = new EventNotes(this);

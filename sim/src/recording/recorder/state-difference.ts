@@ -2,9 +2,9 @@
 import { shown } from '../format/shown.ts';
 
 export interface Difference {
-  /** `k1`, `orders.7.price`; empty: the whole. */
+  /** A path such as `k1` or `orders.7.price`, or '' for the whole state. */
   readonly path: string;
-  /** `nothing`: the value is missing. */
+  /** Both values as text. A missing one reads `nothing`. */
   readonly values: readonly [string, string];
 }
 
@@ -26,7 +26,7 @@ export function differencesOf(one: unknown, other: unknown, path = '', depth = 0
     .slice(0, MOST);
 }
 
-/** Null: a plain value. Lists of pairs, such as the entries of a map, are compared by key. */
+/** Returns the fields of a value, or null for a scalar. Lists of pairs, such as the entries of a map, are compared by key. */
 function fieldsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return null;
   if (value instanceof Map) return new Map([...value].map(([key, one]) => [String(key), one]));
