@@ -27,7 +27,7 @@ function explored(bounds: Bounds, see: (scene: Scene) => void, symmetry = true):
           disk: disk(member.disk),
           pending: member.pending.map(disk),
         })),
-        messages: letters.map((letter) => exploration.letters.all[letter]!.message),
+        messages: letters.map((letter) => exploration.messageTable.all[letter]!.message),
         spent: Object.fromEntries(
           Object.entries(CHANCES).map(([name, at]) => [name, (word >>> at) & 15]),
         ),

@@ -18,7 +18,7 @@ import {
   scan,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { show, Twin, withoutReasons } from '../../sim/src/properties/kv-twin.ts';
+import { show, KvModel, withoutReasons } from '../../sim/src/properties/kv-twin.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
 import { countEntryVisits } from './entry-visits.ts';
 
@@ -86,7 +86,7 @@ describe('against the reference model', () => {
       fc.property(fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }), (steps) => {
         // One row per chunk, so that commands are applied in the middle of a snapshot's iteration.
         let machine = new KvMachine({ chunkBytes: 1 });
-        const twin = new Twin();
+        const twin = new KvModel();
         const frozen: {
           chunks: Iterator<unknown>;
           got: unknown[];

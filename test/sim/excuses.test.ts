@@ -10,7 +10,7 @@ describe('a disk', () => {
     disk.failed('NO_SPACE', 'log');
     disk.failed('NO_SPACE', 'rows');
     disk.written('log');
-    expect([disk.current, disk.excusesStop]).toEqual(['hindered', false]);
+    expect([disk.current, disk.allowsStop]).toEqual(['hindered', false]);
     disk.written('rows');
     expect(disk.current).toBe('none');
   });
@@ -22,9 +22,9 @@ describe('a disk', () => {
     const disk = new DiskFaults();
     strike(disk);
     disk.written('log');
-    expect([disk.current, disk.excusesStop]).toEqual([state, true]);
+    expect([disk.current, disk.allowsStop]).toEqual([state, true]);
     disk.recovered();
-    expect([disk.current, disk.excusesStop]).toEqual(['none', false]);
+    expect([disk.current, disk.allowsStop]).toEqual(['none', false]);
   });
 });
 

@@ -5,8 +5,8 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { encodePeer, readPeerFrame } from 'seedraft/wire';
 import { describe, expect } from 'vitest';
-import { passed } from '../../sim/src/clients/passage.ts';
-import { arrived, isSame } from '../../sim/src/engine/frames.ts';
+import { throughCodec } from '../../sim/src/clients/passage.ts';
+import { roundTrip, isSame } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
 
@@ -14,14 +14,14 @@ describe('between members', () => {
   const wire = raftWire();
 
   property.prop([peerMessage])('a message arrives as it was sent', (message) => {
-    expect(arrived(message, encodePeer(message), readPeerFrame)).toEqual(message);
+    expect(roundTrip(message, encodePeer(message), readPeerFrame)).toEqual(message);
     expect(wire.decode(wire.encode(message))).toEqual({ ok: true, message });
   });
 
   property.prop([peerMessage, fc.nat(2 ** 30)], { numRuns: 2_000 })(
     'what no correct member sends is refused',
     (message, word) => {
-      expect(wire.decode(wire.misspoken!(wire.encode(message), word)).ok).toBe(false);
+      expect(wire.decode(wire.malformed!(wire.encode(message), word)).ok).toBe(false);
     },
   );
 });
@@ -29,6 +29,6 @@ describe('between members', () => {
 property.prop([clientFrame], { numRuns: 2_000 })(
   'a frame between a client and a member arrives',
   (frame) => {
-    expect(isSame(passed(frame), frame)).toBe(true);
+    expect(isSame(throughCodec(frame), frame)).toBe(true);
   },
 );

@@ -30,7 +30,7 @@ const FIELDS = {
   Batch: [...IN_A_SESSION, { commands: 'none' }, { commands: [undefined] }],
 } as const;
 
-export function checkCareless(
+export function checkMalformedReply(
   { request }: Pick<Submission, 'request'>,
   reply: { readonly type: string },
 ): void {

@@ -16,7 +16,7 @@ export interface Client {
   readonly arrival: Stream;
   operation: Mutable<Invocation> | null;
   nextArrival: Micros;
-  readonly visits: Micros;
+  readonly activityPeriod: Micros;
   /** Decides when watches begin and end. Null for a client that does not watch. */
   readonly watching: Stream | null;
   token: number;
@@ -25,5 +25,5 @@ export interface Client {
   /** A client of the liveness phase asks only these members, and never gives up. Null for an ordinary client. */
   readonly core: readonly MemberId[] | null;
   /** The remaining operations of a liveness client. An ordinary client draws them instead. */
-  readonly agenda: Intent[];
+  readonly queue: Intent[];
 }

@@ -20,13 +20,13 @@ import type { Invocation } from '../workloads/history.ts';
 import type { Intent, Subject } from '../workloads/kv.ts';
 import type { Client } from './client.ts';
 import type { Submission, Submitted } from './connection.ts';
-import { ClientDriver, type Manner } from './driver.ts';
+import { ClientDriver, type DriverOptions } from './driver.ts';
 import { Invocations } from './invocations.ts';
 import { Pace } from './pace.ts';
 import { Watches } from './rules/watches.ts';
 
 /** The period of intermittent clients, in election timeouts. They are away for two thirds of it, which is eight of their session timeouts. */
-const ABSENCE = 12;
+const ACTIVITY_PERIOD = 12;
 
 /** The idle timeout of connections in ms, as in the production client. */
 const IDLE = 30_000;
@@ -39,10 +39,10 @@ const WATCH_ADDED = 30_000;
 const ENVELOPE = 150;
 
 /** The drawn traits of a client. Processes that share a client have the same ones. */
-interface Nature {
+interface Traits {
   readonly hasSession: boolean;
-  readonly isVisitor: boolean;
-  readonly isStranger: boolean;
+  readonly isIntermittent: boolean;
+  readonly isForeign: boolean;
   readonly isNewcomer: boolean;
   readonly isSticky: boolean;
 }
@@ -80,9 +80,9 @@ export class Clients extends Invocations implements ClientHandlers {
     const drawn = (purpose: string, of: number, ppm: number): boolean =>
       core === null && randomness.stream(purpose, of).chance(ppm);
     const hasSession = !drawn('client.sessionless', owner, plan.workload.sessionless);
-    const isVisitor = drawn('client.visitor', owner, plan.workload.visitors ?? 0);
+    const isIntermittent = drawn('client.visitor', owner, plan.workload.visitors ?? 0);
     // The first client always belongs to the cluster, or some runs would serve nobody.
-    const isStranger = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
+    const isForeign = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
     const isNewcomer = owner > 0 && drawn('client.newcomer', owner, plan.workload.newcomers ?? 0);
     // The first client is never sticky, so that at least one can write.
     const isSticky = owner > 0 && drawn('client.sticky', owner, plan.workload.sticky ?? 0);
@@ -90,10 +90,10 @@ export class Clients extends Invocations implements ClientHandlers {
     const isReader = !mayWrite || drawn('client.reader', index, plan.workload.readers);
     const canWatch = index === owner && this.subject.canWatch === true;
     const isWatcher = canWatch && drawn('client.watcher', index, plan.workload.watchers ?? 0);
-    const nature = { hasSession, isVisitor, isStranger, isNewcomer, isSticky };
+    const traits = { hasSession, isIntermittent, isForeign, isNewcomer, isSticky };
     const driver =
       this.#clients[owner]?.driver ??
-      new ClientDriver(this.#world, index, this.#manner(index, core, nature));
+      new ClientDriver(this.#world, index, this.#options(index, core, traits));
     const client: Client = {
       index,
       workload: this.subject.client(plan, randomness, index, { hasSession, isReader, isWatcher }),
@@ -101,30 +101,30 @@ export class Clients extends Invocations implements ClientHandlers {
       arrival: randomness.stream('client.arrival', index),
       operation: null,
       nextArrival: 0,
-      visits: isVisitor ? ABSENCE * longestTimeout(plan) * 1000 : 0,
+      activityPeriod: isIntermittent ? ACTIVITY_PERIOD * longestTimeout(plan) * 1000 : 0,
       watching: isWatcher ? randomness.stream('client.watch', index) : null,
       token: 0,
       process: index,
       core,
-      agenda: [],
+      queue: [],
     };
     this.#clients[index] = client;
     return client;
   }
 
-  #manner(index: number, core: readonly MemberId[] | null, nature: Nature): Manner {
-    const { hasSession, isVisitor, isStranger, isNewcomer, isSticky } = nature;
+  #options(index: number, core: readonly MemberId[] | null, traits: Traits): DriverOptions {
+    const { hasSession, isIntermittent, isForeign, isNewcomer, isSticky } = traits;
     const { plan } = this.#world;
     const { timeout, sessionTimeout, duplicates } = plan.workload;
-    const members = plan.members.map((_, place) => place + 1);
+    const members = plan.members.map((_, position) => position + 1);
     const longest = longestTimeout(plan);
     const ofSession = Math.ceil(sessionTimeout / 1000);
     if (core === null) {
       const timeouts = { silence: Math.ceil(timeout / 1000), search: Infinity };
-      const own = isVisitor ? longest : ofSession;
+      const own = isIntermittent ? longest : ofSession;
       const session = hasSession ? own : null;
-      const place = isSticky ? this.#stickyPlace(index) : index;
-      const given = isNewcomer || isSticky ? [members[place % members.length]!] : members;
+      const position = isSticky ? this.#stickyPosition(index) : index;
+      const given = isNewcomer || isSticky ? [members[position % members.length]!] : members;
       const idle = isNewcomer ? longest : IDLE;
       return {
         members: given,
@@ -132,10 +132,11 @@ export class Clients extends Invocations implements ClientHandlers {
         idle,
         sessionTimeout: session,
         duplicates,
-        isStranger,
+        isForeign,
         isSticky,
       };
     }
+
     return {
       // Members outside the core do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
@@ -146,13 +147,13 @@ export class Clients extends Invocations implements ClientHandlers {
       sessionTimeout: Math.max(longest, ofSession),
       idle: IDLE,
       duplicates: 0,
-      isStranger,
+      isForeign,
       isSticky,
     };
   }
 
   /** Chooses the member of a sticky client. Most share one, so that their requests meet there. */
-  #stickyPlace(index: number): number {
+  #stickyPosition(index: number): number {
     const shared = this.#world.randomness.stream('client.home', 0).below(1000);
     return index % 4 === 3 ? shared + 1 : shared;
   }
@@ -166,6 +167,7 @@ export class Clients extends Invocations implements ClientHandlers {
       return;
     }
     if (token !== client.token || this.#retired) return;
+
     const id = this.operations.length + 1;
     this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + index, 0, id);
     const intent = client.workload.next(id);
@@ -179,12 +181,12 @@ export class Clients extends Invocations implements ClientHandlers {
     if (driver.watches > 0 && watching.chance(WATCH_ENDS)) driver.endWatch();
     if (driver.watches > 0 && !watching.chance(WATCH_ADDED)) return;
     const { ask, onSettled } = this.#watches.begin(index, watching);
-    driver.watch(ask, this.#patience, onSettled);
+    driver.watch(ask, this.#timeout, onSettled);
   }
 
   /** Checks the watches of all clients against the changes of each entry. */
   checkWatches(changes: ChangesByIndex): void {
-    this.#watches.judge(changes);
+    this.#watches.check(changes);
   }
 
   answered(index: number, submitted: Submitted): void {
@@ -231,26 +233,24 @@ export class Clients extends Invocations implements ClientHandlers {
   }
 
   /** The time in ms after which an ordinary client gives up. */
-  get #patience(): number {
+  get #timeout(): number {
     const { timeout, retries } = this.#world.plan.workload;
     return Math.ceil((timeout * (retries + 1)) / 1000);
   }
 
   #ask(client: Client, operation: Invocation): void {
-    const within = client.core === null ? this.#patience : Infinity;
+    const within = client.core === null ? this.#timeout : Infinity;
     const ask = this.subject.askFor(operation.intent);
     client.driver.ask(operation, ask, within, (outcome) => this.#settled(client, outcome));
   }
 
   #settled(client: Client, outcome: Outcome): void {
     const operation = client.operation!;
-    const { isStranger } = client.driver;
+    const { isForeign } = client.driver;
     if (
-      isStranger
-        ? outcome.ok || outcome.outcome === 'unknown'
-        : !outcome.ok && isFinal(outcome.code)
+      isForeign ? outcome.ok || outcome.outcome === 'unknown' : !outcome.ok && isFinal(outcome.code)
     ) {
-      const who = isStranger ? 'a client of another cluster' : 'a client of this cluster';
+      const who = isForeign ? 'a client of another cluster' : 'a client of this cluster';
       const how = outcome.ok ? 'was served' : `failed with ${outcome.code}`;
       throw violated('S23.outcome', msg`${ref.operation(operation.id)} of ${who} ${how}`);
     }
@@ -259,6 +259,7 @@ export class Clients extends Invocations implements ClientHandlers {
       this.#complete(client, 'ok', outcome.index, output);
       return;
     }
+
     const { code } = outcome;
     if (operation.readOnly && outcome.outcome === 'unknown') {
       throw violated(
@@ -271,6 +272,7 @@ export class Clients extends Invocations implements ClientHandlers {
       const isOwn = this.#world.plan.workload.kind === 'own';
       throw isOwn ? new OwnMistake(`${asked}: ${refusalMessage(code)}`) : new Error(asked);
     }
+
     if (code === 'ENTRY_TOO_LARGE' && outcome.outcome === 'not applied') this.#checkSize(operation);
     if (client.core !== null) this.#ask(client, operation);
     else this.#complete(client, outcome.outcome === 'unknown' ? 'info' : 'fail', 0, undefined);
@@ -318,9 +320,9 @@ export class Clients extends Invocations implements ClientHandlers {
   /** Starts reading these keys. Returns a function that gives the number of remaining reads. */
   readBack(core: readonly MemberId[], first: MemberId, keys: readonly string[]): () => number {
     const reads = this.subject.readsBack(this.operations);
-    const agenda = keys.map((key) => reads.get(key)!);
-    const client = this.#assign(core, first, agenda);
-    return () => client.agenda.length + (client.operation === null ? 0 : 1);
+    const queue = keys.map((key) => reads.get(key)!);
+    const client = this.#assign(core, first, queue);
+    return () => client.queue.length + (client.operation === null ? 0 : 1);
   }
 
   /** Names of the reads that show the results of the run's writes, in the order of first use. */
@@ -328,20 +330,20 @@ export class Clients extends Invocations implements ClientHandlers {
     return [...this.subject.readsBack(this.operations).keys()];
   }
 
-  #assign(core: readonly MemberId[], first: MemberId, agenda: readonly Intent[]): Client {
+  #assign(core: readonly MemberId[], first: MemberId, queue: readonly Intent[]): Client {
     const index = this.#world.plan.workload.clients + this.#fresh;
     this.#fresh += 1;
     for (const id of core) this.#world.network.addClient(index, id);
     const client = this.#add(index, [first, ...core.filter((id) => id !== first)]);
     client.process = this.tally.newProcess();
-    client.agenda.push(...agenda);
+    client.queue.push(...queue);
     this.#askNext(client);
     client.driver.turn();
     return client;
   }
 
   #askNext(client: Client): void {
-    const intent = client.agenda.shift();
+    const intent = client.queue.shift();
     if (intent === undefined) return;
     const id = this.operations.length + 1;
     this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + client.index, 0, id);

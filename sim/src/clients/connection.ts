@@ -55,7 +55,7 @@ export interface Submission {
   readonly connection: Connection | null;
   readonly requestId: number;
   /** True if the network delivers it twice. */
-  readonly isDoubled: boolean;
+  readonly isDuplicated: boolean;
   /** True for a request that was made invalid on purpose. */
   readonly isMalformed?: boolean;
 }
@@ -77,7 +77,7 @@ export interface Status {
 }
 
 /** The member that a connection leads to. */
-interface Accepting {
+interface ConnectedMember {
   readonly id: MemberId;
   readonly epoch: number;
   readonly raft: Raft | null;
@@ -99,25 +99,25 @@ interface Watching {
 export const CLUSTER = 'simulated';
 
 /** A member's end of its connections. */
-export class Reception {
-  readonly #member: Accepting;
-  readonly #tell: (submitted: Submitted) => void;
+export class MemberConnections {
+  readonly #member: ConnectedMember;
+  readonly #sendReply: (submitted: Submitted) => void;
   /** The hello of each connection since the member started. */
   #hellos: Submission[] = [];
   readonly #watches = new Map<Connection, Watching>();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;
 
-  constructor(member: Accepting, tell: (submitted: Submitted) => void) {
+  constructor(member: ConnectedMember, sendReply: (submitted: Submitted) => void) {
     this.#member = member;
-    this.#tell = tell;
+    this.#sendReply = sendReply;
   }
 
   /** Handles a request that does not need the replica. Returns false if it is for the replica. */
-  takes(submission: Submission): boolean {
+  tryHandle(submission: Submission): boolean {
     const { connection, request } = submission;
     if (connection === null) return false;
-    if (request.type === 'hello') this.#reply(submission, this.#greet(submission, request));
+    if (request.type === 'hello') this.#reply(submission, this.#welcome(submission, request));
     else if (connection.epoch !== this.#member.epoch) this.#reply(submission, { type: 'reset' });
     else if (request.type === 'Status') this.#reply(submission, this.#status());
     else if (request.type === 'Watch') this.#watch(connection, submission, request.query);
@@ -126,7 +126,7 @@ export class Reception {
     return true;
   }
 
-  #greet(hello: Submission, { clusterId }: Hello): Welcome | Goodbye {
+  #welcome(hello: Submission, { clusterId }: Hello): Welcome | Goodbye {
     if (!['', CLUSTER].includes(clusterId)) {
       return { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' };
     }
@@ -159,6 +159,7 @@ export class Reception {
       else this.#reply(submissions.get(requestId)!, frame);
       return null;
     };
+
     const event = (requestId: number, index: Index, value: unknown): null =>
       send(requestId, { type: 'event', requestId, index, value });
     const watches = new ClientWatches(this.#member.replica!, { event, reply: send }, MAX_WATCHES);
@@ -168,7 +169,7 @@ export class Reception {
   }
 
   /** Notifies all clients of a new leader or configuration. */
-  tellNews(): void {
+  broadcastChanges(): void {
     const { leader, configuration, configurationIndex } = this.#member.raft!;
     if (leader === this.#leader && configurationIndex === this.#configurationIndex) return;
     this.#leader = leader;
@@ -188,6 +189,6 @@ export class Reception {
   }
 
   #reply(submission: Submission, reply: Submitted['reply']): void {
-    this.#tell({ submission, reply });
+    this.#sendReply({ submission, reply });
   }
 }

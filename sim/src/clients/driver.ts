@@ -28,7 +28,7 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
-import { checkCareless, malformed } from './careless.ts';
+import { checkMalformedReply, malformed } from './careless.ts';
 import type { Mutable } from './client.ts';
 import {
   CLUSTER,
@@ -37,14 +37,14 @@ import {
   type Submission,
   type Submitted,
 } from './connection.ts';
-import { passed } from './passage.ts';
+import { throughCodec } from './passage.ts';
 import { ClientLimitRules } from './rules/limits.ts';
 import { ClientProgressRules } from './rules/progress.ts';
 
 /** The token of the engine's timer. Other negative tokens are the ids of lost connections, negated. */
 const TURN = -0x7fff_ffff;
 /** Delay until a client learns that a connection was lost. */
-const NOTICE: Micros = 1_000;
+const LOSS_DELAY: Micros = 1_000;
 
 /** Replaces the refusal of a duplicated request, since the other copy may have succeeded. */
 const IN_DOUBT: ClientReply = { type: 'Unknown', index: 0, term: 0 };
@@ -52,12 +52,12 @@ const IN_DOUBT: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 const BACKOFF = { initial: 10, max: 100 };
 
 /** Share (ppm) of requests that are followed by a malformed one, in clients that send those. */
-const CARELESS = 50_000;
+const MALFORMED_SHARE = 50_000;
 /** Share (ppm) of turns in which a call is aborted, in clients that do that. */
-const IMPATIENT = 10_000;
+const ABORT_SHARE = 10_000;
 const NEW = { epoch: -1, isBroken: false, credits: 0, open: 0, probedAt: -Infinity } as const;
 
-export interface Manner {
+export interface DriverOptions {
   /** The members whose addresses the client is given. */
   readonly members: readonly MemberId[];
   /** The client's `timeouts.silence`, in ms. */
@@ -71,7 +71,7 @@ export interface Manner {
   /** The time in ms after which an unused connection is closed. */
   readonly idle: number;
   /** True if it belongs to another cluster. */
-  readonly isStranger: boolean;
+  readonly isForeign: boolean;
   /** True if it never learns of other members than its own, like clients of foreign protocols. */
   readonly isSticky: boolean;
 }
@@ -85,12 +85,12 @@ interface Asked {
 export class ClientDriver implements Port {
   readonly #world: Engine<Process>;
   readonly #client: number;
-  readonly #manner: Manner;
+  readonly #options: DriverOptions;
   readonly #limitRules: ClientLimitRules;
   readonly #progressRules: ClientProgressRules;
   readonly #choice: Stream;
-  readonly #carelessness: Stream | null;
-  readonly #impatience: Stream | null;
+  readonly #malformedDraws: Stream | null;
+  readonly #abortDraws: Stream | null;
   readonly #engine: ClientEngine;
   readonly #connections = new Map<number, Connection>();
   #dialed: number[] = [];
@@ -100,7 +100,7 @@ export class ClientDriver implements Port {
   /** Watches that have not been answered at all, and so take a credit. */
   readonly #starting = new Set<Submission>();
   /** Writes whose caller gave up, by the request that they were part of. */
-  readonly #givenUp = new Map<Call['unit'], Asked[]>();
+  readonly #abandoned = new Map<Call['unit'], Asked[]>();
   /** True if the engine got a new call during the current turn. */
   #isAsking = false;
   #isClosing = false;
@@ -109,11 +109,12 @@ export class ClientDriver implements Port {
   /** The time for which the timer is set, which may be earlier. */
   #timerAt: Micros = Infinity;
 
-  constructor(world: Engine<Process>, client: number, manner: Manner) {
+  constructor(world: Engine<Process>, client: number, options: DriverOptions) {
     this.#world = world;
     this.#client = client;
-    this.#manner = manner;
+    this.#options = options;
     this.#choice = world.randomness.stream('client.choice', client);
+
     const chance = world.randomness.stream('client.engine', client);
     const draw = world.randomness.draw('client', client);
     const window = draw.pick('window', [1, 2, 5, 2048, 2048]);
@@ -121,27 +122,31 @@ export class ClientDriver implements Port {
       maxCommands: draw.pick('commands in a batch', [1, 2, 64, 64]),
       maxBytes: draw.pick('bytes of a batch', [100, 65_536]),
     };
-    this.#limitRules = new ClientLimitRules(client, { ...manner, window, batching });
-    this.#progressRules = new ClientProgressRules(client, { ...manner, backoff: BACKOFF });
-    const isCareless = draw.chance('careless', 250_000);
-    this.#carelessness = isCareless ? world.randomness.stream('client.malformed', client) : null;
-    const isImpatient = draw.chance('impatient', 250_000);
-    this.#impatience = isImpatient ? world.randomness.stream('client.impatience', client) : null;
-    const options: EngineOptions = {
-      endpoints: manner.members.map(addressOf),
-      clusterId: manner.isStranger ? 'another' : draw.pick('cluster', ['', CLUSTER]),
+    this.#limitRules = new ClientLimitRules(client, { ...options, window, batching });
+    this.#progressRules = new ClientProgressRules(client, { ...options, backoff: BACKOFF });
+
+    const sendsMalformed = draw.chance('careless', 250_000);
+    this.#malformedDraws = sendsMalformed
+      ? world.randomness.stream('client.malformed', client)
+      : null;
+
+    const abortsCalls = draw.chance('impatient', 250_000);
+    this.#abortDraws = abortsCalls ? world.randomness.stream('client.impatience', client) : null;
+    const engineOptions: EngineOptions = {
+      endpoints: options.members.map(addressOf),
+      clusterId: options.isForeign ? 'another' : draw.pick('cluster', ['', CLUSTER]),
       name: `c${client}`,
       token: '',
       random: () => chance.uint32() / 0x1_0000_0000,
-      patience: { dial: 2 * manner.silence, silence: manner.silence },
+      patience: { dial: 2 * options.silence, silence: options.silence },
       backoff: BACKOFF,
-      idle: manner.idle,
-      sessionTimeout: manner.sessionTimeout,
+      idle: options.idle,
+      sessionTimeout: options.sessionTimeout,
       window,
       maxCalls: Infinity,
       batching,
     };
-    this.#engine = new ClientEngine(this, options);
+    this.#engine = new ClientEngine(this, engineOptions);
   }
 
   /** Whether an operation is open. */
@@ -149,8 +154,8 @@ export class ClientDriver implements Port {
     return this.#asked.size > 0;
   }
 
-  get isStranger(): boolean {
-    return this.#manner.isStranger;
+  get isForeign(): boolean {
+    return this.#options.isForeign;
   }
 
   get #now(): number {
@@ -168,14 +173,15 @@ export class ClientDriver implements Port {
     const call = new Call(ask, this.#now + within, (outcome) => {
       this.#asked.delete(asked);
       if (!outcome.ok) {
-        this.#givenUp.set(call.unit, [...(this.#givenUp.get(call.unit) ?? []), asked]);
+        this.#abandoned.set(call.unit, [...(this.#abandoned.get(call.unit) ?? []), asked]);
       }
-      this.#limitRules.settles(operation, ask, outcome);
+      this.#limitRules.onSettled(operation, ask, outcome);
       onSettled(outcome);
     });
+
     const asked: Asked = { call, operation, attempts: 0 };
     this.#asked.add(asked);
-    if (this.#connections.size === 0) this.#limitRules.searches(this.#world.now);
+    if (this.#connections.size === 0) this.#limitRules.onSearch(this.#world.now);
     this.#engine.ask(this.#now, call);
   }
 
@@ -233,15 +239,16 @@ export class ClientDriver implements Port {
   }
 
   answered({ submission, reply: sent }: Submitted): void {
-    const reply = this.#manner.isSticky ? withoutOthers(sent, submission) : sent;
-    const { connection, request, requestId, isDoubled } = submission;
-    if (submission.isMalformed) checkCareless(submission, reply);
+    const reply = this.#options.isSticky ? withoutOthers(sent, submission) : sent;
+    const { connection, request, requestId, isDuplicated } = submission;
+    if (submission.isMalformed) checkMalformedReply(submission, reply);
     if (connection === null || connection.isBroken) return;
+
     const { id } = connection;
     if (this.#connections.get(id) !== connection) return;
     if (reply.type === 'reset') this.#onClosed(id, 'the member reset it');
     else if (reply.type === 'welcome') {
-      this.#limitRules.welcomed(this.#world.now);
+      this.#limitRules.onWelcome(this.#world.now);
       this.#receive(id, reply);
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
     else if (reply.type === 'event' || request.type === 'Watch') {
@@ -251,16 +258,16 @@ export class ClientDriver implements Port {
       connection.open -= 1;
       if (request.type === 'Status' && reply.type === 'Ok' && submission.operation === null) {
         const { members } = (reply.value as Status).configuration;
-        this.#progressRules.learns(members.map(({ clientAddress }) => clientAddress));
+        this.#progressRules.onMembers(members.map(({ clientAddress }) => clientAddress));
       }
-      const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
+      const known = reply.type === 'Refused' && isDuplicated ? IN_DOUBT : reply;
       // A refusal does not count if the client has already left that member for being silent.
       const isAwaited = known.type === 'Refused' && this.#carriedBy(id, requestId).length > 0;
       const operation = isAwaited ? submission.operation : null;
-      this.#limitRules.answered(this.#world.now, request.type, operation, known);
+      this.#limitRules.onReply(this.#world.now, request.type, operation, known);
       const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';
       if (isLost && isAwaited && 'sequence' in request) {
-        this.#limitRules.loses(request.sessionId);
+        this.#limitRules.onLost(request.sessionId);
       }
       this.#receive(id, replyFrame(requestId, known));
     }
@@ -269,17 +276,17 @@ export class ClientDriver implements Port {
 
   #receive(id: number, frame: ClientFrame): void {
     const { bytes } = this.#world.plan;
-    this.#progressRules.hears(this.#now, id, frame);
-    this.#engine.received(this.#now, id, bytes ? passed(frame) : frame);
+    this.#progressRules.onFrame(this.#now, id, frame);
+    this.#engine.received(this.#now, id, bytes ? throughCodec(frame) : frame);
   }
 
   lost({ id }: Connection): void {
-    this.#world.scheduleClient(this.#client, this.#world.now + NOTICE, -id);
+    this.#world.scheduleClient(this.#client, this.#world.now + LOSS_DELAY, -id);
   }
 
   #onClosed(id: number, reason: string): void {
     this.#connections.delete(id);
-    this.#progressRules.loses(id);
+    this.#progressRules.onLost(id);
     this.#engine.closed(this.#now, id, reason);
   }
 
@@ -288,13 +295,14 @@ export class ClientDriver implements Port {
     const at = this.#now;
     // Clients are closed when the network is healed, and a frame may then overtake an earlier one.
     const progressRules = this.#isClosing ? null : this.#progressRules;
-    progressRules?.beginsTurn(at);
-    if (this.#impatience?.chance(IMPATIENT) === true) this.#abortOne();
+    progressRules?.onTurnStart(at);
+    if (this.#abortDraws?.chance(ABORT_SHARE) === true) this.#abortOne();
     do {
       this.#isAsking = false;
       this.#engine.tick(at);
       this.#engine.flush(at);
     } while (this.#isAsking);
+
     if (this.#isClosing && !this.isBusy && !this.#engine.isEnded) {
       throw violated('S22.client-close', msg`client ${this.#client} was closed, and does not end`);
     }
@@ -303,7 +311,8 @@ export class ClientDriver implements Port {
       this.#dialed = [];
       for (const id of dialed) this.#engine.opened(id);
     }
-    progressRules?.endsTurn(at, this.#waiting());
+
+    progressRules?.onTurnEnd(at, this.#waiting());
     this.#due = Math.max(this.#engine.deadline(at), at + 1) * 1000;
     this.#setTimer();
   }
@@ -336,7 +345,7 @@ export class ClientDriver implements Port {
   dial(id: number, address: string): void {
     const member = memberAt(address);
     this.#connections.set(id, { id, member, ...NEW });
-    this.#progressRules.dials(this.#now, id, member);
+    this.#progressRules.onDial(this.#now, id, member);
     this.#dialed.push(id);
   }
 
@@ -347,21 +356,21 @@ export class ClientDriver implements Port {
     }
     const bytes = encodeWithin(frame, MAX_PAYLOAD_BYTES);
     if (!(bytes instanceof Uint8Array)) return bytes;
-    this.#deliver(id, passed(frame, bytes));
+    this.#deliver(id, throughCodec(frame, bytes));
     return bytes.length;
   }
 
   #deliver(id: number, frame: ClientFrame): void {
     const connection = this.#connections.get(id)!;
-    this.#progressRules.sends(this.#now, id, frame);
+    this.#progressRules.onSend(this.#now, id, frame);
     if (frame.type === 'hello' || frame.type === 'cancel') this.#submit(connection, 0, frame, null);
     else if (frame.type === 'request') {
       const { requestId, request } = frame;
       const first = this.#note(connection, requestId, request);
-      this.#limitRules.asks(this.#world.now, connection, request, first?.operation ?? null);
+      this.#limitRules.onRequest(this.#world.now, connection, request, first?.operation ?? null);
       if (request.type === 'CloseSession') {
         const open = [...this.#asked].map(({ operation }) => operation);
-        this.#limitRules.closes(request.sessionId, open);
+        this.#limitRules.onCloseSession(request.sessionId, open);
       }
       this.#submit(connection, requestId, request as Submission['request'], first);
     }
@@ -371,7 +380,7 @@ export class ClientDriver implements Port {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
     this.#connections.delete(id);
-    this.#progressRules.loses(id);
+    this.#progressRules.onLost(id);
   }
 
   /** Records how the operations of a request are sent, and returns the first one. Returns null for a request of the engine's own. */
@@ -392,8 +401,9 @@ export class ClientDriver implements Port {
       operation.sequence = request.sequence;
       operation.trailing = unit!.calls.length - 1 - unit!.calls.indexOf(asked.call);
     }
+
     if (first !== null) {
-      this.#limitRules.groups(first.call.unit!.calls);
+      this.#limitRules.onBatch(first.call.unit!.calls);
       this.#forgetLeftOut(first.call.unit);
     }
     return first;
@@ -412,7 +422,7 @@ export class ClientDriver implements Port {
 
   /** Detaches abandoned writes from a request that is retried without them under its old sequence, so that its outcome is not taken for theirs. */
   #forgetLeftOut(unit: Call['unit']): void {
-    for (const { call, operation } of this.#givenUp.get(unit) ?? []) {
+    for (const { call, operation } of this.#abandoned.get(unit) ?? []) {
       if (!unit!.calls.includes(call)) operation.sequence = 0;
     }
   }
@@ -427,28 +437,29 @@ export class ClientDriver implements Port {
     const { network } = this.#world;
     const operation = asked?.operation ?? null;
     const attempt = asked?.attempts ?? 0;
-    const isDoubled = operation !== null && operation.sessionId > 0 && this.#isDoubled();
-    const submission = { client, operation, attempt, request, connection, requestId, isDoubled };
+    const isDuplicated = operation !== null && operation.sessionId > 0 && this.#isDuplicated();
+    const submission = { client, operation, attempt, request, connection, requestId, isDuplicated };
     if (request.type === 'Watch') this.#starting.add(submission);
     network.sendRequest(client, connection.member, submission);
-    this.#err(connection, submission);
-    if (!isDoubled) return;
+    this.#sendMalformed(connection, submission);
+    if (!isDuplicated) return;
+
     // The copy may reach another member, as if it had come on an older connection.
-    const { members } = this.#manner;
+    const { members } = this.#options;
     const to = members[this.#choice.below(members.length)]!;
     network.sendRequest(client, to, { ...submission, connection: null });
   }
 
-  #err({ member }: Connection, submission: Submission): void {
-    if (this.#carelessness?.chance(CARELESS) !== true) return;
-    const request = malformed(submission.request, this.#carelessness.uint32());
+  #sendMalformed({ member }: Connection, submission: Submission): void {
+    if (this.#malformedDraws?.chance(MALFORMED_SHARE) !== true) return;
+    const request = malformed(submission.request, this.#malformedDraws.uint32());
     if (request === null) return;
-    const alone = { operation: null, connection: null, isDoubled: false, isMalformed: true };
+    const alone = { operation: null, connection: null, isDuplicated: false, isMalformed: true };
     this.#world.network.sendRequest(this.#client, member, { ...submission, ...alone, request });
   }
 
-  #isDoubled(): boolean {
-    const { duplicates } = this.#manner;
+  #isDuplicated(): boolean {
+    const { duplicates } = this.#options;
     return duplicates > 0 && this.#choice.chance(duplicates);
   }
 }

@@ -14,12 +14,12 @@ export interface PacedClient {
   readonly arrival: Stream;
   nextArrival: Micros;
   /** The period of an intermittent client, which is active only in the first third of it, at three times the rate. Absent or 0 for a client that is always active. */
-  readonly visits?: Micros;
+  readonly activityPeriod?: Micros;
   token: number;
 }
 
 /** The interface for setting timers. */
-export interface Alarms {
+export interface Timers {
   readonly now: Micros;
   scheduleClient(client: number, at: Micros, token: number): void;
 }
@@ -27,14 +27,14 @@ export interface Alarms {
 const PLANNED = 1_000_000;
 
 export class Pace {
-  readonly #alarms: Alarms;
+  readonly #timers: Timers;
   readonly #gap: LatencyKnobs;
   /** In ppm of the planned rate. */
   #rate = PLANNED;
 
   /** `rate` is the operations per second of all clients together. With 0, no client acts. */
-  constructor(alarms: Alarms, clients: number, rate: number) {
-    this.#alarms = alarms;
+  constructor(timers: Timers, clients: number, rate: number) {
+    this.#timers = timers;
     const mean = rate > 0 ? Math.max(1, Math.floor((1_000_000 * clients) / rate)) : 0;
     this.#gap = { distribution: 'exponential', minimum: 0, mean };
   }
@@ -46,7 +46,7 @@ export class Pace {
   awaitArrival(client: PacedClient): void {
     this.silence(client);
     if (this.#rate === 0) return;
-    const { visits = 0 } = client;
+    const { activityPeriod: visits = 0 } = client;
     const gap = this.#nextGap(client);
     client.nextArrival += visits === 0 ? gap : Math.ceil(gap / 3);
     const since = visits === 0 ? 0 : client.nextArrival % visits;
@@ -55,14 +55,14 @@ export class Pace {
   }
 
   /** Like `awaitArrival`, but drawn from the current time. */
-  awaitAnew(client: PacedClient): void {
-    client.nextArrival = this.#alarms.now;
+  awaitFromNow(client: PacedClient): void {
+    client.nextArrival = this.#timers.now;
     this.awaitArrival(client);
   }
 
   wakeAt(client: PacedClient, at: Micros): void {
     client.token += 1;
-    this.#alarms.scheduleClient(client.index, Math.max(at, this.#alarms.now), client.token);
+    this.#timers.scheduleClient(client.index, Math.max(at, this.#timers.now), client.token);
   }
 
   /** Makes the client's current timer stale. */
@@ -78,7 +78,7 @@ export class Pace {
     const before = this.#rate;
     const set = (rate: number): void => {
       this.#rate = rate;
-      for (const client of idle()) this.awaitAnew(client);
+      for (const client of idle()) this.awaitFromNow(client);
     };
     set(Math.max(0, Math.round(ratePpm)));
     return once(() => set(before));

@@ -1,16 +1,16 @@
 /** In runs with bytes, frames between clients and members pass through the production codec. */
 import type { ClientRequest } from 'seedraft/replica';
 import { type ClientFrame, encodeClient, readClientFrame } from 'seedraft/wire';
-import { arrived } from '../engine/frames.ts';
+import { roundTrip } from '../engine/frames.ts';
 
 /** Returns `sent` as its receiver decodes it. */
-export function passed(sent: ClientFrame, bytes = encodeClient(sent)): ClientFrame {
-  return arrived(sent, bytes, readClientFrame, freeFieldOf(sent));
+export function throughCodec(sent: ClientFrame, bytes = encodeClient(sent)): ClientFrame {
+  return roundTrip(sent, bytes, readClientFrame, freeFieldOf(sent));
 }
 
 /** Returns an operator's request as a member decodes it. Operators connect as clients. */
-export function passedRequest(request: ClientRequest): ClientRequest {
-  const frame = passed({ type: 'request', requestId: 1, request });
+export function requestThroughCodec(request: ClientRequest): ClientRequest {
+  const frame = throughCodec({ type: 'request', requestId: 1, request });
   return (frame as Extract<ClientFrame, { type: 'request' }>).request as ClientRequest;
 }
 

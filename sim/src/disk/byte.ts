@@ -51,7 +51,7 @@ const BATCHES: BatchPolicy = { groupBytes: 2000, chunkBytes: 2000, deletes: 8, r
 /**
  * Groups of files, so that damage affects the few bytes of CURRENT as often as the many of a table.
  */
-const STRATA: readonly ((name: string) => boolean)[] = [
+const FILE_GROUPS: readonly ((name: string) => boolean)[] = [
   (name) => name.endsWith('.log'),
   (name) => name.endsWith('.ldb'),
   (name) => name.startsWith('MANIFEST'),
@@ -66,7 +66,7 @@ export function createByteDisk(options: DiskOptions): Disk {
 export class ByteDisk implements Disk, Engine {
   readonly #options: DiskOptions;
   readonly #host: DiskHost;
-  readonly #transientFault: TransientFault;
+  readonly #faults: TransientFault;
   /** For tests that inspect or damage bytes directly. */
   readonly files: SimulatedFiles;
   readonly #writeBuffer: number;
@@ -77,16 +77,16 @@ export class ByteDisk implements Disk, Engine {
   #store: MemberStore | null = null;
   #efficiencyRules!: StoreEfficiencyRules;
   /** True from a failed write until one succeeds. The store cannot delete meanwhile. */
-  #isTroubled = false;
+  #hasWriteFailed = false;
   /** A bit will flip in the next entry with data. */
-  #isSpoiling = false;
+  #corruptsNextEntry = false;
   /** True while the store is being asked to sync its tail marker. */
   #isAskedToSync = false;
   #tainted = false;
   /** True if a crash lost the last change of the tail marker, and recovery has not run since. */
-  #exposed = false;
+  #isTailMarkerLost = false;
   /** A fault left older bytes that look valid. */
-  #isForged = false;
+  #hasStaleBytes = false;
   #isWorking = false;
   #isFlushing = false;
 
@@ -94,12 +94,12 @@ export class ByteDisk implements Disk, Engine {
     const { host, knobs, bootstrap, incarnation } = options;
     this.#options = options;
     this.#host = host;
-    this.#transientFault = new TransientFault(host, knobs);
+    this.#faults = new TransientFault(host, knobs);
     this.files = new SimulatedFiles((purpose) => host.draw(purpose));
     this.#writeBuffer = WRITE_BUFFERS[host.draw('disk/write-buffer') % WRITE_BUFFERS.length]!;
     this.#durability = host.draw('disk/durability') % 2 === 0 ? 'default' : 'paranoid';
     this.#rows = options.hasRows
-      ? new SimulatedRows(options, this.#transientFault, this.#writeBuffer)
+      ? new SimulatedRows(options, this.#faults, this.#writeBuffer)
       : null;
     this.#parts = new StoreParts(host, this.files, this.#rows, this.#writeBuffer);
     this.#format(createDirectory(bootstrap, incarnation));
@@ -124,26 +124,26 @@ export class ByteDisk implements Disk, Engine {
   // --- calls of the store
 
   persist(write: Persist): void {
-    this.#running.persist(this.#isSpoiling ? this.#spoilt(write) : write);
+    this.#running.persist(this.#corruptsNextEntry ? this.#corrupted(write) : write);
   }
 
-  #spoilt(write: Persist): Persist {
+  #corrupted(write: Persist): Persist {
     const at = write.entries.findLastIndex(({ data }) => data.length > 0);
     if (at < 0) return write;
-    this.#isSpoiling = false;
-    this.#isTroubled = true;
+    this.#corruptsNextEntry = false;
+    this.#hasWriteFailed = true;
     const entry = write.entries[at]!;
     const data = flipBit(entry.data, this.#host.draw('disk/bit'));
     return { ...write, entries: write.entries.with(at, { ...entry, data }) };
   }
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
-    this.#efficiencyRules.begins(id);
+    this.#efficiencyRules.onSnapshotWrite(id);
     this.#running.writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: number, storedFrom?: number): void {
-    this.#efficiencyRules.seals(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
+    this.#efficiencyRules.onSeal(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
     this.#running.sealSnapshot(metadata, compactTo, storedFrom);
   }
 
@@ -156,13 +156,13 @@ export class ByteDisk implements Disk, Engine {
   }
 
   dropSnapshot(id: string): void {
-    this.#efficiencyRules.drops(id);
+    this.#efficiencyRules.onDrop(id);
     this.#running.dropSnapshot(id);
     this.#checkAtRest();
   }
 
   #checkAtRest(): void {
-    if (!this.#isTroubled && !this.pending) this.#efficiencyRules.checkSnapshots();
+    if (!this.#hasWriteFailed && !this.pending) this.#efficiencyRules.checkSnapshots();
   }
 
   writeBootstrap(configuration: Configuration): void {
@@ -178,16 +178,16 @@ export class ByteDisk implements Disk, Engine {
 
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
     const fate = resolveCrash(how, this.#host, this.#options.knobs);
-    const isWitnessKept = this.#tainted || fate === 'kept';
-    this.#exposed = !isWitnessKept && this.files.hasDirty(TAIL_MARKER_FILE);
-    this.files.crash((name) => (name === TAIL_MARKER_FILE && isWitnessKept ? 'kept' : fate));
-    this.#transientFault.crash();
+    const isTailMarkerKept = this.#tainted || fate === 'kept';
+    this.#isTailMarkerLost = !isTailMarkerKept && this.files.hasDirty(TAIL_MARKER_FILE);
+    this.files.crash((name) => (name === TAIL_MARKER_FILE && isTailMarkerKept ? 'kept' : fate));
+    this.#faults.crash();
     this.#rows?.crash(fate);
     this.#store = null;
     this.#level = null;
     this.#isWorking = false;
     this.#isFlushing = false;
-    this.#isSpoiling = false;
+    this.#corruptsNextEntry = false;
   }
 
   recover(): Recovery {
@@ -195,15 +195,16 @@ export class ByteDisk implements Disk, Engine {
     const verdict = recover(scanLevelDirectory(this.files), rows?.saved.snapshot ?? null);
     this.files.disarm();
     this.#tainted = false;
-    this.#isForged = false;
-    this.#exposed = false;
+    this.#hasStaleBytes = false;
+    this.#isTailMarkerLost = false;
     if (verdict.outcome === 'empty') return { outcome: 'damaged', sentence: 'the disk is empty' };
     if (verdict.outcome === 'damaged' || verdict.outcome === 'refused') {
       return { outcome: 'damaged', sentence: verdict.sentence };
     }
+
     this.#open(verdict);
     this.#serve(verdict.resumption);
-    const member = this.#rows?.givenTo(verdict.member, rows) ?? verdict.member;
+    const member = this.#rows?.attachTo(verdict.member, rows) ?? verdict.member;
     if (verdict.outcome === 'intact') return { outcome: 'intact', member };
     return { outcome: 'repairable', member, sentence: verdict.sentence };
   }
@@ -254,7 +255,7 @@ export class ByteDisk implements Disk, Engine {
   // --- faults
 
   heal(latency: number): void {
-    this.#transientFault.heal(latency);
+    this.#faults.heal(latency);
   }
 
   copy(): () => void {
@@ -272,7 +273,7 @@ export class ByteDisk implements Disk, Engine {
       case 'copy-store':
         return this.#parts.copy(fault.store);
       case 'old-store':
-        return !this.#tainted && this.#forge(() => this.#parts.setBack(fault.store));
+        return !this.#tainted && this.#injectStale(() => this.#parts.rollBack(fault.store));
       case 'lost-store':
         return !this.#tainted && this.#damage(() => this.#parts.lose(fault.store));
       case 'bit-rot':
@@ -280,20 +281,20 @@ export class ByteDisk implements Disk, Engine {
       case 'record-rot':
         return this.#damage(() => this.#rotRecord());
       case 'state-rot':
-        return this.#damage(() => this.#rows?.rotAnything() ?? false);
+        return this.#damage(() => this.#rows?.rotRowOrContent() ?? false);
       case 'memory-rot':
-        this.#isSpoiling = this.#store !== null;
-        return this.#isSpoiling;
+        this.#corruptsNextEntry = this.#store !== null;
+        return this.#corruptsNextEntry;
       case 'misdirected-write':
-        return !this.#tainted && this.#forge(() => this.files.armMisdirected());
+        return !this.#tainted && this.#injectStale(() => this.files.armMisdirected());
       case 'stale-read':
-        return !this.#tainted && this.#forge(() => this.files.armStale());
+        return !this.#tainted && this.#injectStale(() => this.files.armStale());
       case 'read-error':
-        return this.#damage(() => this.files.spoilSector((names) => this.#pick(names)));
+        return this.#damage(() => this.files.makeSectorUnreadable((names) => this.#pick(names)));
       case 'short-read':
         return this.files.armShortRead();
       default:
-        return this.#transientFault.inject(fault);
+        return this.#faults.inject(fault);
     }
   }
 
@@ -318,47 +319,49 @@ export class ByteDisk implements Disk, Engine {
   }
 
   #damage(damage: () => boolean): boolean {
-    if (this.#exposed || this.#isForged || !damage()) return false;
+    if (this.#isTailMarkerLost || this.#hasStaleBytes || !damage()) return false;
     this.#tainted = true;
     return true;
   }
 
   /** Injects a fault that leaves older bytes, which look valid. */
-  #forge(damage: () => boolean): boolean {
-    this.#isForged = this.#damage(damage);
-    return this.#isForged;
+  #injectStale(damage: () => boolean): boolean {
+    this.#hasStaleBytes = this.#damage(damage);
+    return this.#hasStaleBytes;
   }
 
   /** Picks a random group that has files, then a file in it. */
   #pick(names: readonly string[]): string | null {
-    const strata = STRATA.map((isIn) => names.filter(isIn)).filter((list) => list.length > 0);
-    if (strata.length === 0) return null;
-    const stratum = strata[this.#host.draw('disk/stratum') % strata.length]!;
-    return stratum[this.#host.draw('disk/file') % stratum.length]!;
+    const groups = FILE_GROUPS.map((isIn) => names.filter(isIn)).filter((list) => list.length > 0);
+    if (groups.length === 0) return null;
+    const group = groups[this.#host.draw('disk/stratum') % groups.length]!;
+    return group[this.#host.draw('disk/file') % group.length]!;
   }
 
   // --- calls of the storage engine
 
   write(token: number, batch: Batch): void {
-    const failure = this.#transientFault.takeWriteFailure();
-    this.#isTroubled = failure !== null;
+    const failure = this.#faults.takeWriteFailure();
+    this.#hasWriteFailed = failure !== null;
     if (failure === null) this.#live.append(batch);
     else if (failure === 'EIO') this.#live.appendPartly(batch);
-    const delay = this.#transientFault.writeDelay();
+
+    const delay = this.#faults.writeDelay();
     if (failure !== null) {
       this.#later(delay, () => this.#running.writeFailed(token, failure));
       return;
     }
-    this.#later(delay + this.#transientFault.fsyncDelay(), () => {
-      if (this.#transientFault.takeFsyncFailure()) {
-        this.#isTroubled = true;
+
+    this.#later(delay + this.#faults.fsyncDelay(), () => {
+      if (this.#faults.takeFsyncFailure()) {
+        this.#hasWriteFailed = true;
         this.#live.failSyncLog();
         this.#running.writeFailed(token, 'FSYNC_FAILED');
       } else {
         this.#live.syncLog();
         // The log file may be new.
         this.files.syncNames();
-        this.#efficiencyRules.wrote(batch);
+        this.#efficiencyRules.onWritten(batch);
         this.#running.written(token);
         this.#efficiencyRules.checkLog();
         this.#checkAtRest();
@@ -374,13 +377,14 @@ export class ByteDisk implements Disk, Engine {
       this.#running.witnessWritten(token);
       return;
     }
-    this.#efficiencyRules.syncsWitness(
+
+    this.#efficiencyRules.onTailMarkerSync(
       bytes,
       this.#isAskedToSync || this.#durability === 'paranoid',
     );
-    this.#later(this.#transientFault.fsyncDelay(), () => {
-      if (this.#transientFault.takeFsyncFailure()) {
-        this.#isTroubled = true;
+    this.#later(this.#faults.fsyncDelay(), () => {
+      if (this.#faults.takeFsyncFailure()) {
+        this.#hasWriteFailed = true;
         this.files.failFsync(TAIL_MARKER_FILE);
         this.#running.witnessFailed(token, 'FSYNC_FAILED');
       } else {
@@ -395,7 +399,7 @@ export class ByteDisk implements Disk, Engine {
   }
 
   read(token: number, key: string): void {
-    this.#later(this.#transientFault.readDelay(), () => {
+    this.#later(this.#faults.readDelay(), () => {
       const value = this.#live.read(key);
       if (value === 'EIO') this.#running.readFailed(token, 'EIO');
       else this.#running.valueRead(token, value);
@@ -405,7 +409,7 @@ export class ByteDisk implements Disk, Engine {
   /** Only checks the request, since the simulated LevelDB compacts on its own schedule. */
   reclaim(first: string, last: string): void {
     const [kept] = this.#live.keys(first, last);
-    this.#efficiencyRules.reclaims(first, last, kept);
+    this.#efficiencyRules.onReclaim(first, last, kept);
   }
 
   get #live(): SimulatedLevel {
@@ -417,9 +421,9 @@ export class ByteDisk implements Disk, Engine {
   #work(): void {
     if (this.#isWorking || !this.#live.hasWork) return;
     this.#isWorking = true;
-    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
+    this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       this.#isWorking = false;
-      if (!this.#transientFault.isFull) this.#live.work();
+      if (!this.#faults.isFull) this.#live.work();
       this.#work();
     });
   }
@@ -437,7 +441,7 @@ export class ByteDisk implements Disk, Engine {
 
   #later(delay: number, action: () => void): void {
     const act = (): void => {
-      if (!this.#transientFault.holds(act)) action();
+      if (!this.#faults.holds(act)) action();
     };
     this.#host.after(delay, act);
   }

@@ -4,7 +4,7 @@ import { flipBit } from './flip-bit.ts';
 /** The large values of a state on disk, by the offset at which they were written. */
 export class ContentTable {
   #parts: readonly { readonly place: number; readonly bytes: Uint8Array }[] = [];
-  #isFlying = false;
+  #isWriting = false;
   /** The end of the highest write so far. */
   end = 0;
 
@@ -12,9 +12,9 @@ export class ContentTable {
   append(place: number, bytes: Uint8Array): () => void {
     this.#parts = [...this.#parts.filter((part) => part.place < place), { place, bytes }];
     this.end = Math.max(this.end, place + bytes.length);
-    this.#isFlying = true;
+    this.#isWriting = true;
     return () => {
-      this.#isFlying = false;
+      this.#isWriting = false;
     };
   }
 
@@ -26,7 +26,7 @@ export class ContentTable {
       : part.bytes.slice(at, at + length);
   }
 
-  get areWhole(): boolean {
+  get areIntact(): boolean {
     return this.#parts.every(({ place, bytes }) => lengthOfWhole(place, bytes) === bytes.length);
   }
 
@@ -60,7 +60,7 @@ export class ContentTable {
   }
 
   crash(fate: 'kept' | 'dropped' | 'torn'): void {
-    if (this.#isFlying && fate !== 'kept') this.#parts = this.#parts.slice(0, -1);
-    this.#isFlying = false;
+    if (this.#isWriting && fate !== 'kept') this.#parts = this.#parts.slice(0, -1);
+    this.#isWriting = false;
   }
 }

@@ -36,17 +36,17 @@ class Inode {
 
   write(offset: number, bytes: Uint8Array): void {
     const end = offset + bytes.length;
-    this.cache = withRoom(this.cache, end);
+    this.cache = withCapacity(this.cache, end);
     this.cache.set(bytes, offset);
     this.cacheSize = Math.max(this.cacheSize, end);
-    this.#soil(offset, end);
+    this.#markDirty(offset, end);
   }
 
   /**
    * Marks bytes as dirty. A write that begins in or directly after a dirty extent extends it, so
    * that repeated writes to one place remain one extent.
    */
-  #soil(from: number, to: number): void {
+  #markDirty(from: number, to: number): void {
     for (const extent of this.dirty) {
       if (from < extent.from || from > extent.to) continue;
       extent.to = Math.max(extent.to, to);
@@ -61,7 +61,7 @@ class Inode {
   settle(sector: number): void {
     const from = sector * SECTOR_BYTES;
     const to = Math.min(from + SECTOR_BYTES, this.cacheSize);
-    this.platter = withRoom(this.platter, to);
+    this.platter = withCapacity(this.platter, to);
     copyInto(this.platter, from, this.cache, from, to);
     this.platterSize = Math.max(this.platterSize, to);
     if (this.unreadable.size > 0) this.unreadable.delete(sector);
@@ -69,7 +69,7 @@ class Inode {
 
   /** Like `settle` for every dirty sector, but with fewer copies. */
   settleAll(sectors: readonly number[]): void {
-    this.platter = withRoom(this.platter, this.cacheSize);
+    this.platter = withCapacity(this.platter, this.cacheSize);
     for (const { from, to } of this.dirty) {
       const start = from - (from % SECTOR_BYTES);
       const end = Math.min(to - 1 - ((to - 1) % SECTOR_BYTES) + SECTOR_BYTES, this.cacheSize);
@@ -176,6 +176,7 @@ export class SimulatedFiles implements Directory {
       this.#shortReads -= 1;
       end = offset + 1 + (this.#draw('files/short') % (end - offset - 1));
     }
+
     for (const sector of inode.unreadable) {
       if (sector * SECTOR_BYTES < end && (sector + 1) * SECTOR_BYTES > offset) return null;
     }
@@ -223,11 +224,11 @@ export class SimulatedFiles implements Directory {
     if (inode.dirty.length > 0) {
       const sectors = inode.dirtySectors();
       for (const sector of sectors) this.#remember(inode, sector);
-      const astray = this.#misdirected > 0 ? this.#misdirect(inode, sectors) : -1;
-      if (astray === -1) inode.settleAll(sectors);
-      else for (const sector of sectors) if (sector !== astray) inode.settle(sector);
+      const misdirected = this.#misdirected > 0 ? this.#misdirect(inode, sectors) : -1;
+      if (misdirected === -1) inode.settleAll(sectors);
+      else for (const sector of sectors) if (sector !== misdirected) inode.settle(sector);
       // The size is metadata, and is right even if the bytes were misdirected.
-      inode.platter = withRoom(inode.platter, inode.cacheSize);
+      inode.platter = withCapacity(inode.platter, inode.cacheSize);
       inode.platterSize = inode.cacheSize;
       inode.dirty.length = 0;
     }
@@ -250,7 +251,7 @@ export class SimulatedFiles implements Directory {
   /** Truncates a file or extends it with zeros. The change is durable after the next fsync. */
   resize(name: string, size: number): void {
     const inode = this.#inode(name);
-    inode.cache = withRoom(inode.cache, size);
+    inode.cache = withCapacity(inode.cache, size);
     inode.cache.fill(0, Math.min(size, inode.cacheSize));
     inode.cacheSize = size;
     inode.dirty = inode.dirty.filter(({ from }) => from < size);
@@ -380,7 +381,7 @@ export class SimulatedFiles implements Directory {
   }
 
   /** Makes one sector unreadable until it is written again. */
-  spoilSector(pick: (names: readonly string[]) => string | null): boolean {
+  makeSectorUnreadable(pick: (names: readonly string[]) => string | null): boolean {
     const name = pick(this.#damageable());
     if (name === null) return false;
     const inode = this.#durableNames.get(name)!;
@@ -407,14 +408,14 @@ export class SimulatedFiles implements Directory {
     const names = this.#damageable();
     if (names.length === 0) return -1;
     this.#misdirected -= 1;
-    const astray = sectors[this.#draw('files/astray') % sectors.length]!;
+    const misdirected = sectors[this.#draw('files/astray') % sectors.length]!;
     const victim = this.#durableNames.get(names[this.#draw('files/astray') % names.length]!)!;
     const places = Math.ceil(victim.platterSize / SECTOR_BYTES);
     const at = (this.#draw('files/astray') % places) * SECTOR_BYTES;
-    const from = astray * SECTOR_BYTES;
+    const from = misdirected * SECTOR_BYTES;
     const bytes = inode.cache.slice(from, Math.min(from + SECTOR_BYTES, inode.cacheSize));
     victim.damage(at, bytes.subarray(0, victim.platterSize - at));
-    return astray;
+    return misdirected;
   }
 
   #remember(inode: Inode, sector: number): void {
@@ -452,7 +453,7 @@ export class SimulatedFiles implements Directory {
   }
 }
 
-function withRoom(bytes: Uint8Array, size: number): Uint8Array<ArrayBuffer> {
+function withCapacity(bytes: Uint8Array, size: number): Uint8Array<ArrayBuffer> {
   if (size <= bytes.length) return bytes as Uint8Array<ArrayBuffer>;
   const larger = new Uint8Array(Math.max(size, bytes.length * 2));
   larger.set(bytes);

@@ -209,6 +209,7 @@ export function encodeVersionEdit(edit: VersionEdit): Uint8Array {
   for (const { level, number } of edit.deleted) {
     writer.varint(TAG_DELETED_FILE).varint(level).varint(number);
   }
+
   for (const { level, number, size, smallest, largest } of edit.added) {
     writer.varint(TAG_NEW_FILE).varint(level).varint(number).varint(size);
     writer.prefixed(smallest).prefixed(largest);
@@ -243,11 +244,13 @@ export function buildTable(number: number, level: number, rows: readonly TableRo
     handles.push(block.finish(largest));
     block = new BlockWriter(file);
   }
+
   if (block.size > 0) handles.push(block.finish(largest));
   const metaindex = new BlockWriter(file).finish(NOTHING);
   const index = new BlockWriter(file);
   const value = new ByteWriter();
   for (const handle of handles) index.add(handle.key, writeHandle(value.reset(), handle).view());
+
   const indexHandle = index.finish(NOTHING);
   const footer = file.length;
   writeHandle(writeHandle(file, metaindex), indexHandle);
@@ -298,6 +301,7 @@ class BlockWriter {
     } else if (this.#count > 0) {
       this.#restarts.push(this.size);
     }
+
     this.#file
       .varint(shared)
       .varint(key.length - shared)

@@ -120,18 +120,21 @@ export class SimulatedLevel {
     for (const { bytes } of readLog(readWhole(files, current).bytes).records) version.apply(bytes);
     level.#nextFile = version.nextFileNumber;
     level.#sequence = version.lastSequence;
+
     const isLive = (name: string): boolean => {
       const number = Number.parseInt(name, 10);
       if (name.endsWith('.log')) return number >= version.logNumber;
       if (name.endsWith('.ldb')) return version.tables.has(number);
       return name === current || !name.startsWith('MANIFEST');
     };
+
     for (const name of files.list()) if (!isLive(name)) files.remove(name);
     const logs = files.list().filter((name) => name.endsWith('.log'));
     for (const name of logs) level.#replay(readWhole(files, name).bytes);
     for (const name of logs) {
       level.#nextFile = Math.max(level.#nextFile, Number.parseInt(name, 10) + 1);
     }
+
     level.#tables = [...version.tables.values()];
     level.#begin([...logs, current], newestOfEach([...level.#memtable.values()]));
     return level;
@@ -189,6 +192,7 @@ export class SimulatedLevel {
       if (newest === null || newest.located.sequence < located.sequence)
         newest = { number, located };
     }
+
     if (newest === null) return isWhole ? null : 'EIO';
     const { offset, length } = newest.located;
     return length === null ? null : this.#readExtent(tableName(newest.number), offset, length);
@@ -215,6 +219,7 @@ export class SimulatedLevel {
       if (other !== undefined && other.sequence >= sequence) continue;
       rows.set(key, { sequence, offset, length: value?.length ?? null });
     }
+
     const index = { rows, isWhole: unreadable.length === 0 && defects.length === 0 };
     this.#indexes.set(number, index);
     return index;
@@ -301,9 +306,14 @@ export class SimulatedLevel {
     const sizeOf = (depth: number): number =>
       this.#tables.reduce((sum, table) => sum + (table.level <= depth ? table.size : 0), 0);
     let depth = 1;
-    for (let room = this.#writeBuffer * LEVEL_RATIO; sizeOf(depth) > room; room *= LEVEL_RATIO) {
+    for (
+      let capacity = this.#writeBuffer * LEVEL_RATIO;
+      sizeOf(depth) > capacity;
+      capacity *= LEVEL_RATIO
+    ) {
       depth += 1;
     }
+
     const inputs = this.#tables.filter((table) => table.level <= depth);
     const isDeepest = inputs.length === this.#tables.length;
     const found: TableRow[] = [];
@@ -314,6 +324,7 @@ export class SimulatedLevel {
       if (defects.length > 0 || unreadable.length > 0) return;
       for (const change of changes) found.push(change);
     }
+
     const newest = newestOfEach(found);
     // A deletion is kept while a lower level may hold the deleted key.
     const rows = isDeepest ? newest.filter((row) => row.value !== null) : newest;
@@ -368,12 +379,14 @@ export class SimulatedLevel {
       this.#writeTable(built);
       this.#tables.push(tableOf(built));
     }
+
     this.#memtable = new Map();
     this.#beginLog();
     this.#manifest = manifestName(manifest);
     this.#files.create(this.#manifest);
     this.#appendManifest([], this.#tables);
     this.#syncManifest();
+
     const temporary = `${manifest.toString().padStart(6, '0')}.dbtmp`;
     this.#files.create(temporary);
     this.#files.append(temporary, utf8Encode(`${this.#manifest}\n`));

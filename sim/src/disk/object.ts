@@ -47,7 +47,7 @@ export function createObjectDisk(options: DiskOptions): Disk {
 class ObjectDisk implements Disk {
   readonly #options: DiskOptions;
   readonly #host: DiskHost;
-  readonly #transientFault: TransientFault;
+  readonly #faults: TransientFault;
 
   // Durable state.
   #bootstrap: Configuration;
@@ -77,8 +77,8 @@ class ObjectDisk implements Disk {
     const { core } = options.bootstrap;
     this.#options = options;
     this.#host = options.host;
-    this.#transientFault = new TransientFault(options.host, options.knobs);
-    this.#rows = options.hasRows ? new SimulatedRows(options, this.#transientFault, null) : null;
+    this.#faults = new TransientFault(options.host, options.knobs);
+    this.#rows = options.hasRows ? new SimulatedRows(options, this.#faults, null) : null;
     this.#bootstrap = core.configuration;
     this.#hardState = core.hardState;
     this.#snapshot = core.snapshot;
@@ -100,7 +100,7 @@ class ObjectDisk implements Disk {
   }
 
   get willFailRead(): boolean {
-    return this.#transientFault.willFailRead;
+    return this.#faults.willFailRead;
   }
 
   get tainted(): boolean {
@@ -124,21 +124,25 @@ class ObjectDisk implements Disk {
       this.#host.snapshotFailed(id, this.#broken);
       return;
     }
+
     let snapshot = this.#snapshots.get(id);
     if (snapshot === undefined || offset === 0) {
       snapshot = { bytes: new Uint8Array(Math.max(bytes.length, 4096)), size: 0 };
       this.#snapshots.set(id, snapshot);
     }
+
     if (offset !== snapshot.size) {
       this.#host.snapshotFailed(id, 'GAP');
       return;
     }
+
     const end = offset + bytes.length;
     if (end > snapshot.bytes.length) {
       const larger = new Uint8Array(Math.max(end, snapshot.bytes.length * 2));
       larger.set(snapshot.bytes.subarray(0, offset));
       snapshot.bytes = larger;
     }
+
     snapshot.bytes.set(bytes, offset);
     snapshot.size = end;
     this.#dropped = this.#dropped.filter((dropped) => dropped !== id);
@@ -154,8 +158,8 @@ class ObjectDisk implements Disk {
 
   readSnapshot(id: string, offset: number, length: number): void {
     const read = (): void => {
-      if (this.#transientFault.holds(read)) return;
-      const failed = this.#transientFault.takeReadFailure();
+      if (this.#faults.holds(read)) return;
+      const failed = this.#faults.takeReadFailure();
       const snapshot = this.#snapshots.get(id);
       if (failed || snapshot === undefined) {
         this.#host.snapshotFailed(id, failed ? 'EIO' : 'UNKNOWN_SNAPSHOT');
@@ -164,16 +168,16 @@ class ObjectDisk implements Disk {
       const end = Math.min(offset + length, snapshot.size);
       this.#host.snapshotRead(id, offset, snapshot.bytes.subarray(Math.min(offset, end), end));
     };
-    this.#host.after(this.#transientFault.readDelay(), read);
+    this.#host.after(this.#faults.readDelay(), read);
   }
 
   readEntries(from: Index): void {
     const read = (): void => {
-      if (this.#transientFault.holds(read)) return;
-      const isThere = !this.#transientFault.takeReadFailure() && from > this.#floor;
+      if (this.#faults.holds(read)) return;
+      const isThere = !this.#faults.takeReadFailure() && from > this.#floor;
       this.#host.entriesRead?.(from, isThere ? this.#entries.slice(from - this.#floor - 1) : []);
     };
-    this.#host.after(this.#transientFault.readDelay(), read);
+    this.#host.after(this.#faults.readDelay(), read);
   }
 
   dropSnapshot(id: string): void {
@@ -187,11 +191,11 @@ class ObjectDisk implements Disk {
   }
 
   heal(latency: number): void {
-    this.#transientFault.heal(latency);
+    this.#faults.heal(latency);
   }
 
   inject(fault: DiskFault): boolean {
-    return this.#transientFault.inject(fault);
+    return this.#faults.inject(fault);
   }
 
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
@@ -203,7 +207,7 @@ class ObjectDisk implements Disk {
     this.#dropped = [];
     this.#broken = null;
     this.#refusedFrom = 0;
-    this.#transientFault.crash();
+    this.#faults.crash();
     this.#rows?.crash(fate);
   }
 
@@ -223,7 +227,7 @@ class ObjectDisk implements Disk {
     const rows = this.#rows?.recover() ?? null;
     const inForce = rowsInForce(rows?.saved.snapshot, core.snapshot ? [core.snapshot] : []);
     const member = withRows({ core, incarnation }, inForce);
-    return { outcome: 'intact', member: this.#rows?.givenTo(member, rows) ?? member };
+    return { outcome: 'intact', member: this.#rows?.attachTo(member, rows) ?? member };
   }
 
   #enqueue(operation: Operation): void {
@@ -235,19 +239,19 @@ class ObjectDisk implements Disk {
     const empty = this.#flight;
     this.#flight = this.#queue;
     this.#queue = empty;
-    const delay = this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay();
+    const delay = this.#faults.writeDelay() + this.#faults.fsyncDelay();
     this.#host.after(delay, this.#onGroupEnd);
   }
 
   #endGroup(): void {
-    if (this.#transientFault.holds(this.#onGroupEnd)) return;
-    const failure = this.#transientFault.takeWriteFailure();
+    if (this.#faults.holds(this.#onGroupEnd)) return;
+    const failure = this.#faults.takeWriteFailure();
     if (failure !== null) {
       // Nothing of it was written, so it must not survive a crash.
       const refused = this.#flight;
       this.#flight = [];
       this.#fail(refused, failure);
-    } else if (this.#transientFault.takeFsyncFailure()) {
+    } else if (this.#faults.takeFsyncFailure()) {
       // Written, but not synced: the crash decides whether it survives, so it stays in progress.
       this.#fail(this.#flight, 'FSYNC_FAILED');
     } else {
@@ -263,10 +267,12 @@ class ObjectDisk implements Disk {
       this.#apply(operation);
       if (operation.seq > seq) seq = operation.seq;
     }
+
     if (seq >= 0) {
       this.#host.durable(seq);
       this.#host.persisted(seq);
     }
+
     for (let i = 0; i < group.length; i += 1) this.#report(group[i]!);
     while (group.length > 0) group.pop();
     if (this.#dropped.length > 0) this.#forgetDropped();
@@ -305,11 +311,13 @@ class ObjectDisk implements Disk {
       this.#floor = write.snapshot.lastIncludedIndex;
       entries.length = 0;
     }
+
     if (write.truncateFrom !== 0) {
       const kept = write.truncateFrom - this.#floor - 1;
       assertStore(kept >= 0, 'nothing at or before the base is truncated');
       if (kept < entries.length) entries.length = kept;
     }
+
     for (let i = 0; i < write.entries.length; i += 1) {
       const entry = write.entries[i]!;
       assertStore(entry.index === this.#floor + entries.length + 1, 'the log has no gap');
@@ -332,6 +340,7 @@ class ObjectDisk implements Disk {
     const first = refused.find((operation) => operation.seq >= 0);
     if (code !== 'NO_SPACE') this.#broken = code;
     else if (first !== undefined) this.#refusedFrom = first.seq;
+
     if (first !== undefined) this.#host.persistFailed(first.seq, code);
     for (const operation of refused) {
       if (!('kind' in operation)) continue;

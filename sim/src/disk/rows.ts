@@ -150,7 +150,7 @@ const CONTENTS = { shortest: 12, spare: 500, rows: 20, movedBytes: 300, pageByte
 
 export class SimulatedRows implements RowEngine {
   readonly #host: DiskHost;
-  readonly #transientFault: TransientFault;
+  readonly #faults: TransientFault;
   readonly #incarnation: string;
   readonly #table: Table;
   #contents = new ContentTable();
@@ -158,17 +158,17 @@ export class SimulatedRows implements RowEngine {
   #lastView = 0;
   #isWorking = false;
   /** True if the next row that is read has a flipped bit. */
-  #isRotten = false;
+  #isDamaged = false;
   step: RowStep | null = null;
 
   /** `writeBuffer` is the size of LevelDB's write buffer, or null for a disk that stores objects. */
   constructor(
     { host, incarnation }: DiskOptions,
-    transientFault: TransientFault,
+    faults: TransientFault,
     writeBuffer: number | null,
   ) {
     this.#host = host;
-    this.#transientFault = transientFault;
+    this.#faults = faults;
     this.#incarnation = incarnation;
     this.#table = writeBuffer === null ? new ObjectTable() : new LevelTable(host, writeBuffer);
   }
@@ -189,10 +189,10 @@ export class SimulatedRows implements RowEngine {
   copy(): () => void {
     const table = this.#table.copy?.();
     const contents = this.#contents;
-    const setBack = contents.copy();
+    const rollBack = contents.copy();
     return () => {
       table?.();
-      setBack();
+      rollBack();
       this.#contents = contents;
     };
   }
@@ -201,11 +201,11 @@ export class SimulatedRows implements RowEngine {
   copyPart(part: StorePart): (() => boolean) | null {
     if (this.#table.get(HEAD_KEY) === null) return null;
     const contents = this.#contents;
-    const setBack =
+    const rollBack =
       part === 'state' ? this.copy() : part === 'rows' ? this.#table.copy!() : contents.copy();
     return () => {
       if (part !== 'state' && contents !== this.#contents) return false;
-      setBack();
+      rollBack();
       return true;
     };
   }
@@ -218,28 +218,28 @@ export class SimulatedRows implements RowEngine {
     return true;
   }
 
-  /** Recovers the rows, or returns null if they hold no usable state. `givenTo` must follow. */
+  /** Recovers the rows, or returns null if they hold no usable state. `attachTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
     // A start verifies all tables and contents.
-    const isWhole = !this.#isRotten && this.#contents.areWhole && this.#table.open();
+    const isWhole = !this.#isDamaged && this.#contents.areIntact && this.#table.open();
     const space = isWhole ? spaceIn(this.#table) : null;
     const isThere = space !== null && this.#contents.covers(space);
     return isThere ? recoverRows(this.#found(), this.#incarnation) : null;
   }
 
   /** Attaches the rows to a member that boots from them, and clears them otherwise. */
-  givenTo(member: RecoveredMember, rows: RecoveredMember['rows'] | null): RecoveredMember {
+  attachTo(member: RecoveredMember, rows: RecoveredMember['rows'] | null): RecoveredMember {
     if (rows && member.core.snapshot === rows.saved.snapshot) return { ...member, rows };
     this.#empty();
     return member;
   }
 
   rot(): void {
-    this.#isRotten = true;
+    this.#isDamaged = true;
   }
 
   /** Damages a row or a content. Returns false if there is no state on disk. */
-  rotAnything(): boolean {
+  rotRowOrContent(): boolean {
     if (this.#table.get(HEAD_KEY) === null) return false;
     const draw = (purpose: string): number => this.#host.draw(`rows/${purpose}`);
     if (draw('rot') % 2 === 0 || !this.#contents.rot(draw('part'), draw('bit'))) this.rot();
@@ -247,7 +247,7 @@ export class SimulatedRows implements RowEngine {
   }
 
   #empty(): void {
-    this.#isRotten = false;
+    this.#isDamaged = false;
     this.#table.clear();
     this.#contents = new ContentTable();
   }
@@ -263,22 +263,23 @@ export class SimulatedRows implements RowEngine {
 
   get(key: string): Uint8Array | null {
     const value = this.#table.get(key);
-    if (value === null || !this.#isRotten) return value;
+    if (value === null || !this.#isDamaged) return value;
     return value.with(value.length - 1, value.at(-1)! ^ 1);
   }
 
   /** Reads the values at the time of the call, so later writes may complete first. */
   getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void {
     const values = keys.map((key) => this.get(key));
-    this.#later(this.#transientFault.readDelay(), () => done(values));
+    this.#later(this.#faults.readDelay(), () => done(values));
   }
 
   write(batch: Batch, done: Done): void {
-    const failure = this.#transientFault.takeWriteFailure();
+    const failure = this.#faults.takeWriteFailure();
     if (failure !== null) {
-      this.#later(this.#transientFault.writeDelay(), () => done(failure));
+      this.#later(this.#faults.writeDelay(), () => done(failure));
       return;
     }
+
     this.step = this.#stepOf(batch);
     const isCollecting = this.step === 'contents-moving' && batch.deletes.length === 0;
     if (isCollecting && this.#contents.end <= CONTENTS.spare) {
@@ -287,8 +288,9 @@ export class SimulatedRows implements RowEngine {
         `frees the space of contents, which take ${this.#contents.end} bytes`,
       );
     }
+
     const settle = this.#table.write(batch);
-    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
+    this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       settle();
       this.#finish(done);
       this.#work();
@@ -296,14 +298,14 @@ export class SimulatedRows implements RowEngine {
   }
 
   append(place: number, contents: Uint8Array, done: Done): void {
-    const failure = this.#transientFault.takeWriteFailure();
+    const failure = this.#faults.takeWriteFailure();
     if (failure !== null) {
-      this.#later(this.#transientFault.writeDelay(), () => done(failure));
+      this.#later(this.#faults.writeDelay(), () => done(failure));
       return;
     }
     this.step = 'contents-pending';
     const settle = this.#contents.append(place, contents);
-    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
+    this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       settle();
       this.#finish(done);
     });
@@ -324,7 +326,7 @@ export class SimulatedRows implements RowEngine {
         `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`,
       );
     }
-    this.#later(this.#transientFault.readDelay(), () =>
+    this.#later(this.#faults.readDelay(), () =>
       done(places.map((place) => this.#contents.at(place))),
     );
   }
@@ -336,7 +338,7 @@ export class SimulatedRows implements RowEngine {
   clear(done: Done): void {
     this.#empty();
     this.step = 'rows-clearing';
-    this.#later(this.#transientFault.fsyncDelay(), () => this.#finish(done));
+    this.#later(this.#faults.fsyncDelay(), () => this.#finish(done));
   }
 
   #stepOf({ puts }: Batch): RowStep {
@@ -353,12 +355,12 @@ export class SimulatedRows implements RowEngine {
     view: number,
     from: string,
     before: string,
-    most: number,
+    limit: number,
     done: (page: Page | null) => void,
   ): void {
-    this.#later(this.#transientFault.readDelay(), () => {
+    this.#later(this.#faults.readDelay(), () => {
       const rows = view === 0 ? this.#all(from, before) : this.#views.get(view);
-      done(rows === undefined ? null : this.#page(rows, from, before, most));
+      done(rows === undefined ? null : this.#page(rows, from, before, limit));
     });
   }
 
@@ -381,12 +383,12 @@ export class SimulatedRows implements RowEngine {
     all: Iterable<readonly [string, Uint8Array]>,
     from: string,
     before: string,
-    most: number,
+    limit: number,
   ): Page & { readonly rows: readonly Put[] } {
     const rows: Put[] = [];
     for (const [key, value] of all) {
       if (key < from || key >= before) continue;
-      if (rows.length === most) return { rows, isLast: false };
+      if (rows.length === limit) return { rows, isLast: false };
       rows.push({ key, value });
     }
     return { rows, isLast: true };
@@ -395,15 +397,15 @@ export class SimulatedRows implements RowEngine {
   #work(): void {
     if (this.#isWorking) return;
     this.#isWorking = true;
-    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
+    this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       this.#isWorking = false;
-      if (!this.#transientFault.isFull && this.#table.work()) this.#work();
+      if (!this.#faults.isFull && this.#table.work()) this.#work();
     });
   }
 
   #later(delay: number, action: () => void): void {
     const act = (): void => {
-      if (!this.#transientFault.holds(act)) action();
+      if (!this.#faults.holds(act)) action();
     };
     this.#host.after(delay, act);
   }

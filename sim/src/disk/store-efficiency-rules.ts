@@ -36,20 +36,20 @@ export class StoreEfficiencyRules {
     this.#synced = chain.hardState;
   }
 
-  begins(snapshot: string): void {
+  onSnapshotWrite(snapshot: string): void {
     this.#dropped.delete(snapshot);
   }
 
-  seals(id: string, compactTo: Index): void {
+  onSeal(id: string, compactTo: Index): void {
     this.#sealing = { id, compactTo };
   }
 
-  drops(snapshot: string): void {
+  onDrop(snapshot: string): void {
     this.#dropped.add(snapshot);
   }
 
   /** Records a durable batch, before the store is notified. */
-  wrote({ deletes, puts }: Batch): void {
+  onWritten({ deletes, puts }: Batch): void {
     if (deletes.length + puts.length === 0)
       throw storeViolation('S25.sync', 'syncs a batch with nothing in it');
     let groups = 0;
@@ -61,11 +61,13 @@ export class StoreEfficiencyRules {
         this.#deletedChunks.add(key);
       }
     }
+
     for (const { key } of puts) if (key.startsWith('chunk/')) this.#noteChunk(key);
 
     // LevelDB frees space only when it compacts, so a full batch of deletions must ask it to.
     if (groups >= this.#policy.deletes) this.#unreported = 0;
     else if (deletes.length === 0 && this.#unreported >= 0) this.#unreported += 1;
+
     if (this.#unreported > BOUNDS.writesUntilDeleted) {
       throw storeViolation('S22.store-space', 'does not free the space of deleted groups');
     }
@@ -87,6 +89,7 @@ export class StoreEfficiencyRules {
         `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`,
       );
     }
+
     const sealing = this.#sealing;
     if (sealing === null || sealing.id !== chain.snapshot?.id) return;
     this.#sealing = null;
@@ -106,7 +109,7 @@ export class StoreEfficiencyRules {
   }
 
   /** Checks a sync of the tail marker. `isAsked` is true if the durability setting or a timer demands it. */
-  syncsWitness(bytes: Uint8Array, isAsked: boolean): void {
+  onTailMarkerSync(bytes: Uint8Array, isAsked: boolean): void {
     const opened = openTailMarker(bytes);
     if (opened.status !== 'intact')
       throw storeViolation('S22.store', 'writes a tail marker that cannot be read');
@@ -122,7 +125,7 @@ export class StoreEfficiencyRules {
    * earlier may lie in between. `kept` is a key in the range that still has a value, if there is
    * one.
    */
-  reclaims(first: string, last: string, kept?: string): void {
+  onReclaim(first: string, last: string, kept?: string): void {
     if (kept !== undefined)
       throw storeViolation(
         'S22.store',

@@ -6,7 +6,7 @@ import type { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import type { SimulatedRows } from './rows.ts';
 
-const isWitness = (name: string): boolean => name === TAIL_MARKER_FILE;
+const isTailMarker = (name: string): boolean => name === TAIL_MARKER_FILE;
 const isLog = (name: string): boolean => name !== TAIL_MARKER_FILE;
 
 export class StoreParts {
@@ -31,22 +31,22 @@ export class StoreParts {
   /** Copies a store. Returns false if the disk does not have it. */
   copy(part: StorePart): boolean {
     if (part === 'log' || part === 'witness') {
-      const setBack = this.#files.copy(part === 'log' ? isLog : isWitness);
+      const rollBack = this.#files.copy(part === 'log' ? isLog : isTailMarker);
       this.#copies.set(part, () => {
-        setBack();
+        rollBack();
         return true;
       });
       return true;
     }
-    const setBack = this.#rows?.copyPart(part);
-    if (setBack) this.#copies.set(part, setBack);
-    return !!setBack;
+    const rollBack = this.#rows?.copyPart(part);
+    if (rollBack) this.#copies.set(part, rollBack);
+    return !!rollBack;
   }
 
-  setBack(part: StorePart): boolean {
-    const isSetBack = this.#copies.get(part)?.() ?? false;
-    if (isSetBack) this.forgetCopies();
-    return isSetBack;
+  rollBack(part: StorePart): boolean {
+    const isRolledBack = this.#copies.get(part)?.() ?? false;
+    if (isRolledBack) this.forgetCopies();
+    return isRolledBack;
   }
 
   /** Drops all copies. After a rollback they may contain writes that the disk no longer has. */
@@ -57,7 +57,7 @@ export class StoreParts {
   /** Deletes a store. Returns false if the disk does not have it. */
   lose(part: StorePart): boolean {
     if (part === 'log') return this.#files.removeAll(isLog);
-    if (part === 'witness') return this.#files.removeAll(isWitness);
+    if (part === 'witness') return this.#files.removeAll(isTailMarker);
     if (part === 'snapshot') return this.#loseSnapshots();
     if (part !== 'log-file') return this.#rows?.lose(part) ?? false;
 

@@ -14,7 +14,7 @@ const list = (fields: Fields, at: number) => fields[at] as readonly Fields[];
 const late: Change = (m) => m.with(5, number(m, TERM) + 1).with(4, 1);
 const nowhere: Change = (m) => m.with(4, 0).with(5, number(m, TERM));
 const termless: Change = (m) => m.with(TERM, 1);
-const unheardOf =
+const unknownCode =
   (at: number): Change =>
   (m) =>
     m.with(at, 'UNHEARD_OF');
@@ -30,10 +30,12 @@ const entry =
 const lateEntry = entry((e) => e.with(0, number(e, 4) + 1));
 const earlyEntry = entry((e) => (number(e, 5) > 1 ? e.with(0, number(e, 5) - 1) : null));
 const boundNoop = entry((e) => (e[1] === 1 ? e.with(3, new Uint8Array(1)) : null));
-const crowd = entry((e) => (e[1] === 2 ? e.with(3, crowded(e[3] as Fields)) : null));
+const duplicateMember = entry((e) =>
+  e[1] === 2 ? e.with(3, withDuplicateMember(e[3] as Fields)) : null,
+);
 
 /** Lists one member twice. */
-const crowded = (configuration: Fields): Fields => {
+const withDuplicateMember = (configuration: Fields): Fields => {
   const members = list(configuration, 0);
   return configuration.with(0, [...members, members[0] ?? []]);
 };
@@ -46,7 +48,7 @@ const snapshot =
   };
 const shortSnapshot = snapshot((s) => (number(s, 7) > 0 ? s.with(5, number(s, 7) - 1) : null));
 const lateMembers = snapshot((s) => s.with(4, number(s, 1) + 1));
-const crowdedSnapshot = snapshot((s) => s.with(3, crowded(s[3] as Fields)));
+const duplicateInSnapshot = snapshot((s) => s.with(3, withDuplicateMember(s[3] as Fields)));
 const longChunk: Change = (m) => {
   const { length } = m[7] as Uint8Array;
   return length > 0 ? m.with(6, length - 1) : null;
@@ -55,10 +57,10 @@ const longChunk: Change = (m) => {
 const CHANGES: Partial<Readonly<Record<Type, readonly Change[]>>> = {
   RequestVote: [late, nowhere],
   PreVote: [late, nowhere],
-  AppendEntries: [late, nowhere, lateEntry, earlyEntry, boundNoop, crowd],
-  InstallSnapshot: [shortSnapshot, lateMembers, crowdedSnapshot, longChunk],
-  TimeoutNowReply: [unheardOf(4)],
-  ReadIndexReply: [unheardOf(6)],
+  AppendEntries: [late, nowhere, lateEntry, earlyEntry, boundNoop, duplicateMember],
+  InstallSnapshot: [shortSnapshot, lateMembers, duplicateInSnapshot, longChunk],
+  TimeoutNowReply: [unknownCode(4)],
+  ReadIndexReply: [unknownCode(6)],
   ForwardProposal: [(m) => m.with(6, 0x1_0000_0000)],
   Meet: [termless],
   About: [termless],

@@ -34,8 +34,8 @@ const EVENTS_PER_STEP = 4_096;
 
 /** Ends a run without a finding: a limit of the plan was reached. */
 export class LimitReached extends Error {
-  constructor(sentence: string) {
-    super(sentence);
+  constructor(message: string) {
+    super(message);
     this.name = 'LimitReached';
   }
 }
@@ -103,7 +103,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   /** The maximum of events in one call of `advance`. */
   protected readonly eventsPerStep: number = EVENTS_PER_STEP;
-  readonly #noted: EngineOptions['digests'];
+  readonly #digestRange: EngineOptions['digests'];
   readonly #queue = new EventQueue();
   #watchers: (() => boolean)[] = [];
   #instant: Micros = -1;
@@ -113,7 +113,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   constructor({ plan, wire, keepChoices, digests }: EngineOptions) {
     this.plan = plan;
-    this.#noted = digests;
+    this.#digestRange = digests;
     this.timeLimit = plan.limits.maxSimulatedTime;
     this.randomness = new Randomness(plan.root);
     this.choices = new ChoiceLog(keepChoices);
@@ -155,7 +155,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
    * Ends all operations of the member's disk within `latency`, since a healed disk must not have
    * slow ones left.
    */
-  hastenDisk(member: P, latency: Micros): void {
+  speedUpDisk(member: P, latency: Micros): void {
     this.#queue.hasten(DISK, member.id, this.now + latency);
   }
   scheduleClient(client: number, at: Micros, token: number): void {
@@ -210,6 +210,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       if (isMet?.()) return true;
       if (done === this.eventsPerStep) return null;
     }
+
     if (limit < until) throw new LimitReached(`the run reached ${limit / 1e6} simulated seconds`);
     this.now = until;
     return false;
@@ -264,6 +265,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       this.clients?.answered(to - CLIENT_BASE, reply);
       return;
     }
+
     const member = this.member(to);
     if (!member.isRunning) {
       this.network.undeliverable(flight);
@@ -281,6 +283,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.#inDisk = false;
     this.acting = null;
     if (this.#completions.length === 0) return;
+
     const completions = this.#completions;
     this.#completions = [];
     for (const { kind, ordinal, item } of completions) {
@@ -308,12 +311,13 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   /** Called at the start of each event. */
   executed(kind: number, a: number, b: number, ordinal: number): void {
     if (this.choices.add(kind, this.now, a, b, ordinal)) this.#checkpoint();
-    if (this.#noted !== undefined) this.#noteDigest(this.#noted);
+    if (this.#digestRange !== undefined) this.#noteDigest(this.#digestRange);
     const { maxEvents, livelock } = this.plan.limits;
     if (this.now !== this.#instant) {
       this.#instant = this.now;
       this.#atInstant = 0;
     }
+
     this.#atInstant += 1;
     if (this.#atInstant > livelock) {
       const where = join([a, b].map(endpointRef), ' -> ');
@@ -338,6 +342,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
       due ??= [];
       due.push(watcher);
     }
+
     if (due === null) return;
     const done = due;
     this.#watchers = this.#watchers.filter((watcher) => !done.includes(watcher));
@@ -348,7 +353,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   }
 
   /** Reports a fault to the observers. */
-  tell(
+  reportFault(
     fault: string,
     message: string | Text,
     phase: 'inject' | 'heal' = 'inject',

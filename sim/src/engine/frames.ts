@@ -27,6 +27,7 @@ export function fromStream(bytes: Uint8Array): Frame | FrameError {
     if (read.flaw !== null) return read.flaw;
     frames.push(...read.frames);
   }
+
   const last = frames.at(-1);
   if (last !== undefined && frames.length === pieces.length - 1) return last;
   return { ok: false, code: 'TRUNCATED', reason: `${frames.length} frames came` };
@@ -42,8 +43,8 @@ function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
 /** What a receiver reads from a frame. */
 export type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
-/** Returns a message as its receiver decodes it. Checks that it is unchanged, and sometimes that an invalid variant is refused. For `free` see `misspoken`. */
-export function arrived<M>(
+/** Returns a message as its receiver decodes it. Checks that it is unchanged, and sometimes that an invalid variant is refused. For `free` see `malformedFrame`. */
+export function roundTrip<M>(
   sent: M,
   bytes: Uint8Array,
   read: (frame: Frame) => Read<M>,
@@ -55,7 +56,7 @@ export function arrived<M>(
   const word = copyBytes(bytes, CHECKSUM_AT, CHECKSUM_AT + 4).reduce(
     (sum, byte) => sum * 256 + byte,
   );
-  if (word % 4 === 0 && readWith(misspoken(bytes, word >>> 2, free), read).ok) {
+  if (word % 4 === 0 && readWith(malformedFrame(bytes, word >>> 2, free), read).ok) {
     throw broken(sent, 'was accepted with a field that it cannot have');
   }
   return received.message;
@@ -76,13 +77,13 @@ export function frameViolation(message: Text): Violation {
 }
 
 /** Returns a frame with a valid checksum that no correct program sends: it has an unknown kind, one field too many, or an impossible value. `free` is the position of a field that accepts any value, or -1. */
-export function misspoken(frame: Uint8Array, word: number, free = -1): Uint8Array {
+export function malformedFrame(frame: Uint8Array, word: number, free = -1): Uint8Array {
   const message = [...fieldsOf(frame)];
   if (word % 16 === 0) return framed(frame[2]! + UNKNOWN, message);
   const at = (word >>> 4) % (message.length + 1);
   if (at === message.length || at === free) message.push(null);
   else if (typeof message[at] === 'number' && word % 2 === 0) message[at] = -1;
-  else message[at] = strange(message[at], word >>> 8);
+  else message[at] = illTyped(message[at], word >>> 8);
   return framed(frame[2]!, message);
 }
 
@@ -93,10 +94,10 @@ export const framed = (kind: number, fields: readonly unknown[]): Uint8Array =>
   sealFrame(kind, encodeAfter(HEADER_BYTES, fields));
 
 /** Returns a value of another type. In a list it changes one element, since each has its own type. */
-function strange(value: unknown, word: number): unknown {
+function illTyped(value: unknown, word: number): unknown {
   if (Array.isArray(value) && value.length > 0 && word % 4 > 0) {
     const at = (word >>> 2) % value.length;
-    return value.with(at, strange(value[at], word >>> 4));
+    return value.with(at, illTyped(value[at], word >>> 4));
   }
   if (typeof value === 'number') return [0.5, `${value}`][word % 2];
   return typeof value === 'string' ? 0.5 : `${word}`;
@@ -109,6 +110,7 @@ export function isSame(one: unknown, other: unknown): boolean {
   if (one === null || other === null) return false;
   if (one instanceof Uint8Array) return other instanceof Uint8Array && areSame(one, other);
   if (Array.isArray(one)) return Array.isArray(other) && areSame(one, other);
+
   const fields = one as Readonly<Record<string, unknown>>;
   const others = other as Readonly<Record<string, unknown>>;
   const names = Object.keys(fields);

@@ -56,21 +56,21 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
       return;
     }
 
-    const { sentence, members = [], isPending = false, heal } = injected;
+    const { sentence: message, members = [], isPending = false, heal } = injected;
     const facts = { id: planned.id, members, isPending };
     this.#count(injected.classes ?? [planned.fault]);
-    this.#engine.tell(planned.fault, sentence, 'inject', facts);
+    this.#engine.reportFault(planned.fault, message, 'inject', facts);
 
     if (heal === undefined || planned.duration === 0) return;
     this.#engine.defer(planned.duration, EventKind.Heal, planned.id, () => {
       heal();
-      this.#engine.tell(planned.fault, `over: ${sentence}`, 'heal', facts);
+      this.#engine.reportFault(planned.fault, `over: ${message}`, 'heal', facts);
     });
   }
 
   report(fault: string, message: string | Text, classes: readonly string[]): void {
     this.#count(classes);
-    this.#engine.tell(fault, message);
+    this.#engine.reportFault(fault, message);
   }
 
   #count(classes: readonly string[]): void {

@@ -123,6 +123,7 @@ export class Link {
     this.to = to;
     this.knobs = knobs;
     this.isClient = from >= CLIENT_BASE || to >= CLIENT_BASE;
+
     const stream = (purpose: string): Stream => randomness.own(`network.${purpose}`, from, to);
     const delays = (prefix: string): Delays => ({
       latency: stream(`${prefix}latency`),

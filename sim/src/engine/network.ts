@@ -187,6 +187,7 @@ export class Network {
       this.#lose(flight, 'blocked');
       return;
     }
+
     const knobs = link.knobs;
     if (chance(link.drop, key, knobs.drop)) {
       this.#lose(flight, 'dropped');
@@ -196,6 +197,7 @@ export class Network {
       this.#launch(flight, knobs, link.delays, key);
       return;
     }
+
     if (this.#bytes) flight.bytes = this.#wire.encode(flight.message);
     if (chance(link.duplicate, key, knobs.duplicate)) this.#copy(flight, knobs);
     if (this.#damaged(flight, knobs)) {
@@ -227,14 +229,16 @@ export class Network {
     const corrupt = chance(link.corrupt, key, knobs.corrupt);
     const truncate = chance(link.truncate, key, knobs.truncate);
     if (!corrupt && !truncate) return false;
+
     if (corrupt) this.counts.corrupted += 1;
     if (truncate) this.counts.truncated += 1;
     if (flight.bytes === null) return true;
     flight.damaged = true;
+
     const word = link.damage.at(key);
     if (truncate) flight.bytes = flight.bytes.slice(0, scale(word, flight.bytes.length));
     else if (word % 4 > 0) flight.bytes = flipped(flight.bytes, word);
-    else flight.bytes = (this.#wire.misspoken ?? flipped)(flight.bytes, word >>> 2);
+    else flight.bytes = (this.#wire.malformed ?? flipped)(flight.bytes, word >>> 2);
     return false;
   }
 
@@ -249,6 +253,7 @@ export class Network {
       if (arrival < link.lastArrival) arrival = link.lastArrival;
       link.lastArrival = arrival;
     }
+
     if (!link.isClient && link.flights.length >= knobs.capacity) this.#evictOne(link, key);
     flight.position = link.flights.length;
     link.flights.push(flight);
@@ -280,11 +285,13 @@ export class Network {
       link.held.push(flight);
       return false;
     }
+
     this.#leave(flight);
     if (link.blocked(flight.type)) {
       this.#lose(flight, 'blocked');
       return false;
     }
+
     if (flight.bytes !== null) {
       if (!this.#decode(flight, flight.bytes)) return false;
     }
@@ -295,7 +302,7 @@ export class Network {
   /** Decodes a frame. The production decoder must refuse all changed frames, and no others. */
   #decode(flight: Flight, bytes: Uint8Array): boolean {
     const decoded = this.#wire.decode(bytes);
-    if (decoded.ok === flight.damaged) throw misjudged(flight, this.typeOf(flight), decoded);
+    if (decoded.ok === flight.damaged) throw wronglyDecoded(flight, this.typeOf(flight), decoded);
     if (decoded.ok) {
       if (this.#wire.isSame?.(flight.message, decoded.message) === false) {
         throw frameViolation(msg`${named(flight, this.typeOf(flight))} arrived as another message`);
@@ -303,6 +310,7 @@ export class Network {
       flight.message = decoded.message;
       return true;
     }
+
     this.counts.refused += 1;
     this.#lose(flight, 'refused');
     return false;
@@ -337,10 +345,15 @@ export class Network {
   }
 
   /** Yields the messages between members that are still in transit. */
-  *underWay(): Generator<Flight> {
+  *inTransit(): Generator<Flight> {
     for (const from of this.#members) {
       for (const to of this.#members) yield* this.#links[from]?.[to]?.flights ?? [];
     }
+  }
+
+  /** @deprecated Use `inTransit`. */
+  underWay(): Generator<Flight> {
+    return this.inTransit();
   }
 
   // --- faults
@@ -461,6 +474,7 @@ export class Network {
         return link;
       }
     }
+
     let knobs = this.#planned;
     for (const override of this.#overrides) {
       const hit =
@@ -476,7 +490,7 @@ export class Network {
 const named = ({ link }: Flight, type: string): Text =>
   msg`${type} on ${endpointRef(link!.from)}->${endpointRef(link!.to)}`;
 
-function misjudged(flight: Flight, type: string, decoded: Decoded): Violation {
+function wronglyDecoded(flight: Flight, type: string, decoded: Decoded): Violation {
   const what = named(flight, type);
   return frameViolation(
     decoded.ok

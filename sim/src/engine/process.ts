@@ -99,6 +99,7 @@ export abstract class Process {
     this.tickAt = Infinity;
     this.tickFor = Infinity;
     this.tickGeneration += 1;
+
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const waiting of inbox) {
@@ -167,6 +168,7 @@ export abstract class Process {
       else if (kind !== EventKind.Tick) this.#perform(kind, a, ordinal, item);
       if (this.epoch !== epoch) return;
     }
+
     if (done < inbox.length) this.#inbox = inbox.slice(done);
     if (isFree && this.pauses === 0) this.#tickIfDue();
     this.#scheduleDrain();
@@ -193,14 +195,14 @@ export abstract class Process {
     if (this.pauses > 0 || this.#inbox.length === 0) return;
     // A turn that has begun keeps its planned end.
     if (this.turn > 0 && this.#drainAt !== Infinity) return;
-    const at = Math.max(this.busyUntil, this.#world.now + this.#gathering());
+    const at = Math.max(this.busyUntil, this.#world.now + this.#turnDuration());
     if (this.#drainAt <= at) return;
     this.#drainAt = at;
     this.#world.scheduleDrain(this, at);
   }
 
   /** Random duration of the next turn. */
-  #gathering(): Micros {
+  #turnDuration(): Micros {
     if (this.turn === 0) return 0;
     this.#turns ??= this.#world.randomness.stream('member.turn', this.id);
     return this.#turns.between(0, this.turn);

@@ -8,6 +8,8 @@ import type { OperationCounts } from './tally.ts';
 /** Options for a run of any kind. */
 export interface PlayOptions {
   /** Observers that are called before the rules, and so also see the step that breaks one. */
+  readonly earlyObservers?: (world: WorldView) => readonly Observer[];
+  /** @deprecated Use `earlyObservers`. */
   readonly witnesses?: (world: WorldView) => readonly Observer[];
   /** Observers that are called after the rules. */
   readonly observers?: (world: WorldView) => readonly Observer[];

@@ -48,20 +48,20 @@ export function inconclusive(reason: string): RunOutcome {
 }
 
 /** Applies the plan's `expect`: for a known-bad configuration, the expected violation is a pass. */
-export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
-  if (plan.expect === 'pass') return ending;
+export function expected(plan: Plan, outcome: RunOutcome): RunOutcome {
+  if (plan.expect === 'pass') return outcome;
   const { violation } = plan.expect;
-  if (ending.rule === violation || ending.check === violation) {
-    return { ...PASS, sentence: `as expected: ${ending.sentence}` };
+  if (outcome.rule === violation || outcome.check === violation) {
+    return { ...PASS, sentence: `as expected: ${outcome.sentence}` };
   }
-  if (ending.verdict !== 'pass') return ending;
+  if (outcome.verdict !== 'pass') return outcome;
 
-  const sentence = `the plan expects a violation of ${violation}, but none was found`;
+  const message = `the plan expects a violation of ${violation}, but none was found`;
   return {
     verdict: 'violation',
     rule: 'EXPECT',
-    subject: new Text(sentence).subject,
-    sentence,
+    subject: new Text(message).subject,
+    sentence: message,
     reason: null,
   };
 }
@@ -71,8 +71,8 @@ export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
  * cluster.
  */
 export class OwnMistake extends Error {
-  constructor(sentence: string, cause?: unknown) {
-    super(cause === undefined ? sentence : `${sentence} ${describeThrown(cause)}`);
+  constructor(message: string, cause?: unknown) {
+    super(cause === undefined ? message : `${message} ${describeThrown(cause)}`);
     this.name = 'OwnMistake';
   }
 }
@@ -80,17 +80,17 @@ export class OwnMistake extends Error {
 /** Formats an error as `TypeError: no such job (at machine.ts:12:3)`. */
 export function describeThrown(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
-  const place = placeOf(thrown);
-  return `${thrown.name}: ${thrown.message}${place === null ? '' : ` (at ${place})`}`;
+  const location = locationOf(thrown);
+  return `${thrown.name}: ${thrown.message}${location === null ? '' : ` (at ${location})`}`;
 }
 
 /** Returns the first stack frame outside our traps and, if possible, outside dependencies. */
-export function placeOf({ stack }: Error): string | null {
-  const places = (stack ?? '').split('\n').flatMap((line) => {
-    const [, place] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];
-    return place === undefined
+export function locationOf({ stack }: Error): string | null {
+  const frames = (stack ?? '').split('\n').flatMap((line) => {
+    const [, location] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];
+    return location === undefined
       ? []
-      : [{ place, isForeign: /[/\\]node_modules[/\\]|\bnode:/.test(line) }];
+      : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:/.test(line) }];
   });
-  return (places.find(({ isForeign }) => !isForeign) ?? places[0])?.place ?? null;
+  return (frames.find(({ isForeign }) => !isForeign) ?? frames[0])?.location ?? null;
 }

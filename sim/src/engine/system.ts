@@ -45,19 +45,19 @@ export interface System {
   };
   readonly trace: { readonly lines: readonly string[] } | null;
   /** Boots the members, schedules the faults and starts the clients. Early observers see each event before the rules, and the others after them. */
-  start(witnesses: readonly Observer[], observers: readonly Observer[]): void;
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void;
   /** Runs events until the wait is over, and returns whether its condition was met. Returns null if it is not over yet, so that the host can do other work. */
   advance(wait: Wait): boolean | null;
   /** Ends all faults, and checks that the system recovers as it promises. */
   heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */
-  judge(): RunOutcome;
+  checkHistory(): RunOutcome;
   /** Converts an error thrown by an event or a check to an outcome. */
   outcomeOfError(thrown: unknown): RunOutcome;
   /** The definition of a broken rule, if it is the user's own. */
   definitionOf?(rule: string | null): string | undefined;
   /** Whether settings of this class have an effect on this system. */
-  bears(knob: string): boolean;
+  supports(knob: string): boolean;
   /** Counts of faults, rules, messages and other events. */
   counts(): Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'>;
 }

@@ -46,7 +46,7 @@ export class Tally {
   /** Counts an invocation, and returns its position in the order. */
   begin(): number {
     this.counts.invoked += 1;
-    return this.#place();
+    return this.#location();
   }
 
   end(operation: Counted, outcome: Completion): void {
@@ -54,7 +54,7 @@ export class Tally {
     if (outcome === 'fail') this.counts.failed += 1;
     else if (outcome === 'info') this.counts.info += 1;
     else {
-      operation.returned = this.#place();
+      operation.returned = this.#location();
       this.counts.acknowledged += 1;
       this.counts[operation.readOnly ? 'reads' : 'writes'] += 1;
     }
@@ -71,7 +71,7 @@ export class Tally {
     this.counts.open = operations.filter(({ outcome }) => outcome === 'open').length;
   }
 
-  #place(): number {
+  #location(): number {
     this.#position += 1;
     return this.#position - 1;
   }

@@ -5,7 +5,7 @@
 import type { MemberMessage } from 'seedraft/replica';
 import { PeerEncoder, readPeerFrame } from 'seedraft/wire';
 import { contradictory } from './contradictions.ts';
-import { fieldsOf, framed, fromStream, isSame, misspoken } from './frames.ts';
+import { fieldsOf, framed, fromStream, isSame, malformedFrame } from './frames.ts';
 import { LINK_TYPES, typeNumber } from './link.ts';
 
 export type Decoded =
@@ -24,7 +24,7 @@ export interface Wire {
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
   /** Returns an invalid frame with a valid checksum; `word` is random. Without it, frames are only damaged. */
-  misspoken?(frame: Uint8Array, word: number): Uint8Array;
+  malformed?(frame: Uint8Array, word: number): Uint8Array;
   /** Whether a message arrived as it was sent. Absent if the receiver checks that itself. */
   isSame?(sent: unknown, received: unknown): boolean;
 }
@@ -40,9 +40,9 @@ export function raftWire(): Wire {
       const frame = fromStream(bytes);
       return frame.ok ? readPeerFrame(frame) : frame;
     },
-    misspoken: (frame, word) => {
+    malformed: (frame, word) => {
       const fields = word % 2 === 0 ? contradictory(fieldsOf(frame), word >>> 1) : null;
-      return fields === null ? misspoken(frame, word >>> 1) : framed(frame[2]!, fields);
+      return fields === null ? malformedFrame(frame, word >>> 1) : framed(frame[2]!, fields);
     },
     isSame,
   };

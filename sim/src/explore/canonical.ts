@@ -105,7 +105,7 @@ const NAMES: ReadonlySet<string> = new Set(['votedFor', 'leader', 'durableVotedF
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 
 /** Returns the state with reset clocks, for `Raft.restore`. */
-export function setBack(state: unknown): unknown {
+export function resetClocks(state: unknown): unknown {
   const fields: Fields = { ...(state as Fields) };
   const role = fields.role as Role;
   for (const [field, value] of Object.entries(RESET)) fields[field] = value(role);
@@ -117,11 +117,11 @@ export function setBack(state: unknown): unknown {
 /** The relevant part of a reset state as numbers, for each renaming of the members. */
 export class Canonical {
   readonly #logs: Logs;
-  readonly #letters: MessageTable;
+  readonly #messageTable: MessageTable;
 
-  constructor(logs: Logs, letters: MessageTable) {
+  constructor(logs: Logs, messageTable: MessageTable) {
     this.#logs = logs;
-    this.#letters = letters;
+    this.#messageTable = messageTable;
   }
 
   encode(state: unknown, renaming: Renaming, position: number): number[] {
@@ -203,9 +203,10 @@ export class Canonical {
       for (const item of run) words.push(...item);
       run = [];
     };
+
     for (const item of held) {
       const message = item.message as PeerMessage;
-      const { hashes } = this.#letters.of(message);
+      const { hashes } = this.#messageTable.of(message);
       const encoded = [(item.seq as number) - seq, item.term as number];
       pushHash(encoded, hashes, position);
       if (run.length > 0 && run[0]?.[0] !== encoded[0]) flush();
@@ -261,6 +262,7 @@ function pushPeers(words: number[], peers: readonly Fields[], renaming: Renaming
     }
     return one;
   });
+
   encoded.sort((a, b) => a[0]! - b[0]!);
   words.push(encoded.length);
   for (const one of encoded) words.push(...one);

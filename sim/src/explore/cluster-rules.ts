@@ -6,7 +6,7 @@
 import type { Configuration, MemberId, PeerMessage } from 'seedraft/core';
 import { nonVotersCounted } from '../properties/promises.ts';
 import type { Holds } from '../properties/quorum.ts';
-import { isQuorum, votersEver } from '../properties/quorum.ts';
+import { isQuorum, allVoters } from '../properties/quorum.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
@@ -35,31 +35,34 @@ export function checkCluster(
   step: ClusterStep,
   history: History,
   histories: Histories,
-  judge: Report,
+  check: Report,
 ): History {
   const { before, after, result } = step;
   let next = history;
   if (after.log !== before.log) {
-    judge('S3', logsMatch(step));
+    check('S3', logsMatch(step));
     // A crash loses writes that were not durable, which is not a truncation.
-    if (result.effects.length > 0) judge('S9', committedStays(step, history));
+    if (result.effects.length > 0) check('S9', committedStays(step, history));
   }
+
   if (result.becameLeader) {
-    judge('S1', electedOnce(step, history));
-    judge('S4', leaderComplete(step, history));
+    check('S1', electedOnce(step, history));
+    check('S4', leaderComplete(step, history));
     next = histories.lead(next, after.term, after.id);
   }
+
   if (after.commit > before.commit) {
     const first = isFirstCommit(step, history);
-    judge('S5', commitsWhatIsCommitted(step, history, first));
+    check('S5', commitsWhatIsCommitted(step, history, first));
     const entry = upTo(after.log, after.commit);
     if (first) {
-      judge('S6', durableOnQuorum(step, entry));
+      check('S6', durableOnQuorum(step, entry));
       next = histories.commit(next, entry, after.term);
     }
   }
+
   for (const { messages } of result.effects) {
-    for (const rpc of messages) judge('S11', acknowledgesLeadersEntries(step, rpc));
+    for (const rpc of messages) check('S11', acknowledgesLeadersEntries(step, rpc));
   }
   return next;
 }
@@ -108,13 +111,15 @@ function electedOnce(step: ClusterStep, history: History): Finding {
   const earlier = history.leaders[term] ?? 0;
   if (earlier !== 0)
     return msg`${who}, but ${ref.member(earlier)} already became leader of term ${ref.term(term)}`;
+
   const configuration = configurationOf(before.log, bootstrap);
   const granted = grantedBy(step);
   const holds: Holds = (id) => granted.includes(id);
   if (isQuorum(configuration, holds)) return null;
+
   const counted = msg`${who} counting the votes of`;
-  const strangers = countsStrangers(step, configuration, holds, counted);
-  if (strangers !== null) return strangers;
+  const nonVoters = countsNonVoters(step, configuration, holds, counted);
+  if (nonVoters !== null) return nonVoters;
   return msg`${who} with the durable votes of ${ref.members(granted)} only, which is no quorum of ${ref.configuration(configuration)}`;
 }
 
@@ -163,17 +168,18 @@ function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
     const member = members[id - 1];
     return member !== undefined && contains(member.disk.log, entry);
   };
+
   const configuration = configurationOf(after.log, bootstrap);
   if (isQuorum(configuration, holds) || isQuorum(result.configurationBefore, holds)) return null;
   const who = msg`${ref.member(after.id)}, leader of term ${ref.term(after.term)},`;
   const counted = msg`${who} committed ${lastEntry(entry)} counting`;
-  const strangers = countsStrangers(step, configuration, holds, counted);
-  if (strangers !== null) return strangers;
-  return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(votersEver(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}`;
+  const nonVoters = countsNonVoters(step, configuration, holds, counted);
+  if (nonVoters !== null) return nonVoters;
+  return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}`;
 }
 
 /** Reports S15 if non-voters would complete the missing quorum. */
-function countsStrangers(
+function countsNonVoters(
   { members }: ClusterStep,
   configuration: Configuration,
   holds: Holds,

@@ -21,27 +21,27 @@ export interface Line {
 }
 
 export function explainCounterexample(exploration: Exploration, found: Found): Line[] {
-  const { members, letters, bounds } = exploration;
+  const { members, messageTable, bounds } = exploration;
   const count = bounds.voters + (bounds.changes > 0 ? 1 : 0);
   const now = Array.from({ length: count }, (_, i) => members.first(i + 1));
-  const post = new Post();
+  const ordinals = new Ordinals();
   const proposed = { count: 0 };
   return found.moves.map((move) => {
     const before = now[move.member - 1]!;
     const result = members.step(before, inputOf(move, proposed));
     const line: Line = {
-      steps: stepsOf(move, letters.all[move.argument], post),
-      happened: happenedIn(move, before, result, letters.all),
+      steps: stepsOf(move, messageTable.all[move.argument], ordinals),
+      happened: happenedIn(move, before, result, messageTable.all),
       state: result.next === null ? '' : formatState(result.next),
     };
     if (result.next !== null) now[move.member - 1] = result.next;
-    for (const number of result.sent) post.send(letters.all[number]!);
+    for (const number of result.sent) ordinals.send(messageTable.all[number]!);
     return line;
   });
 }
 
 /** Numbers the messages in transit as schedules do: by type and link. */
-class Post {
+class Ordinals {
   readonly #sent = new Map<string, number>();
   readonly #ordinals = new Map<number, number[]>();
 
@@ -63,7 +63,7 @@ function inputOf(move: Move, proposed: { count: number }): Input {
   switch (move.kind) {
     case 'deliver':
     case 'duplicate':
-      return { type: 'deliver', letter: move.argument };
+      return { type: 'deliver', message: move.argument };
     case 'tick':
     case 'persisted':
       return { type: move.kind };
@@ -80,13 +80,13 @@ function inputOf(move: Move, proposed: { count: number }): Input {
 
 const name = (id: MemberId): string => `n${id}`;
 
-function stepsOf(move: Move, letter: InFlight | undefined, post: Post): ScheduleStep[] {
+function stepsOf(move: Move, message: InFlight | undefined, ordinals: Ordinals): ScheduleStep[] {
   const member = name(move.member);
   switch (move.kind) {
     case 'deliver':
     case 'duplicate': {
-      const { from, to, type } = letter!.message;
-      const ordinal = post.ordinalOf(letter!, move.kind === 'duplicate');
+      const { from, to, type } = message!.message;
+      const ordinal = ordinals.ordinalOf(message!, move.kind === 'duplicate');
       return [{ step: move.kind, from: name(from), to: name(to), type, ordinal }];
     }
     case 'crash':
@@ -108,23 +108,26 @@ function happenedIn(
   move: Move,
   before: MemberState,
   { next, effects, becameLeader, sent }: Result,
-  letters: readonly InFlight[],
+  messageTable: readonly InFlight[],
 ): string[] {
   const happened: string[] = [];
   if (move.kind === 'deliver' || move.kind === 'duplicate') {
-    happened.push(formatMessage(letters[move.argument]!.message));
+    happened.push(formatMessage(messageTable[move.argument]!.message));
   }
+
   if (next === null) return [...happened, 'it stops'];
   if (next.term > before.term) happened.push(`enters term ${next.term}`);
   if (becameLeader) happened.push(`becomes leader of term ${next.term}`);
   else if (next.role !== before.role) happened.push(`becomes ${next.role}`);
+
   if (next.vote !== 0 && (next.vote !== before.vote || next.term !== before.term)) {
     happened.push(`votes for ${next.vote === before.id ? 'itself' : name(next.vote)}`);
   }
   for (const { persist } of effects) if (persist !== null) happened.push(formatWrite(persist));
   if (next.commit > before.commit) happened.push(`commits up to ${next.commit}`);
   happened.push(...refusals(effects));
-  const posts = sent.map((number) => letters[number]!.message);
+
+  const posts = sent.map((number) => messageTable[number]!.message);
   for (const message of posts) happened.push(`sends ${formatMessage(message)}`);
   return happened;
 }

@@ -12,7 +12,7 @@ import { MemberStates, memberNamed } from './member.ts';
 import { checkInto, type Input, type MemberState, type Result } from './member-state.ts';
 import { MessageTable } from './messages.ts';
 import {
-  type Chance,
+  type Budget,
   decodeMove,
   encodeMove,
   leastElection,
@@ -78,7 +78,7 @@ const ROOT = 0xffffffff;
 export class Exploration {
   readonly bounds: Bounds;
   readonly bootstrap: Configuration;
-  readonly letters: MessageTable;
+  readonly messageTable: MessageTable;
   readonly members: MemberStates;
   readonly histories: Histories;
   readonly #options: ExplorationOptions;
@@ -101,7 +101,7 @@ export class Exploration {
   readonly #sums: Hashes;
   readonly #successorSums: Hashes;
   readonly #least = { hi: 0, lo: 0 };
-  #chances = 0;
+  #spentBudgets = 0;
   #history: History;
   #length = 0;
 
@@ -111,18 +111,25 @@ export class Exploration {
     this.#options = options;
     this.#rules = new Set(options.rules ?? [...EXPLORED_RULES, 'S22']);
     this.#count = bounds.voters + (bounds.changes > 0 ? 1 : 0);
+
     const renamings = renamingsOf(bounds.voters, this.#count, options.symmetry ?? true);
     this.#sums = new Int32Array(2 * renamings.length);
     this.#successorSums = new Int32Array(2 * renamings.length);
     const voters = Array.from({ length: bounds.voters }, (_, i) => memberNamed(i + 1));
     this.bootstrap = firstConfiguration(voters);
+
     const logs = new Logs(renamings);
-    this.letters = new MessageTable(renamings, logs);
-    this.members = new MemberStates(bounds, this.bootstrap, renamings, logs, this.letters);
+    this.messageTable = new MessageTable(renamings, logs);
+    this.members = new MemberStates(bounds, this.bootstrap, renamings, logs, this.messageTable);
     this.histories = new Histories(renamings, logs);
-    this.#moves = new Moves(bounds, this.members, this.letters);
+    this.#moves = new Moves(bounds, this.members, this.messageTable);
     this.#history = this.histories.first;
     this.#begin();
+  }
+
+  /** @deprecated Use `messageTable`. */
+  get letters(): MessageTable {
+    return this.messageTable;
   }
 
   get status(): ExplorationStatus {
@@ -134,7 +141,7 @@ export class Exploration {
       depth: this.#depth,
       frontier: this.#current.rows + this.#next.rows,
       memberStates: all.length,
-      messages: this.letters.all.length,
+      messages: this.messageTable.all.length,
       coreSteps: this.members.coreSteps,
       bytes: this.#seen.bytes + this.#parents.bytes + this.#codes.bytes + rows,
       complete: this.#found === null && this.#current.rows === 0 && this.#next.rows === 0,
@@ -152,7 +159,7 @@ export class Exploration {
       }
       this.#length = this.#current.shift(this.#row);
       this.#at += 1;
-      this.#look();
+      this.#expand();
     }
     return this.#found === null;
   }
@@ -163,31 +170,41 @@ export class Exploration {
       this.#now.push(member);
       this.#row[id - 1] = member.number;
     }
+
     this.#length = this.#count + 2;
     this.#sum();
     const first = this.#now[0]!;
     const history = this.histories.first;
-    const nothing = { before: first, after: first, history, chances: 0, delivered: -1, sent: [] };
+    const nothing = {
+      before: first,
+      after: first,
+      history,
+      spentBudgets: 0,
+      delivered: -1,
+      sent: [],
+    };
     this.#enter(nothing, ROOT, 0);
   }
 
   /** Tries every move of the state in #row. */
-  #look(): void {
+  #expand(): void {
     const row = this.#row;
     const count = this.#count;
     for (let i = 0; i < count; i += 1) {
       this.#now[i] = this.members.all[row[i]!]!;
     }
+
     this.#history = this.histories.all[row[count]!]!;
-    this.#chances = row[count + 1]!;
+    this.#spentBudgets = row[count + 1]!;
     this.#sum();
     for (let i = 0; i < count && this.#found === null; i += 1) {
-      this.#moves.ofMember(this.#now[i]!, this.#chances, this.#offer);
+      this.#moves.ofMember(this.#now[i]!, this.#spentBudgets, this.#offer);
     }
+
     for (let i = count + 2; i < this.#length && this.#found === null; i += 1) {
       // Equal messages lead to the same state.
       if (i > count + 2 && row[i] === row[i - 1]) continue;
-      this.#moves.ofLetter(row[i]!, this.#now, this.#chances, this.#offer);
+      this.#moves.ofMessage(row[i]!, this.#now, this.#spentBudgets, this.#offer);
     }
   }
 
@@ -196,35 +213,39 @@ export class Exploration {
     before: MemberState,
     argument: number,
     input: Input,
-    chance: Chance | null,
+    budget: Budget | null,
   ): void => {
     if (this.#found !== null) return;
     const result = this.members.step(before, input);
     if (result.idle) return;
     const code = encodeMove(kind, before.id, argument);
-    const history = this.#judge(before, result, code);
+    const history = this.#check(before, result, code);
     if (history === null || result.next === null || result.next.term > this.bounds.terms) return;
+
     this.#transitions += 1;
     const { next: after, sent } = result;
-    const chances = chance === null ? this.#chances : this.#chances + (1 << SPENT[chance]);
+    const spentBudgets =
+      budget === null ? this.#spentBudgets : this.#spentBudgets + (1 << SPENT[budget]);
     const delivered = kind === 'deliver' ? argument : -1;
-    this.#enter({ before, after, history, chances, delivered, sent }, this.#at, code);
+    this.#enter({ before, after, history, spentBudgets, delivered, sent }, this.#at, code);
   };
 
   /** Checks the rules for a step. Returns the new history, or null if a rule is broken. */
-  #judge(before: MemberState, result: Result, code: number): History | null {
+  #check(before: MemberState, result: Result, code: number): History | null {
     for (const violation of result.violations) this.#report(violation, code);
     const after = result.next;
     if (this.#found !== null || after === null) return null;
     const position = before.id - 1;
     this.#now[position] = after;
+
     let history = this.#history;
     if (after !== before || result.sent.length > 0) {
       const { bootstrap, histories } = this;
-      const judge = checkInto((violation) => this.#report(violation, code));
+      const check = checkInto((violation) => this.#report(violation, code));
       const step = { before, after, result, members: this.#now, bootstrap };
-      history = checkCluster(step, history, histories, judge);
+      history = checkCluster(step, history, histories, check);
     }
+
     let least = this.bounds.terms + 1;
     for (const member of this.#now) least = Math.min(least, leastElection(member));
     this.#now[position] = before;
@@ -249,30 +270,32 @@ export class Exploration {
    * Builds the row of the next state: the member's new state, and the messages without the
    * delivered one and with those sent.
    */
-  #build({ after, history, chances, delivered, sent }: Change): number {
+  #build({ after, history, spentBudgets, delivered, sent }: Change): number {
     const row = this.#row;
     const successor = this.#successor;
     const count = this.#count;
     for (let i = 0; i < count; i += 1) successor[i] = row[i]!;
     successor[after.id - 1] = after.number;
     successor[count] = history.number;
-    successor[count + 1] = chances;
+    successor[count + 1] = spentBudgets;
+
     let length = count + 2;
     let skip = delivered;
     for (let i = count + 2; i < this.#length; i += 1) {
-      const letter = row[i]!;
-      if (letter === skip) skip = -1;
+      const message = row[i]!;
+      if (message === skip) skip = -1;
       else {
-        successor[length] = letter;
+        successor[length] = message;
         length += 1;
       }
     }
-    for (const letter of sent) {
+
+    for (const message of sent) {
       let at = length;
-      for (; at > count + 2 && successor[at - 1]! > letter; at -= 1) {
+      for (; at > count + 2 && successor[at - 1]! > message; at -= 1) {
         successor[at] = successor[at - 1]!;
       }
-      successor[at] = letter;
+      successor[at] = message;
       length += 1;
     }
     return length;
@@ -303,7 +326,7 @@ export class Exploration {
     sums.fill(0);
     for (const member of this.#now) addTo(sums, member.hashes);
     for (let i = this.#count + 2; i < this.#length; i += 1) {
-      addTo(sums, this.letters.all[row[i]!]!.hashes);
+      addTo(sums, this.messageTable.all[row[i]!]!.hashes);
     }
   }
 
@@ -320,14 +343,16 @@ export class Exploration {
       takeFrom(sums, before.hashes);
       addTo(sums, after.hashes);
     }
-    const { all } = this.letters;
+
+    const { all } = this.messageTable;
     if (delivered >= 0) takeFrom(sums, all[delivered]!.hashes);
     for (let i = 0; i < sent.length; i += 1) {
       addTo(sums, all[sent[i]!]!.hashes);
     }
+
     const least = this.#least;
     for (let at = 0; at < sums.length; at += 2) {
-      const lo = scramble((sums[at + 1]! + change.chances) | 0);
+      const lo = scramble((sums[at + 1]! + change.spentBudgets) | 0);
       const hi = scramble(sums[at]! ^ lo);
       if (at === 0 || hi < least.hi || (hi === least.hi && lo < least.lo)) {
         least.hi = hi;
@@ -343,7 +368,7 @@ interface Change {
   readonly before: MemberState;
   readonly after: MemberState;
   readonly history: History;
-  readonly chances: number;
+  readonly spentBudgets: number;
   /** The message that is no longer in transit, or -1. */
   readonly delivered: number;
   readonly sent: readonly number[];

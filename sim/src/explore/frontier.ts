@@ -36,6 +36,7 @@ export class Frontier {
       this.#at = 0;
       chunk = this.#chunks[this.#reading]!;
     }
+
     const length = chunk[this.#at]!;
     for (let i = 0; i < length; i += 1) into[i] = chunk[this.#at + 1 + i]!;
     this.#at += length + 1;

@@ -20,40 +20,41 @@ import { Violation } from '../violations/violation.ts';
 import { commonPrefix, type LogNode, lastEntry, upTo } from './logs.ts';
 import {
   configurationOf,
-  type Doing,
+  type CoreStep,
   type Finding,
   isAcknowledgement,
   type Report,
 } from './member-state.ts';
 
 /** In the order of the rulebook: persist, transition, commit, receive, send, step. */
-export function checkStep(doing: Doing, judge: Report): void {
-  const { before, raft, effects } = doing;
+export function checkStep(step: CoreStep, check: Report): void {
+  const { before, raft, effects } = step;
   const { persist } = effects;
   if (persist !== null) {
-    judge('S2', leaderAppendsOnly(doing, persist));
-    judge('S11', acknowledgedStays(doing));
-    judge('S14', configurationsOverlap(doing, persist));
+    check('S2', leaderAppendsOnly(step, persist));
+    check('S11', acknowledgedStays(step));
+    check('S14', configurationsOverlap(step, persist));
   }
-  judge(
+
+  check(
     'S10',
     revertsTermOrVote(before.id, before, { term: raft.currentTerm, vote: raft.votedFor }),
   );
-  judge('S13', preVoteChangesNothing(doing));
-  judge('S7', commitsOwnTerm(doing));
-  judge('S12', votesForUpToDate(doing));
-  for (const rpc of doing.effects.messages) {
-    judge('S10', saysWhatIsDurable(doing, rpc));
-    judge('S11', acknowledgesWhatIsDurable(doing, rpc));
-    if (rpc.type === 'RequestVote') judge('S12', overstatesLog(rpc, endOf(doing.log)));
+  check('S13', preVoteChangesNothing(step));
+  check('S7', commitsOwnTerm(step));
+  check('S12', votesForUpToDate(step));
+  for (const rpc of step.effects.messages) {
+    check('S10', sendsWhatIsDurable(step, rpc));
+    check('S11', acknowledgesWhatIsDurable(step, rpc));
+    if (rpc.type === 'RequestVote') check('S12', overstatesLog(rpc, endOf(step.log)));
   }
-  judge('S8', indexesInOrder(doing));
-  judge('S14', latestConfigurationInForce(doing));
+  check('S8', indexesInOrder(step));
+  check('S14', latestConfigurationInForce(step));
 }
 
 const endOf = ({ index, term }: LogNode) => ({ lastIndex: index, lastTerm: term });
 
-function leaderAppendsOnly({ before, raft, log }: Doing, persist: Persist): Finding {
+function leaderAppendsOnly({ before, raft, log }: CoreStep, persist: Persist): Finding {
   if (raft.role !== 'leader') return null;
   const term = raft.currentTerm;
   const who = (): Text => msg`${ref.member(before.id)}, leader of term ${ref.term(term)},`;
@@ -67,14 +68,17 @@ function leaderAppendsOnly({ before, raft, log }: Doing, persist: Persist): Find
   return msg`${who()} writes ${ref.entry(first.index, first.term)} into a log that ended at ${lastEntry(before.log)}`;
 }
 
-function acknowledgedStays({ before, raft, log }: Doing): Finding {
+function acknowledgedStays({ before, raft, log }: CoreStep): Finding {
   if (raft.currentTerm !== before.ackedTerm) return null;
   const lost = commonPrefix(before.log, log).index + 1;
   if (lost > before.ackedIndex || lost > before.log.index) return null;
   return msg`${ref.member(before.id)} drops entry ${ref.index(lost)} in term ${ref.term(before.ackedTerm)}, although it acknowledged up to ${ref.index(before.ackedIndex)} to the leader of that term`;
 }
 
-function configurationsOverlap({ before, raft, log, bootstrap }: Doing, persist: Persist): Finding {
+function configurationsOverlap(
+  { before, raft, log, bootstrap }: CoreStep,
+  persist: Persist,
+): Finding {
   if (raft.role !== 'leader') return null;
   const { currentTerm: term, commitIndex: commit } = raft;
   const leader = { id: before.id, term, commit, commitTerm: upTo(log, commit).term };
@@ -92,7 +96,7 @@ function configurationsOverlap({ before, raft, log, bootstrap }: Doing, persist:
   return null;
 }
 
-function preVoteChangesNothing({ before, raft, message, effects }: Doing): Finding {
+function preVoteChangesNothing({ before, raft, message, effects }: CoreStep): Finding {
   const raised = raft.currentTerm !== before.term;
   if (raft.role === 'pre-candidate' && raised) {
     if (message.type === 'Receive' && message.rpc.term >= raft.currentTerm) return null;
@@ -103,7 +107,7 @@ function preVoteChangesNothing({ before, raft, message, effects }: Doing): Findi
   return msg`${ref.member(before.id)} changed its durable state on a PreVote of ${ref.member(message.rpc.from)}`;
 }
 
-function commitsOwnTerm({ before, raft, log }: Doing): Finding {
+function commitsOwnTerm({ before, raft, log }: CoreStep): Finding {
   const term = raft.currentTerm;
   const { commitIndex } = raft;
   if (commitIndex === before.commit || before.role !== 'leader' || before.term !== term)
@@ -111,7 +115,7 @@ function commitsOwnTerm({ before, raft, log }: Doing): Finding {
   return commitsOlderTerm(before, commitIndex, upTo(log, commitIndex).term);
 }
 
-function votesForUpToDate({ before, raft, message }: Doing): Finding {
+function votesForUpToDate({ before, raft, message }: CoreStep): Finding {
   if (message.type !== 'Receive' || message.rpc.type !== 'RequestVote') return null;
   const { from, term } = message.rpc;
   if (raft.votedFor !== from || raft.currentTerm !== term) return null;
@@ -119,12 +123,12 @@ function votesForUpToDate({ before, raft, message }: Doing): Finding {
   return votesForOlderLog(message.rpc, endOf(before.log));
 }
 
-function saysWhatIsDurable({ disk }: Doing, rpc: PeerMessage): Finding {
+function sendsWhatIsDurable({ disk }: CoreStep, rpc: PeerMessage): Finding {
   if (!NEED_DURABLE_TERM.some((type) => type === rpc.type)) return null;
   return sendsBeforeDurable(rpc, disk.term, disk.term === rpc.term ? disk.vote : 0);
 }
 
-function acknowledgesWhatIsDurable({ before, disk, log }: Doing, rpc: PeerMessage): Finding {
+function acknowledgesWhatIsDurable({ before, disk, log }: CoreStep, rpc: PeerMessage): Finding {
   if (!isAcknowledgement(rpc)) return null;
   const { matchIndex, to } = rpc;
   if (rpc.term === before.ackedTerm && matchIndex <= before.ackedIndex) return null;
@@ -133,7 +137,7 @@ function acknowledgesWhatIsDurable({ before, disk, log }: Doing, rpc: PeerMessag
   return msg`${ref.member(before.id)} acknowledges ${ref.index(matchIndex)} to ${ref.member(to)}, but its durable log ends at ${lastEntry(disk.log)}`;
 }
 
-function indexesInOrder({ before, raft, effects, log }: Doing): Finding {
+function indexesInOrder({ before, raft, effects, log }: CoreStep): Finding {
   const { commitIndex, lastApplied } = raft;
   const who = (): Text => msg`${ref.member(before.id)} has`;
   if (commitIndex < before.commit)
@@ -144,6 +148,7 @@ function indexesInOrder({ before, raft, effects, log }: Doing): Finding {
     return msg`${who()} lastApplied back to ${ref.index(lastApplied)}`;
   if (lastApplied > commitIndex)
     return msg`${who()} lastApplied ${lastApplied} above commit ${commitIndex}`;
+
   let expected = before.raft.lastApplied + 1;
   for (const entry of effects.commits) {
     if (entry.index !== expected)
@@ -159,7 +164,7 @@ function indexesInOrder({ before, raft, effects, log }: Doing): Finding {
   return null;
 }
 
-function latestConfigurationInForce({ before, raft, log, effects }: Doing): Finding {
+function latestConfigurationInForce({ before, raft, log, effects }: CoreStep): Finding {
   if (effects.persist === null || log.configured.index === raft.configurationIndex) return null;
   return msg`${ref.member(before.id)} acts under the configuration of index ${ref.index(raft.configurationIndex)}, but the latest in its log is at ${log.configured.index}`;
 }

@@ -73,7 +73,7 @@ export interface Result {
 }
 
 export type Input =
-  | { readonly type: 'deliver'; readonly letter: number }
+  | { readonly type: 'deliver'; readonly message: number }
   | { readonly type: 'tick' }
   | { readonly type: 'persisted' }
   | { readonly type: 'crash'; readonly kept: number }
@@ -81,7 +81,7 @@ export type Input =
   | { readonly type: 'change'; readonly subject: MemberId; readonly add: boolean };
 
 /** The current step, with the core's results so far. */
-export interface Doing {
+export interface CoreStep {
   readonly before: MemberState;
   readonly message: Message;
   readonly effects: Effects;
@@ -104,10 +104,11 @@ export function isAcknowledgement(
 
 /** The result of a check: how its rule is broken, a violation of another rule, or null. */
 export type Finding = Text | Violation | null;
-export type Report = (rule: string, flaw: Finding) => void;
+export type Report = (rule: string, finding: Finding) => void;
 
 export function checkInto(report: (violation: Violation) => void): Report {
-  return (rule, flaw) => {
-    if (flaw !== null) report(flaw instanceof Violation ? flaw : new Violation(rule, flaw));
+  return (rule, finding) => {
+    if (finding !== null)
+      report(finding instanceof Violation ? finding : new Violation(rule, finding));
   };
 }

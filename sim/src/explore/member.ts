@@ -24,7 +24,7 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import type { Bounds } from './bounds.ts';
-import { Canonical, setBack, TIMES } from './canonical.ts';
+import { Canonical, resetClocks, TIMES } from './canonical.ts';
 import { hashesOf } from './hash.ts';
 import { entriesOf, type LogNode, type Logs, upTo } from './logs.ts';
 import { checkStep } from './member-rules.ts';
@@ -32,7 +32,7 @@ import {
   checkInto,
   configurationOf,
   type Disk,
-  type Doing,
+  type CoreStep,
   type Input,
   isAcknowledgement,
   type MemberState,
@@ -52,7 +52,7 @@ export class MemberStates {
   readonly #config: RaftConfig;
   readonly #renamings: readonly Renaming[];
   readonly #logs: Logs;
-  readonly #letters: MessageTable;
+  readonly #messageTable: MessageTable;
   readonly #canonical: Canonical;
   readonly #known = new Map<string, MemberState>();
   readonly #voters: number;
@@ -64,15 +64,15 @@ export class MemberStates {
     bootstrap: Configuration,
     renamings: readonly Renaming[],
     logs: Logs,
-    letters: MessageTable,
+    messageTable: MessageTable,
   ) {
     this.bootstrap = bootstrap;
     this.#voters = bounds.voters;
     this.#config = { ...defaultConfig, ...TIMES, preVote: bounds.preVote, checkQuorum: false };
     this.#renamings = renamings;
     this.#logs = logs;
-    this.#letters = letters;
-    this.#canonical = new Canonical(logs, letters);
+    this.#messageTable = messageTable;
+    this.#canonical = new Canonical(logs, messageTable);
   }
 
   /** A member with an empty disk. */
@@ -93,17 +93,18 @@ export class MemberStates {
   #step(member: MemberState, input: Input): Result {
     if (input.type === 'crash') return this.#crash(member, input.kept);
     const violations: Violation[] = [];
-    const judge = checkInto((violation) => violations.push(violation));
+    const check = checkInto((violation) => violations.push(violation));
     let { disk, pending } = member;
     const message = this.#messageOf(member, input);
     if (input.type === 'persisted') {
       const write = pending[0]!;
-      judge('S10', overwritesTermOrVote(member.id, disk, write));
+      check('S10', overwritesTermOrVote(member.id, disk, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
       pending = pending.slice(1);
     }
+
     const raft = member.raft.fork();
-    const done: Doing[] = [];
+    const done: CoreStep[] = [];
     const run = (entering: Message): void => {
       this.coreSteps += 1;
       const effects = raft.step(entering);
@@ -115,13 +116,14 @@ export class MemberStates {
       const last = effects.commits.at(-1);
       if (last !== undefined) run({ type: 'Applied', index: last.index, at: entering.at });
     };
+
     try {
       run(message);
     } catch (error) {
       violations.push(violationOf(member.id, error));
       return this.#stopped(member, violations);
     }
-    for (const doing of done) checkStep(doing, judge);
+    for (const step of done) checkStep(step, check);
     return this.#finish(member, message, { disk, pending, raft, done, violations });
   }
 
@@ -132,7 +134,7 @@ export class MemberStates {
       readonly disk: Disk;
       readonly pending: readonly Write[];
       readonly raft: Raft;
-      readonly done: readonly Doing[];
+      readonly done: readonly CoreStep[];
       readonly violations: Violation[];
     },
   ): Result {
@@ -141,12 +143,13 @@ export class MemberStates {
     let { ackedTerm, ackedIndex } = member;
     for (const { effects } of done) {
       for (const rpc of effects.messages) {
-        sent.push(this.#letters.of(rpc).number);
+        sent.push(this.#messageTable.of(rpc).number);
         if (!isAcknowledgement(rpc)) continue;
         if (rpc.term !== ackedTerm || rpc.matchIndex > ackedIndex) ackedIndex = rpc.matchIndex;
         ackedTerm = rpc.term;
       }
     }
+
     // No step of a later term needs the acknowledgements of this one, and no disk returns to it.
     if (ackedTerm < disk.term) ackedTerm = ackedIndex = 0;
     const next = this.#intern({
@@ -185,12 +188,13 @@ export class MemberStates {
   /** Crashes and restarts a member in one step, since others cannot tell a stopped member from a slow one. */
   #crash(member: MemberState, kept: number): Result {
     const violations: Violation[] = [];
-    const judge = checkInto((violation) => violations.push(violation));
+    const check = checkInto((violation) => violations.push(violation));
     let disk = member.disk;
     for (const write of member.pending.slice(0, kept)) {
-      judge('S10', overwritesTermOrVote(member.id, disk, write));
+      check('S10', overwritesTermOrVote(member.id, disk, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
     }
+
     const acked = member.ackedTerm < disk.term ? [0, 0] : [member.ackedTerm, member.ackedIndex];
     const next = this.#boot(member.id, disk, acked[0]!, acked[1]!);
     const configurationBefore = configurationOf(member.log, this.bootstrap);
@@ -221,7 +225,7 @@ export class MemberStates {
   #messageOf(member: MemberState, input: Exclude<Input, { type: 'crash' }>): Message {
     switch (input.type) {
       case 'deliver': {
-        const { message } = this.#letters.all[input.letter] as { message: PeerMessage };
+        const { message } = this.#messageTable.all[input.message] as { message: PeerMessage };
         return { type: 'Receive', rpc: message, at: 0 };
       }
       case 'tick':
@@ -252,12 +256,12 @@ export class MemberStates {
   #writeOf(member: MemberState, pending: readonly Write[], disk: Disk, persist: Persist): Write {
     let log = pending.at(-1)?.log ?? disk.log;
     if (persist.truncateFrom > 0) log = upTo(log, persist.truncateFrom - 1);
-    for (const entry of persist.entries) log = this.#place(log, entry, member);
+    for (const entry of persist.entries) log = this.#insert(log, entry, member);
     const { term, votedFor } = persist.hardState;
     return { seq: persist.seq, term, vote: votedFor, log };
   }
 
-  #place(log: LogNode, entry: Entry, member: MemberState): LogNode {
+  #insert(log: LogNode, entry: Entry, member: MemberState): LogNode {
     if (entry.index > log.index + 1) {
       throw new Violation(
         'S3',
@@ -269,11 +273,12 @@ export class MemberStates {
   }
 
   #intern(draft: Draft): MemberState {
-    const state = setBack(draft.raft.state());
+    const state = resetClocks(draft.raft.state());
     const encode = (position: number): number[] => this.#encode(draft, state, position);
     const key = encode(0).join();
     const known = this.#known.get(key);
     if (known !== undefined) return known;
+
     const member: MemberState = {
       ...draft,
       raft: Raft.restore(state),
@@ -294,11 +299,13 @@ export class MemberStates {
       words.push(one.term, rename(renaming, one.vote));
       words.push(one.log.hashes[2 * position]!, one.log.hashes[2 * position + 1]!);
     };
+
     disk(draft.disk);
     for (const write of draft.pending) {
       words.push(write.seq - persistedSeq);
       disk(write);
     }
+
     const granted = draft.granted.map((id) => rename(renaming, id)).sort((a, b) => a - b);
     words.push(...granted, -1, draft.ackedTerm, draft.ackedIndex);
     return words;
@@ -309,7 +316,7 @@ export class MemberStates {
 function codeOf(input: Input): number {
   switch (input.type) {
     case 'deliver':
-      return 256 + input.letter;
+      return 256 + input.message;
     case 'tick':
       return 0;
     case 'persisted':

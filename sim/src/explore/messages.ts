@@ -41,15 +41,16 @@ export class MessageTable {
     const key = words.join();
     const known = this.#known.get(key);
     if (known !== undefined) return known;
-    const letter: InFlight = {
+
+    const inFlight: InFlight = {
       number: this.all.length,
       message,
       to: message.to,
       hashes: this.#hashes(message, words),
     };
-    this.all.push(letter);
-    this.#known.set(key, letter);
-    return letter;
+    this.all.push(inFlight);
+    this.#known.set(key, inFlight);
+    return inFlight;
   }
 
   /**

@@ -49,10 +49,10 @@ export const SPENT = {
   duplicates: 12,
   heartbeats: 16,
 } as const;
-export type Chance = keyof typeof SPENT;
+export type Budget = keyof typeof SPENT;
 
-export function spent(word: number, chance: Chance): number {
-  return (word >>> SPENT[chance]) & 15;
+export function spent(word: number, budget: Budget): number {
+  return (word >>> SPENT[budget]) & 15;
 }
 
 type Offer = (
@@ -60,55 +60,61 @@ type Offer = (
   member: MemberState,
   argument: number,
   input: Input,
-  chance: Chance | null,
+  budget: Budget | null,
 ) => void;
 
 export class Moves {
   readonly #bounds: Bounds;
   readonly #members: MemberStates;
-  readonly #letters: MessageTable;
+  readonly #messageTable: MessageTable;
 
-  constructor(bounds: Bounds, members: MemberStates, letters: MessageTable) {
+  constructor(bounds: Bounds, members: MemberStates, messageTable: MessageTable) {
     this.#bounds = bounds;
     this.#members = members;
-    this.#letters = letters;
+    this.#messageTable = messageTable;
   }
 
   /** Moves of a member without a message. */
-  ofMember(member: MemberState, chances: number, offer: Offer): void {
+  ofMember(member: MemberState, spentBudgets: number, offer: Offer): void {
     const { crashes, entries } = this.#bounds;
     if (member.pending.length > 0) offer('persisted', member, 0, PERSISTED, null);
-    this.#tick(member, chances, offer);
-    if (spent(chances, 'crashes') < crashes) {
+    this.#tick(member, spentBudgets, offer);
+    if (spent(spentBudgets, 'crashes') < crashes) {
       for (let kept = 0; kept <= member.pending.length; kept += 1) {
         offer('crash', member, kept, { type: 'crash', kept }, 'crashes');
       }
     }
+
     if (member.role !== 'leader') return;
-    const proposed = spent(chances, 'entries');
+    const proposed = spent(spentBudgets, 'entries');
     if (proposed < entries) {
       offer('propose', member, 0, { type: 'propose', ordinal: proposed + 1 }, 'entries');
     }
-    if (spent(chances, 'changes') < this.#bounds.changes) this.#change(member, offer);
+    if (spent(spentBudgets, 'changes') < this.#bounds.changes) this.#change(member, offer);
   }
 
-  ofLetter(letter: number, members: readonly MemberState[], chances: number, offer: Offer): void {
-    const { to, message } = this.#letters.all[letter]!;
+  ofMessage(
+    inFlight: number,
+    members: readonly MemberState[],
+    spentBudgets: number,
+    offer: Offer,
+  ): void {
+    const { to, message } = this.#messageTable.all[inFlight]!;
     const member = members[to - 1]!;
     // An order to start an election begins a term, like an election timeout.
     if (message.type === 'TimeoutNow' && member.term >= this.#bounds.terms) return;
-    const input: Input = { type: 'deliver', letter };
-    offer('deliver', member, letter, input, null);
-    if (spent(chances, 'duplicates') < this.#bounds.duplicates) {
-      offer('duplicate', member, letter, input, 'duplicates');
+    const input: Input = { type: 'deliver', message: inFlight };
+    offer('deliver', member, inFlight, input, null);
+    if (spent(spentBudgets, 'duplicates') < this.#bounds.duplicates) {
+      offer('duplicate', member, inFlight, input, 'duplicates');
     }
   }
 
-  #tick(member: MemberState, chances: number, offer: Offer): void {
+  #tick(member: MemberState, spentBudgets: number, offer: Offer): void {
     if (member.raft.deadline === Infinity) return;
     // These ticks begin no term, and repeat messages. Without a bound they would continue for ever.
     if (member.role === 'leader' || member.role === 'pre-candidate') {
-      if (spent(chances, 'heartbeats') >= this.#bounds.heartbeats) return;
+      if (spent(spentBudgets, 'heartbeats') >= this.#bounds.heartbeats) return;
       offer('tick', member, 0, TICK, 'heartbeats');
     } else if (member.term < this.#bounds.terms) offer('tick', member, 0, TICK, null);
   }

@@ -36,7 +36,7 @@ export class Seen {
   add(hi: number, lo: number): boolean {
     // Two zeros mark an empty slot.
     const low = hi === 0 && lo === 0 ? 1 : lo;
-    if (!this.#place(hi, low)) return false;
+    if (!this.#insert(hi, low)) return false;
     this.size += 1;
     if (this.size * 5 > (this.#mask + 1) * 3) this.#grow();
     return true;
@@ -46,7 +46,7 @@ export class Seen {
     return this.#table.byteLength;
   }
 
-  #place(hi: number, lo: number): boolean {
+  #insert(hi: number, lo: number): boolean {
     const table = this.#table;
     const high = hi >>> 0;
     const low = lo >>> 0;
@@ -68,7 +68,7 @@ export class Seen {
     for (let at = 0; at < old.length; at += 2) {
       const hi = old[at]!;
       const lo = old[at + 1]!;
-      if (hi !== 0 || lo !== 0) this.#place(hi, lo);
+      if (hi !== 0 || lo !== 0) this.#insert(hi, lo);
     }
   }
 }

@@ -31,8 +31,16 @@ export interface DiskKnobs {
 }
 
 export const WORKLOAD_KINDS = [
-  ...(['kv', 'register', 'ring', 'expiry', 'sketches', 'locks'] as const),
-  ...(['own', 'protocol', 'programs', 'none'] as const),
+  'kv',
+  'register',
+  'ring',
+  'expiry',
+  'sketches',
+  'locks',
+  'own',
+  'protocol',
+  'programs',
+  'none',
 ] as const;
 
 export interface WorkloadPlan {

@@ -76,6 +76,7 @@ export function assertHistory(
   const maxSteps = options.maxSteps ?? MAX_STEPS;
   const searched = checkLinearizability(operations, model, { maxSteps });
   if (searched.verdict === 'illegal') throw notLinearizable(searched, model);
+
   const { steps } = searched;
   if (searched.verdict === 'ok' || decided) {
     // The claimed order is valid, even if the search ended before it found one.

@@ -23,17 +23,17 @@ interface Cell {
   readonly expires: number | null;
 }
 
-type Spot = Pick<Cell, 'namespace' | 'key'>;
+type KeyRef = Pick<Cell, 'namespace' | 'key'>;
 type Named<Word> = Extract<KvCommand, readonly [Word, ...unknown[]]>;
 
 /** The context of one command. */
-interface Turn {
-  readonly spot: Spot;
+interface Context {
+  readonly keyRef: KeyRef;
   readonly cell: Cell | undefined;
   readonly index: number;
   readonly time: number;
   /** The answer of the real machine. */
-  readonly told: KvResult;
+  readonly actual: KvResult;
 }
 
 /** Returns a canonical text, which is equal for equal values. */
@@ -84,49 +84,49 @@ const conflict = (cell: Cell | undefined): KvResult => ({
 const isOther = (cell: Cell | undefined, type: KvType): boolean =>
   cell !== undefined && cell.type !== type;
 
-export class Twin {
+export class KvModel {
   readonly cells = new Map<string, Cell>();
   /** The changes that watchers must receive. The reader empties the list. */
   readonly changes: Change[] = [];
 
   /** Returns the expected answer. `actual` is the machine's answer, without messages. */
-  apply(command: KvCommand, index: number, time: number, told: KvResult = MISSING): KvResult {
-    const isTooLarge = told.status === 'refused' && told.code === 'TOO_LARGE';
-    if (isTooLarge && !NEVER_TOO_LARGE.has(command[0])) return told;
-    if (command[0] === 'transact') return this.#transact(command, index, time, told);
-    const spot = { namespace: command[1], key: typeof command[2] === 'string' ? command[2] : '' };
-    const turn = { spot, cell: this.#at(spot), index, time, told };
+  apply(command: KvCommand, index: number, time: number, actual: KvResult = MISSING): KvResult {
+    const isTooLarge = actual.status === 'refused' && actual.code === 'TOO_LARGE';
+    if (isTooLarge && !NEVER_TOO_LARGE.has(command[0])) return actual;
+    if (command[0] === 'transact') return this.#transact(command, index, time, actual);
+    const keyRef = { namespace: command[1], key: typeof command[2] === 'string' ? command[2] : '' };
+    const context = { keyRef, cell: this.#at(keyRef), index, time, actual };
     switch (command[0]) {
       case 'put':
-        return this.#put(command, turn);
+        return this.#put(command, context);
       case 'cas':
-        return this.#cas(command, turn);
+        return this.#cas(command, context);
       case 'delete':
       case 'deleteMany':
       case 'flush':
-        return this.#delete(command, turn);
+        return this.#delete(command, context);
       case 'increment':
-        return this.#increment(command, turn);
+        return this.#increment(command, context);
       case 'append':
-        return this.#append(command, turn);
+        return this.#append(command, context);
       case 'expire':
       case 'persist':
-        return this.#moveDeadline(command, turn);
+        return this.#moveDeadline(command, context);
       case 'ringSize':
-        return this.#sizeRing(command, turn);
+        return this.#sizeRing(command, context);
       case 'ringAdd':
       case 'ringRemove':
-        return this.#changeRing(command, turn);
+        return this.#changeRing(command, context);
       case 'hllAdd':
       case 'hllMerge':
-        return this.#sketch('hyperloglog', command[0] === 'hllMerge' ? command[3] : [], turn);
+        return this.#sketch('hyperloglog', command[0] === 'hllMerge' ? command[3] : [], context);
       case 'bloomReserve':
-        return turn.cell ? conflict(turn.cell) : this.#sketch('bloom', [], turn);
+        return context.cell ? conflict(context.cell) : this.#sketch('bloom', [], context);
       case 'bloomAdd':
       case 'bloomMerge':
-        return this.#sketch('bloom', command[0] === 'bloomMerge' ? command[3] : [], turn);
+        return this.#sketch('bloom', command[0] === 'bloomMerge' ? command[3] : [], context);
       default:
-        return this.#query(command, turn);
+        return this.#query(command, context);
     }
   }
 
@@ -145,75 +145,84 @@ export class Twin {
     return show([...this.cells.values()].map(show).sort());
   }
 
-  #transact(command: Named<'transact'>, index: number, time: number, told: KvResult): KvResult {
+  #transact(command: Named<'transact'>, index: number, time: number, actual: KvResult): KvResult {
     for (const [guard, [namespace, key, expected]] of command[1].entries()) {
       const cell = this.#at({ namespace, key });
       if (!holds(cell, expected)) {
         return { status: 'unmet', guard, current: cell ? item(cell) : null };
       }
     }
-    const each = told.status === 'done' ? told.results : [];
-    const results = command[2].map((step, place) => this.apply(step, index, time, each[place]));
+    const each = actual.status === 'done' ? actual.results : [];
+    const results = command[2].map((step, position) =>
+      this.apply(step, index, time, each[position]),
+    );
     return { status: 'done', results };
   }
 
-  #put([, , , value, options]: Named<'put'>, { spot, cell, index, time }: Turn): KvResult {
+  #put([, , , value, options]: Named<'put'>, { keyRef, cell, index, time }: Context): KvResult {
     if (cell ? options?.ifAbsent : options?.ifPresent) return conflict(cell);
     if (isOther(cell, 'value') && (!options?.anyType || options.previous)) return WRONG_TYPE;
     const expires = options?.keepTtl ? (cell?.expires ?? null) : deadline(time, options?.ttl);
     const previous = options?.previous && cell ? item(cell) : null;
-    this.#set({ ...spot, type: 'value', value, revision: index, expires }, 'put');
+    this.#set({ ...keyRef, type: 'value', value, revision: index, expires }, 'put');
     return { status: 'stored', revision: index, previous };
   }
 
-  #cas([, , , expected, value, options]: Named<'cas'>, turn: Turn): KvResult {
-    const { spot, cell, index, time } = turn;
+  #cas([, , , expected, value, options]: Named<'cas'>, context: Context): KvResult {
+    const { keyRef, cell, index, time } = context;
     if (!holds(cell, expected)) {
       const found = cell ? item(cell) : null;
-      this.changes.push({ kind: 'conflict', ...spot, item: found, previous: found, wanted: value });
+      this.changes.push({
+        kind: 'conflict',
+        ...keyRef,
+        item: found,
+        previous: found,
+        wanted: value,
+      });
       return conflict(cell);
     }
     if (isOther(cell, 'value')) return WRONG_TYPE;
+
     const expires = deadline(time, options?.ttl);
-    this.#set({ ...spot, type: 'value', value, revision: index, expires }, 'cas');
+    this.#set({ ...keyRef, type: 'value', value, revision: index, expires }, 'cas');
     return { status: 'stored', revision: index, previous: null };
   }
 
-  #delete(command: Named<'delete' | 'deleteMany' | 'flush'>, { spot, cell }: Turn): KvResult {
+  #delete(command: Named<'delete' | 'deleteMany' | 'flush'>, { keyRef, cell }: Context): KvResult {
     if (command[0] === 'flush') {
-      const count = this.#in(spot).filter((c) => this.cells.delete(nameOf(c))).length;
-      if (count > 0) this.changes.push({ kind: 'flush', ...spot, item: null });
+      const count = this.#in(keyRef).filter((c) => this.cells.delete(nameOf(c))).length;
+      if (count > 0) this.changes.push({ kind: 'flush', ...keyRef, item: null });
       return counted(count);
     }
     if (command[0] === 'deleteMany') {
-      return counted(command[2].filter((key) => this.#remove({ ...spot, key }, 'delete')).length);
+      return counted(command[2].filter((key) => this.#remove({ ...keyRef, key }, 'delete')).length);
     }
     if (!cell) return MISSING;
     if (command[3]?.valueOnly && cell.type !== 'value') return WRONG_TYPE;
-    this.#remove(spot, 'delete');
+    this.#remove(keyRef, 'delete');
     return { status: 'deleted', previous: item(cell) };
   }
 
-  #increment([, , , by]: Named<'increment'>, turn: Turn): KvResult {
-    const { cell, index } = turn;
+  #increment([, , , by]: Named<'increment'>, context: Context): KvResult {
+    const { cell, index } = context;
     if (isOther(cell, 'value')) return WRONG_TYPE;
     const before = cell === undefined ? 0n : integer(cell.value);
     if (before === null) return refused('NOT_AN_INTEGER');
     const sum = before + integer(by)!;
     if (BigInt.asIntN(64, sum) !== sum) return refused('OVERFLOW');
-    this.#replace(turn, 'value', written(sum, cell?.value ?? null));
+    this.#replace(context, 'value', written(sum, cell?.value ?? null));
     return { status: 'incremented', value: `${sum}`, revision: index };
   }
 
-  #append([, , , tail]: Named<'append'>, turn: Turn): KvResult {
-    const head = turn.cell === undefined ? undefined : textOf(turn.cell.value);
+  #append([, , , tail]: Named<'append'>, context: Context): KvResult {
+    const head = context.cell === undefined ? undefined : textOf(context.cell.value);
     if (head === null) return WRONG_TYPE;
     const value = joined(head, tail);
-    this.#replace(turn, 'value', value);
-    return { status: 'appended', length: bytesOf(value).length, revision: turn.index };
+    this.#replace(context, 'value', value);
+    return { status: 'appended', length: bytesOf(value).length, revision: context.index };
   }
 
-  #moveDeadline(command: Named<'expire' | 'persist'>, { cell, index, time }: Turn): KvResult {
+  #moveDeadline(command: Named<'expire' | 'persist'>, { cell, index, time }: Context): KvResult {
     if (!cell) return MISSING;
     let expires: number | null = null;
     if (command[0] === 'expire') {
@@ -227,57 +236,57 @@ export class Twin {
     return { status: 'lives', expires, revision: index };
   }
 
-  #sizeRing([, , , size, strategy]: Named<'ringSize'>, turn: Turn): KvResult {
-    if (isOther(turn.cell, 'ring')) return WRONG_TYPE;
-    if (turn.cell) return conflict(turn.cell);
+  #sizeRing([, , , size, strategy]: Named<'ringSize'>, context: Context): KvResult {
+    if (isOther(context.cell, 'ring')) return WRONG_TYPE;
+    if (context.cell) return conflict(context.cell);
     const ring: KvRing = { size, strategy: strategy ?? 'continuous', nodes: [] };
-    this.#replace(turn, 'ring', ring);
-    return { status: 'ring', ring, relocations: [], revision: turn.index };
+    this.#replace(context, 'ring', ring);
+    return { status: 'ring', ring, relocations: [], revision: context.index };
   }
 
-  #changeRing([word, , , node]: Named<'ringAdd' | 'ringRemove'>, turn: Turn): KvResult {
-    const { cell } = turn;
+  #changeRing([word, , , node]: Named<'ringAdd' | 'ringRemove'>, context: Context): KvResult {
+    const { cell } = context;
     if (!cell) return MISSING;
     if (cell.type !== 'ring') return WRONG_TYPE;
     const { ring, relocations } = ringAfter(cell.value as KvRing, word, node);
     const isSame = show(ring) === show(cell.value);
-    if (!isSame) this.#replace(turn, 'ring', ring);
-    return { status: 'ring', ring, relocations, revision: isSame ? cell.revision : turn.index };
+    if (!isSame) this.#replace(context, 'ring', ring);
+    return { status: 'ring', ring, relocations, revision: isSame ? cell.revision : context.index };
   }
 
-  #sketch(type: KvType, sources: readonly string[], turn: Turn): KvResult {
-    const { spot, cell, told } = turn;
-    const all = [cell, ...sources.map((key) => this.#at({ ...spot, key }))];
+  #sketch(type: KvType, sources: readonly string[], context: Context): KvResult {
+    const { keyRef, cell, actual } = context;
+    const all = [cell, ...sources.map((key) => this.#at({ ...keyRef, key }))];
     if (all.some((one) => isOther(one, type))) return WRONG_TYPE;
-    if (told.status === 'refused' || told.status === 'missing') return told;
+    if (actual.status === 'refused' || actual.status === 'missing') return actual;
     const isChanged =
-      told.status === 'stored' ||
-      (told.status === 'sketched' && told.changed) ||
-      (told.status === 'added' && told.added.includes(true));
-    if (isChanged || !cell) this.#replace(turn, type, null);
-    return told;
+      actual.status === 'stored' ||
+      (actual.status === 'sketched' && actual.changed) ||
+      (actual.status === 'added' && actual.added.includes(true));
+    if (isChanged || !cell) this.#replace(context, type, null);
+    return actual;
   }
 
-  #query(query: Exclude<KvCommand, Named<'transact'>>, turn: Turn): KvResult {
-    const { spot, cell, told } = turn;
+  #query(query: Exclude<KvCommand, Named<'transact'>>, context: Context): KvResult {
+    const { keyRef, cell, actual } = context;
     switch (query[0]) {
       case 'get':
         if (!cell) return MISSING;
         return cell.type === 'value' ? { status: 'found', item: item(cell) } : WRONG_TYPE;
       case 'getMany': {
-        const cells = query[2].map((key) => this.#at({ ...spot, key }));
+        const cells = query[2].map((key) => this.#at({ ...keyRef, key }));
         return { status: 'items', items: cells.map((c) => (c?.type === 'value' ? item(c) : null)) };
       }
       case 'exists':
-        return counted(query[2].filter((key) => this.#at({ ...spot, key })).length);
+        return counted(query[2].filter((key) => this.#at({ ...keyRef, key })).length);
       case 'count':
-        return counted(this.#in(spot).length);
+        return counted(this.#in(keyRef).length);
       case 'describe':
-        return cell ? described(cell, turn.time) : MISSING;
+        return cell ? described(cell, context.time) : MISSING;
       case 'scan':
-        return this.#scan(query, turn);
+        return this.#scan(query, context);
       case 'keys':
-        return this.#keys(query, turn);
+        return this.#keys(query, context);
       case 'ring':
         if (!cell) return MISSING;
         if (cell.type !== 'ring') return WRONG_TYPE;
@@ -288,46 +297,46 @@ export class Twin {
           revision: cell.revision,
         };
       case 'hllCount':
-        return query[2].some((key) => isOther(this.#at({ ...spot, key }), 'hyperloglog'))
+        return query[2].some((key) => isOther(this.#at({ ...keyRef, key }), 'hyperloglog'))
           ? WRONG_TYPE
-          : told;
+          : actual;
       default:
-        return isOther(cell, 'bloom') ? WRONG_TYPE : told;
+        return isOther(cell, 'bloom') ? WRONG_TYPE : actual;
     }
   }
 
-  #scan([, , prefix, limit, after]: Named<'scan'>, { spot, told }: Turn): KvResult {
-    const items = this.#in(spot)
+  #scan([, , prefix, limit, after]: Named<'scan'>, { keyRef, actual }: Context): KvResult {
+    const items = this.#in(keyRef)
       .filter((c) => c.key.startsWith(prefix) && (after === null || c.key > after))
       .sort((a, b) => (a.key < b.key ? -1 : 1))
       .map(item);
     // A page also ends when it has enough bytes.
-    const length = told.status === 'scanned' ? Math.min(limit, told.items.length || 1) : limit;
+    const length = actual.status === 'scanned' ? Math.min(limit, actual.items.length || 1) : limit;
     return { status: 'scanned', items: items.slice(0, length), more: items.length > length };
   }
 
   /** Accepts a page whose keys all exist, and that is full unless it is the last. A page that is both first and last must have all keys. */
-  #keys([, , cursor, limit]: Named<'keys'>, { spot, told }: Turn): KvResult {
-    const all = this.#in(spot).map(({ key }) => key);
-    if (told.status === 'keys') {
-      const found = all.filter((key) => told.keys.includes(key)).length;
-      const least = told.cursor !== 0 ? limit : cursor === 0 ? all.length : 0;
-      if (found === told.keys.length && found >= least) return told;
+  #keys([, , cursor, limit]: Named<'keys'>, { keyRef, actual }: Context): KvResult {
+    const all = this.#in(keyRef).map(({ key }) => key);
+    if (actual.status === 'keys') {
+      const found = all.filter((key) => actual.keys.includes(key)).length;
+      const min = actual.cursor !== 0 ? limit : cursor === 0 ? all.length : 0;
+      if (found === actual.keys.length && found >= min) return actual;
     }
     return { status: 'keys', keys: all.slice(0, limit), cursor: -1 };
   }
 
-  #at(spot: Spot): Cell | undefined {
-    return this.cells.get(nameOf(spot));
+  #at(keyRef: KeyRef): Cell | undefined {
+    return this.cells.get(nameOf(keyRef));
   }
 
-  #in({ namespace }: Spot): Cell[] {
+  #in({ namespace }: KeyRef): Cell[] {
     return [...this.cells.values()].filter((c) => c.namespace === namespace);
   }
 
   /** Replaces a value and keeps its expiry. */
-  #replace({ spot, cell, index }: Turn, type: KvType, value: KvValue): void {
-    const next = { ...spot, type, value, revision: index, expires: cell?.expires ?? null };
+  #replace({ keyRef, cell, index }: Context, type: KvType, value: KvValue): void {
+    const next = { ...keyRef, type, value, revision: index, expires: cell?.expires ?? null };
     this.#set(next, type === 'ring' ? 'ring' : 'put');
   }
 
@@ -339,7 +348,7 @@ export class Twin {
   }
 
   /** Removes a key. Returns false if it did not exist. */
-  #remove({ namespace, key }: Spot, kind: KvChangeKind): boolean {
+  #remove({ namespace, key }: KeyRef, kind: KvChangeKind): boolean {
     const old = this.#at({ namespace, key });
     if (old === undefined) return false;
     this.cells.delete(nameOf(old));
@@ -348,7 +357,7 @@ export class Twin {
   }
 }
 
-function nameOf({ namespace, key }: Spot): string {
+function nameOf({ namespace, key }: KeyRef): string {
   return `${namespace.length} ${namespace}${key}`;
 }
 

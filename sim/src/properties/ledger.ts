@@ -212,12 +212,14 @@ export class Ledger {
       shadow.wiped = false;
       shadow.former = null;
     }
+
     shadow.hasAmnesia = shadow.incarnation !== recovered.incarnation;
     if (shadow.hasAmnesia && !shadow.wiped) this.wipe(shadow);
     if (!shadow.founded || shadow.hasAmnesia) this.#adopt(shadow, recovered);
     else this.#reconcile(shadow, recovered);
+
     shadow.boots += 1;
-    this.#noteFounded(shadow);
+    this.#noteBootstrapped(shadow);
     shadow.up = true;
     shadow.pending.length = 0;
     shadow.unheard.length = 0;
@@ -236,7 +238,7 @@ export class Ledger {
   }
 
   crash(shadow: MemberShadow): void {
-    this.#noteFounded(shadow);
+    this.#noteBootstrapped(shadow);
     shadow.up = false;
     shadow.role = 'follower';
   }
@@ -263,6 +265,7 @@ export class Ledger {
         msg`${shadow} appends entries that do not join its log: after index ${ref.index(before)} it writes ${describeEntries(persist.entries)}`,
       );
     }
+
     const { entries } = persist;
     for (let i = 0; i < entries.length; i += 1) this.#record(shadow, entries[i]!);
     shadow.configurations.absorb(persist);
@@ -314,7 +317,7 @@ export class Ledger {
       const persist = pending[count]!;
       if (persist.seq > seq) break;
       each(persist);
-      this.#harden(shadow, persist);
+      this.#makeDurable(shadow, persist);
       // Damage is possible only in runs with real bytes.
       if (this.world.plan.bytes) shadow.unheard.push(persist);
     }
@@ -371,7 +374,7 @@ export class Ledger {
     return shadow;
   }
 
-  #noteFounded(shadow: MemberShadow): void {
+  #noteBootstrapped(shadow: MemberShadow): void {
     if (shadow.view.replica?.founding == null) shadow.founded = true;
   }
 
@@ -392,18 +395,20 @@ export class Ledger {
     put(this.#recorded, index, { entry, prevTerm, by: shadow.id, at: this.now, next });
   }
 
-  #harden(shadow: MemberShadow, persist: Persist): void {
+  #makeDurable(shadow: MemberShadow, persist: Persist): void {
     const { hardState } = persist;
     shadow.durable.absorb(persist);
     shadow.durableTerm = hardState.term;
     shadow.durableVote = hardState.votedFor;
     if (hardState.votedFor !== 0) shadow.votes.set(hardState.term, hardState.votedFor);
+
     const { former, durable } = shadow;
     if (persist.repairUntil !== undefined) shadow.forgotten = 0;
     if (shadow.repairUntil > 0 && durable.lastIndex >= shadow.repairUntil) {
       shadow.repairUntil = 0;
       shadow.forgotten = 0;
     }
+
     if (former !== null && !shadow.wiped && durable.lastIndex >= former.lastIndex) {
       shadow.former = null;
     }
@@ -427,6 +432,7 @@ export class Ledger {
       this.#adopt(shadow, recovered);
       return;
     }
+
     if (shadow.view.metDamage) this.#rewind(shadow);
     const { hardState } = recovered.core;
     const { durableTerm, durableVote } = shadow;
@@ -434,9 +440,10 @@ export class Ledger {
     shadow.kept = 0;
     for (const persist of shadow.pending) {
       if (isFound(shadow, recovered)) break;
-      this.#harden(shadow, persist);
+      this.#makeDurable(shadow, persist);
       shadow.kept += 1;
     }
+
     shadow.lost = shadow.pending.length - shadow.kept;
     if (isFound(shadow, recovered)) {
       if (isRecovered(shadow, recovered)) return;
@@ -444,6 +451,7 @@ export class Ledger {
       loadLog(shadow.durable, recovered);
       return;
     }
+
     const isWritten =
       (hardState.term === durableTerm && hardState.votedFor === durableVote) ||
       shadow.pending.some((persist) => isSameHardState(persist.hardState, hardState));
@@ -453,6 +461,7 @@ export class Ledger {
         msg`${shadow} restarted with term ${ref.term(hardState.term)} and its vote for ${ref.member(hardState.votedFor)}, but term ${ref.term(durableTerm)} with its vote for ${ref.member(durableVote)} was durable before`,
       );
     }
+
     const { index, term } = lastOf(recovered);
     const { repairUntil } = recovered.core;
     const damage =

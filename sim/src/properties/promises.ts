@@ -7,9 +7,9 @@ import type {
   PeerMessage,
   RequestVoteReply,
 } from 'seedraft/core';
-import { type Holds, incomingVoters, isQuorum, votersEver } from './quorum.ts';
+import { type Holds, incomingVoters, isQuorum, allVoters } from './quorum.ts';
 
-type Given = RequestVoteReply | AppendEntriesReply;
+type Promised = RequestVoteReply | AppendEntriesReply;
 
 /** An election or a commit, with the members that really support it (`holds`). */
 export interface Decision {
@@ -22,7 +22,7 @@ export interface Decision {
 
 export class Promises {
   /** By receiver, then by sender: its vote, or its highest acknowledgement. */
-  readonly #given: (Given | undefined)[][] = [];
+  readonly #given: (Promised | undefined)[][] = [];
 
   receive(by: MemberId, message: PeerMessage): void {
     if (message.type === 'AppendEntriesReply') {
@@ -40,9 +40,9 @@ export class Promises {
   }
 
   /** Returns the false promises of voters, if they complete a quorum. */
-  untrue({ by, configuration, index, holds }: Decision): Given[] {
-    const untrue: Given[] = [];
-    for (const id of votersEver(configuration)) {
+  untrue({ by, configuration, index, holds }: Decision): Promised[] {
+    const untrue: Promised[] = [];
+    for (const id of allVoters(configuration)) {
       const given = this.#given[by]?.[id];
       if (given !== undefined && !holds(id) && reachOf(given) >= index) untrue.push(given);
     }
@@ -67,12 +67,12 @@ export function nonVotersCounted(
   { configuration, holds }: Pick<Decision, 'configuration' | 'holds'>,
 ): MemberId[] {
   const incoming = incomingVoters(configuration);
-  const voters = votersEver(configuration);
+  const voters = allVoters(configuration);
   const others = members.map(({ id }) => id).filter((id) => !voters.includes(id) && holds(id));
   const counted = incoming.filter(holds).length + others.length;
   return counted * 2 > incoming.length ? others : [];
 }
 
-function reachOf(given: Given): Index {
+function reachOf(given: Promised): Index {
   return given.type === 'AppendEntriesReply' ? given.matchIndex : 0;
 }

@@ -43,9 +43,10 @@ export function quorumsIntersect(one: Configuration, other: Configuration): bool
   const halves = [one, other].flatMap((each) => [incomingVoters(each), each.outgoing ?? []]);
   const alike = new Map<string, MemberId[]>();
   for (const id of new Set(halves.flat())) {
-    const places = halves.map((half) => half.includes(id)).join();
-    alike.set(places, [...(alike.get(places) ?? []), id]);
+    const membership = halves.map((half) => half.includes(id)).join();
+    alike.set(membership, [...(alike.get(membership) ?? []), id]);
   }
+
   const canSplit = (inside: readonly MemberId[], [group, ...rest]: MemberId[][]): boolean => {
     if (group === undefined) {
       const isInside: Holds = (id) => inside.includes(id);
@@ -60,7 +61,7 @@ export function quorumsIntersect(one: Configuration, other: Configuration): bool
 }
 
 /** Returns the voters of both halves. */
-export function votersEver(configuration: Configuration): MemberId[] {
+export function allVoters(configuration: Configuration): MemberId[] {
   const voters = incomingVoters(configuration);
   for (const id of configuration.outgoing ?? []) if (!voters.includes(id)) voters.push(id);
   return voters;

@@ -3,7 +3,7 @@ import type { MemberId, Term } from 'seedraft/core';
 import type { Holds } from './quorum.ts';
 
 /** One leader in one term. */
-interface Office {
+interface Leadership {
   readonly term: Term;
   /** The latest round, and the step in which it began. */
   round: number;
@@ -23,7 +23,7 @@ interface Office {
 }
 
 export class Rounds {
-  readonly #offices: (Office | undefined)[] = [];
+  readonly #leaderships: (Leadership | undefined)[] = [];
   #step = 0;
 
   endStep(): void {
@@ -31,47 +31,47 @@ export class Rounds {
   }
 
   sent(leader: MemberId, term: Term, round: number): void {
-    const office = this.#office(leader, term);
-    if (round <= office.round) return;
-    office.round = round;
-    office.began = this.#step;
+    const leadership = this.#leadership(leader, term);
+    if (round <= leadership.round) return;
+    leadership.round = round;
+    leadership.began = this.#step;
   }
 
   /** Records an answer. Returns false if the member had answered this round before. */
   answered(leader: MemberId, term: Term, by: MemberId, round: number): boolean {
-    const { answered } = this.#office(leader, term);
+    const { answered } = this.#leadership(leader, term);
     if (round <= (answered[by] ?? 0)) return false;
     answered[by] = round;
     return true;
   }
 
   handedOver(leader: MemberId, term: Term): void {
-    this.#office(leader, term).hasHandedOver = true;
+    this.#leadership(leader, term).hasHandedOver = true;
   }
 
   hasHandedOver(leader: MemberId, term: Term): boolean {
-    return this.#office(leader, term).hasHandedOver;
+    return this.#leadership(leader, term).hasHandedOver;
   }
 
   /** Whether a round other than the first began in this step, while no read waits. */
   beginsIdly(leader: MemberId, term: Term): boolean {
-    const { began, first, open } = this.#office(leader, term);
+    const { began, first, open } = this.#leadership(leader, term);
     return began === this.#step && first !== began && open.size === 0;
   }
 
   /** Whether the only read that waits has begun no round in this step. */
   waitsIdly(leader: MemberId, term: Term, read: string): boolean {
-    const { began, open, ready } = this.#office(leader, term);
+    const { began, open, ready } = this.#leadership(leader, term);
     return began !== this.#step && open.size === 1 && open.get(read) === 1 && ready.has(read);
   }
 
   /** The oldest read that waits for nothing but a round. */
   oldest(leader: MemberId, term: Term): string | undefined {
-    return this.#office(leader, term).ready.values().next().value;
+    return this.#leadership(leader, term).ready.values().next().value;
   }
 
   ended(leader: MemberId, term: Term, read: string): void {
-    const { open, ready } = this.#office(leader, term);
+    const { open, ready } = this.#leadership(leader, term);
     const copies = open.get(read) ?? 0;
     if (copies > 1) open.set(read, copies - 1);
     else open.delete(read);
@@ -80,7 +80,7 @@ export class Rounds {
 
   /** Records a read, after the messages of its step, since it may have begun a round. A repeated request counts from its first copy. */
   asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
-    const { round, began, reads, open, ready } = this.#office(leader, term);
+    const { round, began, reads, open, ready } = this.#leadership(leader, term);
     open.set(read, (open.get(read) ?? 0) + 1);
     if (reads.has(read)) return;
     reads.set(read, began === this.#step ? round : round + 1);
@@ -89,16 +89,16 @@ export class Rounds {
 
   /** Returns a test for the members that confirmed the leader since the read arrived, or null for an unknown read. */
   confirming(leader: MemberId, term: Term, read: string): Holds | null {
-    const { answered, reads } = this.#office(leader, term);
+    const { answered, reads } = this.#leadership(leader, term);
     const first = reads.get(read);
     if (first === undefined) return null;
     return (id) => id === leader || (answered[id] ?? 0) >= first;
   }
 
-  #office(leader: MemberId, term: Term): Office {
-    const known = this.#offices[leader];
+  #leadership(leader: MemberId, term: Term): Leadership {
+    const known = this.#leaderships[leader];
     if (known?.term === term) return known;
-    const office: Office = {
+    const leadership: Leadership = {
       term,
       round: 0,
       began: -1,
@@ -109,7 +109,7 @@ export class Rounds {
       open: new Map(),
       ready: new Set(),
     };
-    this.#offices[leader] = office;
-    return office;
+    this.#leaderships[leader] = leadership;
+    return leadership;
   }
 }

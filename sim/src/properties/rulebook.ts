@@ -71,8 +71,8 @@ export class Rulebook implements Observer {
   readonly #on: ByHook;
   readonly #sends: readonly Calls<'onSend'>[];
   readonly #receives: readonly Calls<'onReceive'>[];
-  readonly #hardening: (persist: Persist) => void;
-  #hardened: MemberShadow | null = null;
+  readonly #notifyDurable: (persist: Persist) => void;
+  #durableShadow: MemberShadow | null = null;
   #step: MutableStep | null = null;
 
   constructor(world: WorldView, options: RulebookOptions = {}) {
@@ -82,6 +82,7 @@ export class Rulebook implements Observer {
       ({ definition }) => only === undefined || only.includes(definition.id),
     ).map((RuleClass) => new RuleClass(this.ledger));
     this.#sometimes = new Sometimes(this.ledger);
+
     const all: readonly Hooks[] = [...this.#rules, this.#sometimes];
     this.#on = byHook(all);
     this.#sends = MESSAGE_TYPES.map((type) => {
@@ -92,8 +93,8 @@ export class Rulebook implements Observer {
       const interested = all.filter(({ receives }) => receives?.includes(type));
       return calls(interested, 'onReceive');
     });
-    this.#hardening = (persist) => {
-      for (const onDurable of this.#on.onDurable) onDurable(this.#hardened!, persist);
+    this.#notifyDurable = (persist) => {
+      for (const onDurable of this.#on.onDurable) onDurable(this.#durableShadow!, persist);
     };
   }
 
@@ -139,6 +140,7 @@ export class Rulebook implements Observer {
       }
       return;
     }
+
     if (message.type === 'Persisted') this.ledger.tell(shadow, message.seq);
     else if (message.type === 'Compact') this.#seal(shadow, message.snapshot);
     else if (message.type === 'Receive') this.ledger.received.receive(shadow.id, message.rpc);
@@ -150,10 +152,12 @@ export class Rulebook implements Observer {
         this.ledger.lead(shadow.id, step.term);
       }
     }
+
     if (step.commit !== shadow.commit) this.#commit(step);
     if (message.type === 'Receive') this.#dispatchReceive(step, message.rpc);
     const { messages } = effects;
     for (let i = 0; i < messages.length; i += 1) this.#dispatchSend(step, messages[i]!);
+
     const always = this.#on.onStep;
     for (let i = 0; i < always.length; i += 1) always[i]!(step);
     shadow.role = step.role;
@@ -165,8 +169,8 @@ export class Rulebook implements Observer {
   onDurable(member: MemberView, seq: number): void {
     const shadow = this.ledger.shadow(member);
     if (shadow.hasAmnesia) return;
-    this.#hardened = shadow;
-    this.ledger.durable(shadow, seq, this.#hardening);
+    this.#durableShadow = shadow;
+    this.ledger.durable(shadow, seq, this.#notifyDurable);
   }
 
   onRequests(member: MemberView, requests: readonly ClientRequest[]): void {
@@ -246,6 +250,7 @@ export class Rulebook implements Observer {
       this.#step = { member, shadow, raft, message, effects, role, term, vote, commit };
       return this.#step;
     }
+
     step.member = member;
     step.shadow = shadow;
     step.raft = raft;
@@ -303,11 +308,26 @@ function numberOf(type: PeerMessage['type']): number {
 
 /** All hooks but those that depend on the type of a message. */
 const HOOKS = [
-  ...(['onBoot', 'onCrash', 'onWipe', 'onPersist', 'onTransition', 'onCommit'] as const),
-  ...(['onForged', 'onStep', 'onDurable', 'onSealed', 'onRequests', 'onApply'] as const),
-  ...(['onRestore', 'onReset', 'onRead', 'onSession'] as const),
-  ...(['onInvoke', 'onComplete', 'onEnd'] as const),
-];
+  'onBoot',
+  'onCrash',
+  'onWipe',
+  'onPersist',
+  'onTransition',
+  'onCommit',
+  'onForged',
+  'onStep',
+  'onDurable',
+  'onSealed',
+  'onRequests',
+  'onApply',
+  'onRestore',
+  'onReset',
+  'onRead',
+  'onSession',
+  'onInvoke',
+  'onComplete',
+  'onEnd',
+] as const;
 type ByHook = { readonly [K in (typeof HOOKS)[number]]: Calls<K> };
 
 function byHook(all: readonly Hooks[]): ByHook {

@@ -23,10 +23,12 @@ export class ElectionSafety extends Rule implements Hooks {
         msg`${shadow} became leader of term ${ref.term(term)}, but ${who} already became leader of term ${ref.term(term)} at ${seconds(earlier.at)}`,
       );
     }
+
     if (ledger.leaders.size > 0) this.checks += 1;
     const election = ledger.electionOf(shadow, term);
     const { configuration, holds } = election;
     if (isQuorum(configuration, holds) || ledger.strangersCounted(election).length > 0) return;
+
     const votes = ledger.shadows.filter((voter) => holds(voter.id)).map((voter) => voter.id);
     throw this.violation(
       msg`${shadow} became leader of term ${ref.term(term)} with the durable votes of ${ref.members(votes)} only, which is no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(election)}`,

@@ -35,6 +35,7 @@ export class LeaderAppendOnly extends Rule implements Hooks {
         msg`${shadow}, leader of term ${ref.term(term)}, replaces its own log from index ${ref.index(from)}; it ended at ${last}`,
       );
     }
+
     const first = entries[0];
     if (first === undefined) return;
     this.checks += 1;

@@ -60,6 +60,7 @@ export class LogMatching extends Rule implements Hooks {
     // A term of -1 is unknown, because the entry is covered by a snapshot.
     const isAfterSame = prevTerm < 0 || recorded.prevTerm < 0 || prevTerm === recorded.prevTerm;
     if (isSameEntry && isAfterSame) return;
+
     const where = ref.entry(entry.index, entry.term);
     const other = ref.member(recorded.by);
     throw this.violation(

@@ -17,10 +17,12 @@ export class LeaderCompleteness extends Rule implements Hooks {
     const { canonical, commitTerms } = this.ledger;
     let index = this.ledger.committed;
     while (index > 0 && commitTerms[index]! >= term) index -= 1;
+
     const recorded = canonical[index];
     if (index === 0 || recorded === undefined || recorded === null) return;
     this.checks += 1;
     if (this.ledger.contains(shadow.claimed, index, recorded.entry.term)) return;
+
     throw this.violation(
       msg`${shadow} became leader of term ${ref.term(term)} without entry ${ref.entry(index, recorded.entry.term)}, which was committed in term ${ref.term(commitTerms[index]!)}; its log ends at ${ref.entry(shadow.claimed.lastIndex, shadow.claimed.lastTerm)}`,
     );

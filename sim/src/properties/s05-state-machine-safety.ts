@@ -31,6 +31,7 @@ export class StateMachineSafety extends Rule implements Hooks {
         msg`${shadow} takes index ${ref.index(commit)} as committed, but no leader has committed beyond ${ref.index(committed)}`,
       );
     }
+
     const { claimed } = shadow;
     const to = Math.min(commit, committed);
     for (let index = Math.max(shadow.commit, claimed.base) + 1; index <= to; index += 1) {
@@ -56,6 +57,7 @@ export class StateMachineSafety extends Rule implements Hooks {
       );
     }
     if (expected.entry.term === entry.term && isSame(expected.entry, entry)) return;
+
     throw this.violation(
       msg`${shadow} applied ${ref.entry(entry.index, entry.term)}, but the entry committed at that index is ${ref.entry(entry.index, expected.entry.term)}, appended by ${ref.member(expected.by)}`,
     );

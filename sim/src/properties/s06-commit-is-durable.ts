@@ -1,5 +1,5 @@
 import { msg, ref } from '../violations/text.ts';
-import { countVoters, votersEver } from './quorum.ts';
+import { countVoters, allVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
 export class CommitIsDurable extends Rule implements Hooks {
@@ -19,6 +19,7 @@ export class CommitIsDurable extends Rule implements Hooks {
     const { shadow, term, commit } = step;
     const { configuration, from, holds } = committing;
     if (countVoters(configuration) > 1) this.checks += 1;
+
     const entryTerm = shadow.claimed.termAt(commit);
     for (let index = from; index <= commit; index += 1) {
       if (shadow.claimed.termAt(index) >= 0 || index <= shadow.claimed.base) continue;
@@ -26,10 +27,11 @@ export class CommitIsDurable extends Rule implements Hooks {
         msg`${shadow}, leader of term ${ref.term(term)}, commits up to ${ref.index(commit)} but has no entry at ${index}; its log ends at ${shadow.claimed.lastIndex}`,
       );
     }
+
     if (committing.durableOnQuorum) return;
     if (ledger.strangersCounted(committing).length > 0) return;
     throw this.violation(
-      msg`${shadow}, leader of term ${ref.term(term)}, commits ${ref.entry(commit, entryTerm)}, which is durable on ${ref.members(votersEver(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(committing)}`,
+      msg`${shadow}, leader of term ${ref.term(term)}, commits ${ref.entry(commit, entryTerm)}, which is durable on ${ref.members(allVoters(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(committing)}`,
     );
   }
 }

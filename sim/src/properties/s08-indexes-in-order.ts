@@ -38,6 +38,7 @@ export class IndexesInOrder extends Rule implements Hooks {
       if (commit < shadow.commit)
         fail(shadow, msg`commitIndex from ${shadow.commit} back to ${ref.index(commit)}`);
     }
+
     const { log, snapshot, lastApplied } = raft;
     const before = this.#lastApplied[shadow.id]!;
     if (lastApplied !== before) {
@@ -47,11 +48,13 @@ export class IndexesInOrder extends Rule implements Hooks {
         fail(shadow, msg`lastApplied ${lastApplied} above commit ${commit}`);
       this.#lastApplied[shadow.id] = lastApplied;
     }
+
     this.#checkDurable(step);
     if (step.message.type === 'Compact') this.#checkStored(step, step.message);
     const { lastIndex, firstIndex } = log;
     if (commit > lastIndex)
       fail(shadow, msg`commitIndex ${commit} above its last index ${ref.index(lastIndex)}`);
+
     const covered = snapshot === null ? 0 : snapshot.lastIncludedIndex;
     if (covered > commit)
       fail(shadow, msg`a snapshot up to ${ref.index(covered)} above commitIndex ${commit}`);

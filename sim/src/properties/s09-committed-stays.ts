@@ -27,13 +27,15 @@ export class CommittedStays extends Rule implements Hooks {
     if (snapshot === null && persist.truncateFrom === 0) {
       if (first === undefined || first.index > claimed.lastIndex) return;
     }
+
     const { canonical, committed } = this.ledger;
     if (committed > 0) this.checks += 1;
     if (snapshot !== null) this.#checkSnapshot(step, persist);
-    const lost = this.#firstVouchedFor(step, firstLost(claimed, persist));
+    const lost = this.#firstProtected(step, firstLost(claimed, persist));
     const expected = canonical[lost];
     if (lost > committed || expected === null || expected === undefined) return;
     if (claimed.termAt(lost) !== expected.entry.term) return;
+
     const how =
       snapshot === null
         ? msg`truncates its log from index ${ref.index(lost)}`
@@ -44,7 +46,7 @@ export class CommittedStays extends Rule implements Hooks {
   }
 
   /** Returns the first index from `from` on that the member knows to be committed, or may have been counted for. */
-  #firstVouchedFor({ shadow, term }: Step, from: Index): Index {
+  #firstProtected({ shadow, term }: Step, from: Index): Index {
     const { commitTerms, committed } = this.ledger;
     let index = from;
     while (index > shadow.commit && index <= committed && commitTerms[index]! > term) {
@@ -59,6 +61,7 @@ export class CommittedStays extends Rule implements Hooks {
     const { lastIncludedIndex, lastIncludedTerm } = snapshot;
     const expected = this.ledger.canonical[lastIncludedIndex];
     if (expected === null || expected?.entry.term === lastIncludedTerm) return;
+
     const committed =
       expected === undefined
         ? msg`only ${ref.index(this.ledger.committed)} is committed`

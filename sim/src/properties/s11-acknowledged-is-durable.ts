@@ -43,6 +43,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     const { shadow } = step;
     const { term, matchIndex } = message;
     if (matchIndex === 0) return;
+
     // A member under repair may have lost acknowledged entries.
     const isKnown = shadow.repairUntil === 0;
     if (isKnown && term === shadow.ackedTerm && matchIndex <= shadow.ackedIndex) return;
@@ -85,11 +86,13 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
         msg`${shadow} acknowledges ${ref.index(index)} to ${leaderName}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
       );
     }
+
     const leader = this.ledger.shadowOf(to);
     if (leader === undefined || leader.role !== 'leader' || leader.term !== step.term) return;
     if (index <= leader.claimed.lastIndex) {
       if (agree(durable.termAt(index), leader.claimed.termAt(index))) return;
     }
+
     throw this.violation(
       msg`${shadow} acknowledges ${ref.entry(index, durable.termAt(index))} to ${leaderName}, whose log has ${leader.claimed.termAt(index) < 0 ? 'nothing' : msg`term ${ref.term(leader.claimed.termAt(index))}`} there`,
     );

@@ -37,10 +37,10 @@ export class UpToDateLog extends Rule implements Hooks {
     const [first] = entries;
     if (first === undefined || role !== 'leader' || this.#handedOver.get(shadow.id) !== term)
       return;
-    const heir = raft.status().transferringTo;
-    if (heir === 0) return;
+    const successor = raft.status().transferringTo;
+    if (successor === 0) return;
     throw this.violation(
-      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(heir)}, which does not have it, to stand for election`,
+      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(successor)}, which does not have it, to stand for election`,
     );
   }
 
@@ -70,10 +70,12 @@ export class UpToDateLog extends Rule implements Hooks {
     const { lastLogIndex, lastLogTerm, from, term } = message;
     const { lastIndex, lastTerm } = shadow.claimed;
     if (lastLogIndex === lastIndex && lastLogTerm === lastTerm && shadow.repairUntil === 0) return;
+
     this.checks += 1;
     const decided =
       step.vote === from && step.term === term && (shadow.vote !== from || shadow.term !== term);
     if (!decided) return;
+
     const candidate = ref.member(from);
     if (shadow.repairUntil > shadow.durable.lastIndex) {
       throw this.violation(

@@ -21,14 +21,14 @@ import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
 /** When a leader last had contact with each member, in ms of its own clock. */
-interface Ears {
+interface Contacts {
   term: number;
   configurationIndex: number;
   /** When it began to lead in this configuration. */
   since: number;
   /** Time of the next check. */
   next: number;
-  readonly heard: number[];
+  readonly lastContact: number[];
 }
 
 export class NoDisruption extends Rule implements Hooks {
@@ -54,7 +54,7 @@ export class NoDisruption extends Rule implements Hooks {
   readonly #bound: number;
   readonly #pause: number;
   readonly #checkQuorum: boolean;
-  readonly #ears: (Ears | undefined)[] = [];
+  readonly #contacts: (Contacts | undefined)[] = [];
   /** Election deadline of each member after its last step in this boot. */
   readonly #deadlines: (number | undefined)[] = [];
 
@@ -72,15 +72,17 @@ export class NoDisruption extends Rule implements Hooks {
 
   onReceive(step: Step, message: PeerMessage): void {
     if (message.type === 'AppendEntries' || message.type === 'InstallSnapshot') {
-      if (message.term < step.term && message.term < step.shadow.term) this.#onPast(step, message);
+      if (message.term < step.term && message.term < step.shadow.term)
+        this.#onStaleLeader(step, message);
       return;
     }
     if (message.type !== 'PreVote') {
       if (step.role === 'leader' && message.term === step.term) {
-        this.#earsOf(step).heard[message.from] = step.message.at;
+        this.#contactsOf(step).lastContact[message.from] = step.message.at;
       }
       return;
     }
+
     this.checks += 1;
     const { shadow, term, vote, role, effects } = step;
     if (term === shadow.term && vote === shadow.vote) {
@@ -89,6 +91,7 @@ export class NoDisruption extends Rule implements Hooks {
       const isLeading = role === 'leader' && shadow.role === 'leader';
       if (effects.persist === null || isLeading) return;
     }
+
     throw this.violation(
       msg`${shadow} changed its durable state on a PreVote of ${ref.member(message.from)} for term ${ref.term(message.term)}: from term ${ref.term(shadow.term)} to ${ref.term(term)}, its vote from ${ref.member(shadow.vote)} to ${ref.member(vote)}`,
     );
@@ -103,7 +106,7 @@ export class NoDisruption extends Rule implements Hooks {
     );
   }
 
-  #onPast(step: Step, message: PeerMessage): void {
+  #onStaleLeader(step: Step, message: PeerMessage): void {
     if (step.role === 'leader') return;
     this.checks += 1;
     const before = this.#deadlines[step.shadow.id];
@@ -119,33 +122,36 @@ export class NoDisruption extends Rule implements Hooks {
     this.#deadlines[step.shadow.id] = step.raft.electionDeadline;
     if (step.role !== 'leader' || step.message.type !== 'Tick' || !this.#checkQuorum) return;
     const { at } = step.message;
-    const ears = this.#earsOf(step);
-    if (at < ears.next) return;
-    ears.next = at + this.#pause;
-    if (at - ears.since > this.#bound) this.#checkEars(step, ears, at);
+    const contacts = this.#contactsOf(step);
+    if (at < contacts.next) return;
+    contacts.next = at + this.#pause;
+    if (at - contacts.since > this.#bound) this.#checkContacts(step, contacts, at);
   }
 
   /** Separate from onStep, so that not every call pays for the closures here. */
-  #checkEars(step: Step, ears: Ears, at: number): void {
+  #checkContacts(step: Step, contacts: Contacts, at: number): void {
     const { configuration } = step.shadow.configurations.latest!;
     const oldest = at - this.#bound;
     let everybody = true;
     for (const { id } of configuration.members) {
-      if (id !== step.shadow.id && (ears.heard[id] ?? 0) < oldest) everybody = false;
+      if (id !== step.shadow.id && (contacts.lastContact[id] ?? 0) < oldest) everybody = false;
     }
+
     if (everybody) return;
     this.checks += 1;
-    const hears = (id: MemberId) => id === step.shadow.id || (ears.heard[id] ?? 0) >= oldest;
-    if (isQuorum(configuration, hears)) return;
-    const heard = configuration.members.filter(({ id }) => hears(id)).map(({ id }) => id);
+    const hasContact = (id: MemberId) =>
+      id === step.shadow.id || (contacts.lastContact[id] ?? 0) >= oldest;
+    if (isQuorum(configuration, hasContact)) return;
+
+    const heard = configuration.members.filter(({ id }) => hasContact(id)).map(({ id }) => id);
     throw this.violation(
       msg`${step.shadow} still leads term ${ref.term(step.term)} at ${at} ms of its clock, although within ${this.#bound} ms it heard from ${ref.members(heard)} only: no quorum of ${ref.configuration(configuration)}`,
     );
   }
 
-  #earsOf(step: Step): Ears {
+  #contactsOf(step: Step): Contacts {
     const { shadow, term, raft } = step;
-    const known = this.#ears[shadow.id];
+    const known = this.#contacts[shadow.id];
     const { configurationIndex } = raft;
     if (known !== undefined && known.term === term) {
       if (known.configurationIndex === configurationIndex) return known;
@@ -153,9 +159,10 @@ export class NoDisruption extends Rule implements Hooks {
       known.since = step.message.at;
       return known;
     }
+
     const since = step.message.at;
-    const ears: Ears = { term, configurationIndex, since, next: since, heard: [] };
-    this.#ears[shadow.id] = ears;
-    return ears;
+    const contacts: Contacts = { term, configurationIndex, since, next: since, lastContact: [] };
+    this.#contacts[shadow.id] = contacts;
+    return contacts;
   }
 }

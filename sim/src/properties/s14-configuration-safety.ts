@@ -21,7 +21,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     id: 'S14',
     name: 'Configuration safety',
     definition:
-      'At most one change is uncommitted, and its quorums overlap those of its predecessor. A single-server change follows a commit in the leader's term. The latest configuration in the log is in force. Only an operator promotes a demoted member.',
+      "At most one change is uncommitted, and its quorums overlap those of its predecessor. A single-server change follows a commit in the leader's term. The latest configuration in the log is in force. Only an operator promotes a demoted member.",
     antecedent: 'configuration entries appended by a leader that change who votes',
     catches: ['M19', 'M20', 'M21', 'HALF-FORGOTTEN'],
   };
@@ -73,6 +73,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
       ({ id, demoted }) => demoted && incomingVoters(next).includes(id),
     );
     if (promoted === undefined) return;
+
     throw this.violation(
       msg`${appends(leader, entry)}, which promotes ${ref.member(promoted.id)}, although it was demoted for good`,
     );

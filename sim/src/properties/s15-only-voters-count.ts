@@ -43,7 +43,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     if (role !== 'leader' || (shadow.role === 'leader' && shadow.term === term)) return;
     const election = this.ledger.electionOf(shadow, term);
     const isWon = isQuorum(election.configuration, election.holds);
-    this.#judge(
+    this.#checkDecision(
       election,
       isWon,
       () => msg`became leader of term ${ref.term(term)} counting the votes of`,
@@ -54,7 +54,11 @@ export class OnlyVotersCount extends Rule implements Hooks {
     const { committing } = this.ledger;
     if (committing === null) return;
     const entry = (): Text => ref.entry(commit, shadow.claimed.termAt(commit));
-    this.#judge(committing, committing.durableOnQuorum, () => msg`committed ${entry()} counting`);
+    this.#checkDecision(
+      committing,
+      committing.durableOnQuorum,
+      () => msg`committed ${entry()} counting`,
+    );
   }
 
   onForged(step: Step, message: PeerMessage): void {
@@ -87,14 +91,14 @@ export class OnlyVotersCount extends Rule implements Hooks {
   }
 
   /** Checks a decision. `isRight` is true if the voters alone are a quorum. */
-  #judge(decision: Decision, isRight: boolean, what: () => Text): void {
+  #checkDecision(decision: Decision, isRight: boolean, what: () => Text): void {
     const { ledger } = this;
     const { by, configuration } = decision;
     if (ledger.memberCount > countVoters(configuration)) this.checks += 1;
-    const strangers = isRight ? [] : ledger.strangersCounted(decision);
-    if (strangers.length === 0) return;
+    const nonVoters = isRight ? [] : ledger.strangersCounted(decision);
+    if (nonVoters.length === 0) return;
     throw this.violation(
-      msg`${ref.member(by)} ${what()} ${ref.members(strangers)}, without a vote in ${ref.configuration(configuration)}`,
+      msg`${ref.member(by)} ${what()} ${ref.members(nonVoters)}, without a vote in ${ref.configuration(configuration)}`,
     );
   }
 

@@ -51,16 +51,16 @@ export class LinearizableReads extends Rule implements Hooks {
   ] as const;
   readonly #rounds = new Rounds();
   /** True if a leader received an answer to a newer round in this step. */
-  #isAnswerNews = false;
+  #hasNewAnswer = false;
   /** Reads that a leader has answered in this step. */
   readonly #ended: string[] = [];
   readonly #hasLeases: boolean;
   readonly #recent: Micros;
   /** By member: the time and term of its last message from a leader. */
-  readonly #heard: ({ readonly at: Micros; readonly term: Term } | undefined)[] = [];
+  readonly #lastContact: ({ readonly at: Micros; readonly term: Term } | undefined)[] = [];
   /** By member: the highest round that the leader of its newest term has sent it. */
-  readonly #got: { term: Term; round: number }[] = [];
-/** By member: until when it has promised to vote for nobody else. */
+  readonly #received: { term: Term; round: number }[] = [];
+  /** By member: until when it has promised to vote for nobody else. */
   readonly #promisedUntil: Micros[] = [];
   /** By operation: the highest acknowledged index when it was invoked. */
   readonly #floors = new Map<number, Index>();
@@ -77,20 +77,21 @@ export class LinearizableReads extends Rule implements Hooks {
   onReceive({ shadow, raft, term }: Step, message: PeerMessage): void {
     if (message.term !== term) return;
     if (message.type === 'AppendEntries' || message.type === 'InstallSnapshot') {
-      const got = this.#got[shadow.id];
-      if (got?.term !== term) this.#got[shadow.id] = { term, round: message.round };
-      else if (message.round > got.round) got.round = message.round;
+      const received = this.#received[shadow.id];
+      if (received?.term !== term) this.#received[shadow.id] = { term, round: message.round };
+      else if (message.round > received.round) received.round = message.round;
       if (message.type === 'InstallSnapshot') return;
-      if (message.from === raft.leader) this.#heard[shadow.id] = { at: this.ledger.now, term };
+      if (message.from === raft.leader)
+        this.#lastContact[shadow.id] = { at: this.ledger.now, term };
       // The answer may also end the leadership, if the leader is being removed.
     } else if (shadow.role === 'leader' && 'round' in message) {
-      this.#isAnswerNews = this.#rounds.answered(shadow.id, term, message.from, message.round);
+      this.#hasNewAnswer = this.#rounds.answered(shadow.id, term, message.from, message.round);
     }
   }
 
   onSend(step: Step, message: PeerMessage): void {
     const { id } = step.shadow;
-    if (message.type === 'AppendEntriesReply') this.#checkEcho(step.shadow, message);
+    if (message.type === 'AppendEntriesReply') this.#checkRoundEcho(step.shadow, message);
     if (message.type === 'AppendEntries') this.#rounds.sent(id, message.term, message.round);
     else if (message.type === 'TimeoutNow') this.#rounds.handedOver(id, message.term);
     else if (message.type === 'ReadIndexReply') {
@@ -98,18 +99,18 @@ export class LinearizableReads extends Rule implements Hooks {
       if (message.refusal === null) this.#checkRounds(step, read);
       if (step.role === 'leader') this.#ended.push(read);
     } else if (message.type === 'AppendEntriesReply' && this.#hasLeases && message.promise > 0) {
-      const heard = this.#heard[id];
+      const lastContact = this.#lastContact[id];
       // The leader of an older term steps down when it gets the answer.
-      if (heard?.term !== message.term) return;
-      const until = heard.at + message.promise * 1000;
+      if (lastContact?.term !== message.term) return;
+      const until = lastContact.at + message.promise * 1000;
       this.#promisedUntil[id] = Math.max(until, this.#promisedUntil[id] ?? 0);
     }
   }
 
   /** A follower may confirm only rounds of the current term: a restarted leader counts from the beginning, so an old number may still be in its future. */
-  #checkEcho({ id }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
-    const got = this.#got[id];
-    if (round === 0 || (got?.term === term && round <= got.round)) return;
+  #checkRoundEcho({ id }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
+    const received = this.#received[id];
+    if (round === 0 || (received?.term === term && round <= received.round)) return;
     throw this.violation(
       msg`${ref.member(id)} confirms round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has got no such round in this term`,
     );
@@ -117,7 +118,7 @@ export class LinearizableReads extends Rule implements Hooks {
 
   onStep(step: Step): void {
     if (step.role === 'leader' || step.shadow.role === 'leader') this.#onLeader(step);
-    this.#isAnswerNews = false;
+    this.#hasNewAnswer = false;
     this.#rounds.endStep();
   }
 
@@ -128,6 +129,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (read !== null) {
       rounds.asked(shadow.id, term, read, shadow.claimed.termAt(shadow.commit) === term);
     }
+
     const isAlone = read !== null && rounds.waitsIdly(shadow.id, term, read);
     // A leader without followers sends its rounds to nobody, until it appends a configuration.
     const isUsual = message.type === 'Tick' || effects.persist !== null;
@@ -137,11 +139,13 @@ export class LinearizableReads extends Rule implements Hooks {
         msg`${shadow} begins a round in term ${ref.term(term)} that no read waits for`,
       );
     }
+
     for (const { type, id, result } of effects.replies) {
       if (type !== 'ReadReply') continue;
       this.#ended.push(`${id}`);
       if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#checkRounds(step, `${id}`);
     }
+
     while (this.#ended.length > 0) rounds.ended(shadow.id, term, this.#ended.pop()!);
     if (isAlone && step.role === 'leader' && rounds.waitsIdly(shadow.id, term, read)) {
       throw violated(
@@ -149,7 +153,7 @@ export class LinearizableReads extends Rule implements Hooks {
         msg`${shadow} begins no round in term ${ref.term(term)} for a read that waits`,
       );
     }
-    if (this.#isAnswerNews && step.role === 'leader') this.#checkDelay(step);
+    if (this.#hasNewAnswer && step.role === 'leader') this.#checkDelay(step);
   }
 
   /** Whether a lease allows answering the read at once. In runs where leases cannot be checked, the member is trusted. */
@@ -193,7 +197,7 @@ export class LinearizableReads extends Rule implements Hooks {
   onTransition({ shadow, vote, term, message }: Step): void {
     const until = this.#promisedUntil[shadow.id] ?? 0;
     const isVote = vote !== 0 && (vote !== shadow.vote || term !== shadow.term);
-    if (!isVote || this.ledger.now >= until || isOrdered(message)) return;
+    if (!isVote || this.ledger.now >= until || isExempt(message)) return;
     throw this.violation(
       msg`${shadow} votes for ${ref.member(vote)} in term ${ref.term(term)}, but has promised a leader to vote for nobody else until ${seconds(until)}`,
     );
@@ -235,7 +239,7 @@ function readOf(message: Message): string | null {
 }
 
 /** Whether a vote is exempt from the promise: a transfer releases the followers, and a repair records a vote for the leader itself. */
-function isOrdered(message: Message): boolean {
+function isExempt(message: Message): boolean {
   if (message.type !== 'Receive') return false;
   const { rpc } = message;
   return rpc.type === 'RequestVote' ? rpc.transfer : rpc.type !== 'PreVoteReply';

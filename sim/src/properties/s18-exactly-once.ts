@@ -24,7 +24,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     id: 'S18',
     name: 'Sessions execute exactly once',
     definition:
-      'A session's command is executed at most once, and its duplicates get the same result. All members agree on the outcome of each entry, and no session expires early.',
+      "A session's command is executed at most once, and its duplicates get the same result. All members agree on the outcome of each entry, and no session expires early.",
     antecedent:
       'duplicates answered from the session table, and commands of expired sessions refused',
     catches: ['M16', 'M17', 'M18', 'EXPIRY-OWN-CLOCK', 'CLOCK-IN-LOG'],
@@ -61,12 +61,14 @@ export class ExactlyOnce extends Rule implements Hooks {
         msg`${shadow} got another result than ${ref.member(known.by)} for the command at index ${ref.index(index)}`,
       );
     }
+
     put(this.#results, index, { result, by: shadow.id });
     const outcome = this.ledger.sessions[index];
     if (outcome === undefined || outcome.kind !== 'duplicate') return;
     const executed = this.#executed.get(outcome.sessionId)?.get(outcome.sequence) ?? 0;
     const first = this.#results[executed];
     if (first === undefined || isEqual(first.result, result)) return;
+
     throw this.violation(
       msg`${shadow} answered the duplicate at index ${ref.index(index)} (${ref.command(outcome.sessionId, outcome.sequence)}) with another result than its execution at index ${ref.index(executed)} had`,
     );

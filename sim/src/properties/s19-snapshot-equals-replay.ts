@@ -64,6 +64,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
         msg`${has} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
       );
     }
+
     // In the bootstrap configuration, members know different incarnations of each other.
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;

@@ -33,7 +33,7 @@ export class EqualStates extends Rule implements Hooks {
   /** The changes by index, as the first member reported them. */
   readonly #changes: (readonly KvChange[] | undefined)[] = [];
   /** By member: the changes of the entry that it is applying. */
-  readonly #news = new Map<MemberShadow, KvChange[]>();
+  readonly #events = new Map<MemberShadow, KvChange[]>();
 
   onBoot(shadow: MemberShadow): void {
     this.#watch(shadow);
@@ -48,7 +48,7 @@ export class EqualStates extends Rule implements Hooks {
   }
 
   onApply(shadow: MemberShadow, entry: Entry, _result: unknown, digest: Digest): void {
-    this.#checkNews(shadow, entry.index);
+    this.#checkChanges(shadow, entry.index);
     const expected = this.ledger.digests[entry.index];
     if (expected === undefined) return;
     if (expected.by !== shadow.id) this.checks += 1;
@@ -63,19 +63,19 @@ export class EqualStates extends Rule implements Hooks {
     const { machine } = shadow.view;
     const { workload } = this.ledger.world.plan;
     if (!machine?.watch || shadow.id % 2 === 0 || !workload.mix.any) return;
-    const news: KvChange[] = [];
-    this.#news.set(shadow, news);
+    const changes: KvChange[] = [];
+    this.#events.set(shadow, changes);
     for (const namespace of WATCHED) {
       const query = ['watch', namespace, '', { previous: true, conflicts: true }];
-      machine.watch(query, (_, change) => news.push(change as KvChange));
+      machine.watch(query, (_, change) => changes.push(change as KvChange));
     }
   }
 
-  #checkNews(shadow: MemberShadow, index: Index): void {
-    const news = this.#news.get(shadow);
-    if (news === undefined) return;
+  #checkChanges(shadow: MemberShadow, index: Index): void {
+    const events = this.#events.get(shadow);
+    if (events === undefined) return;
     // Keys that expire together do so in any order.
-    const changes = news.splice(0).sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
+    const changes = events.splice(0).sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
     const known = this.#changes[index];
     if (known === undefined) put(this.#changes, index, changes);
     else if (!isEqual(known, changes)) {

@@ -36,6 +36,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     if (index > ledger.committed) {
       fail(operation, msg`but only ${ref.index(ledger.committed)} is committed`);
     }
+
     const { sessionId, sequence } = operation;
     const outcome = ledger.sessions[index];
     if (sessionId > 0 && outcome !== undefined) {
@@ -57,6 +58,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     const latest = ledger.latestConfiguration;
     // By log matching, the highest index covers all writes before it.
     if (recorded === undefined || recorded === null || latest === undefined) return;
+
     const { configuration } = latest;
     const { term } = recorded.entry;
     const holds = (id: number) => ledger.durablyHolds(id, index, term);
@@ -67,6 +69,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
         msg`but at the end ${ref.entry(index, term)} is durable on ${ref.members(holders)} only: no quorum of ${ref.configuration(configuration)}`,
       );
     }
+
     // Disks that were lost since did hold it, but cannot restore it.
     if (!configuration.members.some(({ id }) => ledger.stillHolds(id, index, term))) {
       fail(
@@ -74,6 +77,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
         msg`but at the end no disk that is left in ${ref.configuration(configuration)} holds ${ref.entry(index, term)}`,
       );
     }
+
     const without = (id: number) => ledger.mayVoteWithout(id, index, term);
     if (isQuorum(configuration, without)) {
       fail(

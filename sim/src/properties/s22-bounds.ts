@@ -36,9 +36,9 @@ interface Window {
 }
 
 /** Held messages that are always allowed, for the commands of a few clients. */
-const HELD_BY_CHANCE = 32;
+const HELD_FOR_CLIENTS = 32;
 /** Number of message types that may wait for one write, for each peer. */
-const HELD_FOR_A_PEER = 8;
+const HELD_PER_PEER = 8;
 
 export class Bounds extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -81,6 +81,7 @@ export class Bounds extends Rule implements Hooks {
     const { log } = step.raft;
     const first = persist.entries[0];
     if (first === undefined) return;
+
     for (const { index, data } of persist.entries) {
       if (data.length <= maxEntryBytes) continue;
       throw violated(
@@ -88,15 +89,18 @@ export class Bounds extends Rule implements Hooks {
         msg`${step.shadow} accepts a command of ${data.length} bytes at index ${ref.index(index)}, above ${maxEntryBytes}`,
       );
     }
+
     // A cheap test first: the log can be too long only if it would be with all entries at the
     // largest size.
     let bytes = 0;
-    const most = (log.lastIndex - log.firstIndex + 1) * this.ledger.largestEntry;
-    if (most <= maxLogBytes) return;
+    const max = (log.lastIndex - log.firstIndex + 1) * this.ledger.largestEntry;
+    if (max <= maxLogBytes) return;
+
     for (let index = log.firstIndex; index < first.index; index += 1) {
       bytes += log.entryAt(index)?.data.length ?? 0;
     }
     if (bytes <= maxLogBytes) return;
+
     throw violated(
       'S22.limit',
       msg`${step.shadow} accepts a proposal with ${bytes} bytes in its uncompacted log, above ${maxLogBytes}`,
@@ -106,12 +110,12 @@ export class Bounds extends Rule implements Hooks {
   onStep(step: Step): void {
     const { shadow, raft, message } = step;
     this.#checkGrowth(step);
-    if (message.type !== 'Receive' || raft.heldMessages <= HELD_BY_CHANCE) return;
-    const most = HELD_FOR_A_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
-    if (raft.heldMessages <= HELD_BY_CHANCE + most) return;
+    if (message.type !== 'Receive' || raft.heldMessages <= HELD_FOR_CLIENTS) return;
+    const max = HELD_PER_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
+    if (raft.heldMessages <= HELD_FOR_CLIENTS + max) return;
     throw violated(
       'S22.memory',
-      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_BY_CHANCE + most}`,
+      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_FOR_CLIENTS + max}`,
     );
   }
 
@@ -124,11 +128,13 @@ export class Bounds extends Rule implements Hooks {
       if (persist.truncateFrom > 0) grown = Math.min(0, grown);
       for (const entry of persist.entries) grown += entrySize(entry);
     }
+
     if (events.length > 0 && events.some(({ type }) => type === 'SnapshotNeeded'))
       grown = -Infinity;
     this.#grown[shadow.id] = grown;
     const { maxLogBytes } = this.ledger.world.plan.raft;
     if (grown <= maxLogBytes) return;
+
     throw violated(
       'S22.log-growth',
       msg`${shadow} has appended ${grown} bytes to a log of at most ${maxLogBytes}, and asks for no snapshot`,
@@ -163,6 +169,7 @@ export class Bounds extends Rule implements Hooks {
     while (window.ends.length > 0 && window.ends[0]! <= message.matchIndex) {
       window.ends.shift();
     }
+
     // A member under repair may not acknowledge, and reports its entries in a refusal.
     const holds = !message.success && message.conflictIndex >= message.rejectedIndex;
     const match = holds ? message.conflictIndex : message.matchIndex;
@@ -212,11 +219,13 @@ export class Bounds extends Rule implements Hooks {
     if (entries.length > maxAppendEntries && entries.length > 1) {
       this.#fail(step, message, msg`${entries.length} entries, above ${maxAppendEntries}`);
     }
+
     let bytes = 0;
     for (let i = 0; i < entries.length; i += 1) bytes += entries[i]?.data.length ?? 0;
     if (bytes > maxAppendBytes && entries.length > 1) {
       this.#fail(step, message, msg`${bytes} bytes of entries, above ${maxAppendBytes}`);
     }
+
     const window = this.#window(step.shadow.id, message.to, message.term);
     window.snapshot = 0;
     const { ends } = window;
@@ -225,6 +234,7 @@ export class Bounds extends Rule implements Hooks {
     while (ends.length > 0 && ends[ends.length - 1]! >= first) ends.pop();
     ends.push(message.prevLogIndex + entries.length);
     if (ends.length <= maxInflightMessages) return;
+
     this.#fail(
       step,
       message,

@@ -60,11 +60,11 @@ export class AnswersAreTrue extends Rule implements Hooks {
   readonly #rejected = new Set<string>();
   /** By boot: the open reads with their start on the member's clock, oldest first. */
   readonly #reads = new WeakMap<Raft, Map<number, number>>();
-  readonly #patience: number;
+  readonly #timeout: number;
 
   constructor(ledger: Ledger) {
     super(ledger);
-    this.#patience = BOUNDS.readTimeouts * longestTimeout(ledger.world.plan);
+    this.#timeout = BOUNDS.readTimeouts * longestTimeout(ledger.world.plan);
   }
 
   onPersist(step: Step, { entries }: Persist): void {
@@ -74,6 +74,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       // After a refusal the leader may append a configuration for a reason of its own.
       if (next && !isRefused(step)) this.#checkAcceptedChange(step, message, next);
     }
+
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;
     if (role !== 'leader' || !entries.some(({ kind }) => kind === 'command')) return;
@@ -83,6 +84,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
         msg`${shadow} appends request ${id} of ${ref.member(from)} a second time`,
       );
     }
+
     this.#appended.add(`${from}:${id}`);
     if (!this.#rejected.has(`${from}:${id}`)) return;
     throw violated(
@@ -116,6 +118,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       NOT_READY: true,
     };
     if (holds[reason]) return;
+
     throw violated(
       'S23.transfer',
       msg`${shadow} refuses to take over from ${ref.member(to)}, and its reason (${reason}) does not hold`,
@@ -143,11 +146,13 @@ export class AnswersAreTrue extends Rule implements Hooks {
         msg`${shadow} accepts a change of members that is impossible in ${ref.configuration(before)}: ${described(change)}`,
       );
     }
+
     const staying = next.members.filter(({ role }) => role !== 'leaving');
     if (staying.length === roles.size && staying.every(({ id, role }) => roles.get(id) === role)) {
       for (const member of staying) this.#checkFields(shadow, member, before, change);
       return;
     }
+
     throw violated(
       'S23.change',
       msg`${shadow} turns ${ref.configuration(before)} into ${ref.configuration(next)}, but was asked for ${described(change)}`,
@@ -182,8 +187,8 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const { message, raft } = step;
     const { replies } = step.effects;
     if (message.type === 'Read') this.#readsOf(raft).set(message.id, message.at);
-    for (let i = 0; i < replies.length; i += 1) this.#judge(step, replies[i]!);
-    if (message.type === 'Tick') this.#checkPatience(step, message.at);
+    for (let i = 0; i < replies.length; i += 1) this.#checkReply(step, replies[i]!);
+    if (message.type === 'Tick') this.#checkReadTimeout(step, message.at);
   }
 
   #readsOf(raft: Raft): Map<number, number> {
@@ -195,21 +200,22 @@ export class AnswersAreTrue extends Rule implements Hooks {
     return reads;
   }
 
-  #checkPatience({ shadow, raft }: Step, now: number): void {
+  #checkReadTimeout({ shadow, raft }: Step, now: number): void {
     for (const [id, askedAt] of this.#reads.get(raft) ?? []) {
-      if (now - askedAt <= this.#patience) return;
+      if (now - askedAt <= this.#timeout) return;
       throw violated(
         'S23.read-timeout',
-        msg`${shadow} has left read ${id} without an answer for ${now - askedAt} ms, above ${this.#patience}`,
+        msg`${shadow} has left read ${id} without an answer for ${now - askedAt} ms, above ${this.#timeout}`,
       );
     }
   }
 
-  #judge(step: Step, { type, id, result }: Reply): void {
+  #checkReply(step: Step, { type, id, result }: Reply): void {
     const { message } = step;
     if (message.type === 'ChangeMembership' && id === message.id && result.outcome === 'rejected') {
       this.#checkRefusedChange(step, message, result.code);
     }
+
     if (
       message.type === 'TransferLeadership' &&
       id === message.id &&
@@ -217,6 +223,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     ) {
       this.#checkRefusedTransfer(step, message.target, result.code);
     }
+
     if (type === 'ReadReply') this.#reads.get(step.raft)?.delete(id);
     else if (type === 'TransferReply' && result.outcome === 'transferred') {
       this.#checkTransfer(step, result.to);

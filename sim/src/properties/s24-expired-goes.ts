@@ -24,7 +24,7 @@ interface Lifetime {
 const LOST_AT_CHANGE = 1000;
 
 /** A period in which a leader has applied its whole log and writes nothing. */
-interface Silence {
+interface IdlePeriod {
   readonly raft: Raft;
   readonly term: number;
   readonly index: number;
@@ -34,7 +34,7 @@ interface Silence {
   ticked: number;
 }
 
-export class ExpiredGoes extends Rule implements Hooks {
+export class ExpiredSessions extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S24',
     name: 'Expired sessions are removed',
@@ -45,8 +45,8 @@ export class ExpiredGoes extends Rule implements Hooks {
   };
   readonly #sessions = new Map<number, Lifetime>();
   #applied = 0;
-  readonly #silences: (Silence | undefined)[] = [];
-  readonly #patience: number;
+  readonly #idlePeriods: (IdlePeriod | undefined)[] = [];
+  readonly #timeout: number;
   /** The last command, and the longest idle period of a leader after it while a key had a ttl. */
   #last = { index: 0, time: 0, silence: 0 };
   /**
@@ -58,7 +58,7 @@ export class ExpiredGoes extends Rule implements Hooks {
 
   constructor(ledger: Ledger) {
     super(ledger);
-    this.#patience = longestTimeout(ledger.world.plan);
+    this.#timeout = longestTimeout(ledger.world.plan);
   }
 
   onApply({ view, role, term }: MemberShadow, entry: Entry): void {
@@ -66,15 +66,17 @@ export class ExpiredGoes extends Rule implements Hooks {
       this.#caughtUpAt.set(term, this.ledger.now);
     }
     if (entry.index <= this.#applied) return;
+
     this.#applied = entry.index;
     const { replica } = view;
     if (entry.kind !== 'command' || replica === null) return;
     const { kind, sessionId, body } = decodeEnvelope(entry);
     const time = replica.clusterTime;
     if (clocksKeepBound(this.ledger.world.plan)) {
-      this.#checkSilence(entry, time);
+      this.#checkIdleTime(entry, time);
       this.#checkPace(entry, time);
     }
+
     if (kind === TICK) this.checks += 1;
     if (kind === OPEN_SESSION) {
       const timeout = body as number;
@@ -91,20 +93,23 @@ export class ExpiredGoes extends Rule implements Hooks {
   onStep(step: Step): void {
     const { message, role, member, raft, shadow } = step;
     if (message.type === 'Propose' && step.effects.replies.some(isRefusal)) {
-      this.#silences[shadow.id] = undefined;
+      this.#idlePeriods[shadow.id] = undefined;
     }
+
     if (message.type !== 'Tick' || role !== 'leader') return;
     const { lastIndex } = raft.log;
-    if (member.diskFaults === 'hindered') this.#silences[shadow.id] = undefined;
+    if (member.diskFaults === 'hindered') this.#idlePeriods[shadow.id] = undefined;
     if (lastIndex !== shadow.applied || member.diskFaults === 'hindered') return;
-    const known = this.#silences[shadow.id];
+
+    const known = this.#idlePeriods[shadow.id];
     const { at } = message;
     const isSame = known?.raft === raft && known.term === step.term && known.index === lastIndex;
-    if (!isSame || at - known.ticked > this.#patience) {
+    if (!isSame || at - known.ticked > this.#timeout) {
       const { term } = step;
-      this.#silences[shadow.id] = { raft, term, index: lastIndex, since: at, ticked: at };
+      this.#idlePeriods[shadow.id] = { raft, term, index: lastIndex, since: at, ticked: at };
       return;
     }
+
     known.ticked = at;
     if (
       lastIndex >= this.#last.index &&
@@ -112,15 +117,15 @@ export class ExpiredGoes extends Rule implements Hooks {
     ) {
       this.#last.silence = Math.max(this.#last.silence, at - known.since);
     }
-    if (at - known.since > this.#patience) this.#judge(step, known, at);
+    if (at - known.since > this.#timeout) this.#checkSessions(step, known, at);
   }
 
-  #checkSilence({ index }: Entry, time: number): void {
+  #checkIdleTime({ index }: Entry, time: number): void {
     const last = this.#last;
     this.#last = { index, time, silence: 0 };
     const { clockDriftBound } = this.ledger.world.plan.raft;
     const passed = (last.silence * (1 - clockDriftBound)) / (1 + clockDriftBound);
-    if (time - last.time >= passed - LOST_AT_CHANGE - this.#patience) return;
+    if (time - last.time >= passed - LOST_AT_CHANGE - this.#timeout) return;
     throw this.violation(
       msg`cluster time advances by ${time - last.time} ms from index ${ref.index(last.index)} to index ${ref.index(index)}, although a leader worked for ${last.silence} ms in between: what expires does so too late`,
     );
@@ -141,12 +146,12 @@ export class ExpiredGoes extends Rule implements Hooks {
     }
   }
 
-  #judge({ shadow, member, raft }: Step, silence: Silence, now: number): void {
+  #checkSessions({ shadow, member, raft }: Step, silence: IdlePeriod, now: number): void {
     const time = member.replica!.clusterTime + now - silence.since;
     for (const [id, { deadline }] of this.#sessions) {
       // A deposed leader that was cut off does not know this session.
       if (id > silence.index) continue;
-      if (time <= deadline + this.#patience || raft.status().transferringTo !== 0) continue;
+      if (time <= deadline + this.#timeout || raft.status().transferringTo !== 0) continue;
       throw this.violation(
         msg`${shadow} has led for ${now - silence.since} ms without writing, although session ${id} expired ${time - deadline} ms ago and is still there`,
       );

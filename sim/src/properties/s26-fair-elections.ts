@@ -21,7 +21,7 @@ import { BOUNDS } from '../violations/checks.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
-import { isQuorum, votersEver } from './quorum.ts';
+import { isQuorum, allVoters } from './quorum.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -34,7 +34,7 @@ interface Elector {
   /** The highest clock reading so far, since a clock may go back. */
   now: number;
   /** When its leader last contacted it, and whether that leader was reported down since. */
-  heardAt: number;
+  lastContactAt: number;
   isAlarmed: boolean;
   /** Whether any of its configurations gave another voter a higher priority. */
   isOutranked: boolean;
@@ -63,7 +63,7 @@ export class FairElections extends Rule implements Hooks {
       config: view.settings ?? this.ledger.world.plan.raft,
       boundUntil: now + (core.promised ?? 0),
       now,
-      heardAt: -Infinity,
+      lastContactAt: -Infinity,
       isAlarmed: false,
       isOutranked: false,
       ranked: null,
@@ -82,24 +82,25 @@ export class FairElections extends Rule implements Hooks {
     else if (message.type === 'PeerDown') this.#noteAlarm(step, elector, message.id);
     // After a refusal an earlier transfer may go on.
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
+
     if (elector.isHandingOver) this.#checkTransfer(step, elector);
     if (step.role === 'candidate' && step.term !== shadow.term) this.#checkCampaign(step, elector);
     const { events } = step.effects;
     for (let i = 0; i < events.length; i += 1) {
       if (events[i]!.type !== 'BecameRole') continue;
       elector.granted = [];
-      if (message.type === 'Tick' && step.role !== 'follower') this.#checkRight(step);
+      if (message.type === 'Tick' && step.role !== 'follower') this.#checkMayCampaign(step);
     }
   }
 
   /** Checks that the member may campaign. It may if it votes in any configuration that could be the committed one (dissertation 4.2.2). */
-  #checkRight({ shadow, raft }: Step): void {
+  #checkMayCampaign({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
       throw this.violation(msg`${shadow} starts an election, although its log must be repaired`);
     }
     const { configurations, commit, id } = shadow;
     const possible = [configurations.at(commit), ...configurations.above(commit)];
-    if (possible.some((one) => !one || votersEver(one.configuration).includes(id))) return;
+    if (possible.some((one) => !one || allVoters(one.configuration).includes(id))) return;
     throw this.violation(msg`${shadow} is no voter, and starts an election`);
   }
 
@@ -128,17 +129,17 @@ export class FairElections extends Rule implements Hooks {
 
   #checkTimer({ shadow, raft }: Step, elector: Elector): void {
     const { now, isOutranked, boundUntil, config } = elector;
-    elector.heardAt = now;
+    elector.lastContactAt = now;
     elector.isAlarmed = false;
 
     const wait = raft.electionDeadline - now;
-    const least = config.electionTimeoutMin;
+    const min = config.electionTimeoutMin;
     const timeouts = isOutranked ? BOUNDS.outrankedTimeouts : 1;
-    const most = Math.max(timeouts * config.electionTimeoutMax, boundUntil - now);
-    if (wait >= least && wait <= most) return;
+    const max = Math.max(timeouts * config.electionTimeoutMax, boundUntil - now);
+    if (wait >= min && wait <= max) return;
 
-    const message = msg`${shadow} has heard its leader and will wait ${wait} ms for it, not ${least} to ${most}`;
-    throw wait < least ? this.violation(message) : violated('S26.delay', message);
+    const message = msg`${shadow} has heard its leader and will wait ${wait} ms for it, not ${min} to ${max}`;
+    throw wait < min ? this.violation(message) : violated('S26.delay', message);
   }
 
   /**
@@ -176,9 +177,10 @@ export class FairElections extends Rule implements Hooks {
   #checkCampaign(step: Step, elector: Elector): void {
     const { shadow, message, term } = step;
     if (message.type === 'Receive' && message.rpc.type === 'TimeoutNow') {
-      this.#checkRight(step);
+      this.#checkMayCampaign(step);
       return;
     }
+
     const campaigns = (): Text => msg`${shadow} campaigns in term ${ref.term(term)}`;
     if (elector.now < elector.boundUntil) {
       throw this.violation(
@@ -186,6 +188,7 @@ export class FairElections extends Rule implements Hooks {
       );
     }
     if (!elector.config.preVote || hasQuorum(step, elector)) return;
+
     throw this.violation(
       msg`${campaigns()} without the pre-votes of a quorum of ${ref.configuration(step.raft.configuration)}`,
     );
@@ -196,10 +199,10 @@ export class FairElections extends Rule implements Hooks {
     const isGranted = answerTo(step, rpc);
     if (isGranted === null) return;
     const { shadow, member } = step;
-    const { now, heardAt, boundUntil, isAlarmed, config } = elector;
-    const isOrdered = rpc.type === 'RequestVote' && rpc.transfer;
+    const { now, lastContactAt: heardAt, boundUntil, isAlarmed, config } = elector;
+    const isExempt = rpc.type === 'RequestVote' && rpc.transfer;
     const hearsLeader = shadow.role === 'leader' || now < heardAt + config.electionTimeoutMin;
-    const isBound = !isOrdered && (now < boundUntil || (config.checkQuorum && hearsLeader));
+    const isBound = !isExempt && (now < boundUntil || (config.checkQuorum && hearsLeader));
     const what = (): Text =>
       msg`${ref.member(rpc.from)} its ${rpc.type === 'PreVote' ? 'pre-' : ''}vote for term ${ref.term(rpc.term)}`;
     if (isGranted) {
@@ -211,6 +214,7 @@ export class FairElections extends Rule implements Hooks {
         return;
       throw this.violation(msg`${shadow} grants ${what()}, although it could not grant the vote`);
     }
+
     // A member whose disk has failed answers nobody.
     if (isBound || member.diskFaults === 'hindered' || !mayGrant(step, rpc)) return;
     throw violated('S26.delay', msg`${shadow} refuses ${what()} without a reason`);

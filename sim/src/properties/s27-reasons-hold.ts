@@ -32,8 +32,8 @@ export class ReasonsHold extends Rule implements Hooks {
 
   onTransition({ shadow, role, term, effects }: Step): void {
     if (role === shadow.role) return;
-    const told = effects.events.findLast(({ type }) => type === 'BecameRole');
-    if (told?.type === 'BecameRole' && told.role === role && told.term === term) return;
+    const actual = effects.events.findLast(({ type }) => type === 'BecameRole');
+    if (actual?.type === 'BecameRole' && actual.role === role && actual.term === term) return;
     throw this.violation(
       msg`${shadow} becomes ${role} in term ${ref.term(term)}, and does not report it`,
     );
@@ -111,12 +111,13 @@ export class ReasonsHold extends Rule implements Hooks {
 
     const isHigh = event.type === 'HighWater';
     const high = this.#highWater[shadow.id] ?? null;
-    const isNews = isHigh === (high === null);
+    const isInTurn = isHigh === (high === null);
     this.#highWater[shadow.id] = isHigh ? event.uncommittedBytes : null;
-    if (isNews && (high === null ? event.uncommittedBytes > 0 : event.uncommittedBytes < high))
+    if (isInTurn && (high === null ? event.uncommittedBytes > 0 : event.uncommittedBytes < high))
       return;
+
     throw this.violation(
-      msg`${shadow} reports ${event.type}${isNews ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
+      msg`${shadow} reports ${event.type}${isInTurn ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
     );
   }
 }

@@ -1,28 +1,28 @@
-/** S28, the key-value store matches a reference model. Members with the same bug agree with each other, and the linearizability models know only a few commands. So where clients send arbitrary commands or watch, the log is also applied to the model (kv-twin.ts). Counted: commands compared. */
+/** S28, the key-value store matches a reference model. Members with the same bug agree with each other, and the linearizability models know only a few commands. So where clients send arbitrary commands or watch, the log is also applied to the model (kv-model.ts). Counted: commands compared. */
 
 import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
 import { msg, ref } from '../violations/text.ts';
-import { Twin, withoutReasons } from './kv-twin.ts';
+import { KvModel, withoutReasons } from './kv-twin.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
-import { anyWatch, brief, mistakeOfWatch } from './watch-oracle.ts';
+import { anyWatch, brief, describeMismatch } from './watch-oracle.ts';
 
 /** A watch inside a member's process, with the events of the current entry. */
 interface LocalWatch {
   readonly query: KvWatch;
   readonly index: Index;
-  readonly heard: KvChange[];
+  readonly events: KvChange[];
   cancel(): void;
 }
 
 /** Watches of one member. Each new one replaces the oldest. */
 const MAX_WATCHES = 6;
 
-export class StoreFollowsTwin extends Rule implements Hooks {
+export class StoreMatchesModel extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S28',
     name: 'The store matches its model',
@@ -31,14 +31,14 @@ export class StoreFollowsTwin extends Rule implements Hooks {
     antecedent: 'commands compared with the model, in workloads with arbitrary commands',
     catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD'],
   };
-  readonly #twin = new Twin();
+  readonly #model = new KvModel();
   #applied: Index = 0;
   readonly #watches = new Map<MemberShadow, Set<LocalWatch>>();
   #begun = 0;
 
   /** Only odd members get watches, so that the others are tested without any. */
   onBoot(shadow: MemberShadow): void {
-    if (this.#judges(shadow) && shadow.id % 2 === 1) this.#watches.set(shadow, new Set());
+    if (this.#isChecked(shadow) && shadow.id % 2 === 1) this.#watches.set(shadow, new Set());
   }
 
   /** Starts watches after each Applied, which also occurs while an entry waits for its rows. */
@@ -51,25 +51,29 @@ export class StoreFollowsTwin extends Rule implements Hooks {
   }
 
   onApply(shadow: MemberShadow, entry: Entry, result: unknown): void {
-    if (!this.#judges(shadow)) return;
+    if (!this.#isChecked(shadow)) return;
     const { index } = entry;
     const { changes } = this.ledger;
     if (index === this.#applied + 1) {
       this.#applied = index;
       if (entry.kind === 'command') this.#apply(shadow, entry, result);
-      put(changes, index, this.#twin.changes.splice(0));
+      put(changes, index, this.#model.changes.splice(0));
     }
 
-    for (const { query, index: first, heard } of this.#watches.get(shadow) ?? []) {
-      const mistake = mistakeOfWatch(query, heard.splice(0), index > first ? changes[index] : []);
-      if (mistake === null) continue;
+    for (const { query, index: first, events: heard } of this.#watches.get(shadow) ?? []) {
+      const mismatch = describeMismatch(
+        query,
+        heard.splice(0),
+        index > first ? changes[index] : [],
+      );
+      if (mismatch === null) continue;
       throw this.violation(
-        msg`a watch at ${shadow} begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mistake}`,
+        msg`a watch at ${shadow} begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
       );
     }
   }
 
-  #judges({ view }: MemberShadow): boolean {
+  #isChecked({ view }: MemberShadow): boolean {
     const { mix, watchers } = this.ledger.world.plan.workload;
     return !!(mix.any || watchers) && view.machine?.constructor === KvMachine;
   }
@@ -82,33 +86,34 @@ export class StoreFollowsTwin extends Rule implements Hooks {
     }
 
     const query = anyWatch(this.#begun++);
-    const heard: KvChange[] = [];
+    const events: KvChange[] = [];
     const { index, cancel } = view.replica!.watches.begin(query, {
-      onChange: (_, change) => heard.push(change as KvChange),
+      onChange: (_, change) => events.push(change as KvChange),
       onLost: () => watches.delete(watch),
     })!;
-    const watch = { query, index, heard, cancel };
+    const watch = { query, index, events, cancel };
     watches.add(watch);
   }
 
   #apply({ id, view }: MemberShadow, entry: Entry, result: unknown): void {
     const { index } = entry;
     const time = view.replica!.clusterTime;
-    this.#twin.onTime(time);
+    this.#model.onTime(time);
     const { kind, sessionId, body } = decodeEnvelope(entry);
     if (kind !== COMMAND && kind !== BATCH) return;
+
     const outcome = this.ledger.sessions[index];
     if (sessionId !== 0 && outcome?.kind !== 'executed') return;
     const answers = (kind === BATCH ? result : [result]) as readonly KvResult[];
-    for (const [place, command] of ((kind === BATCH ? body : [body]) as KvCommand[]).entries()) {
-      const told = withoutReasons(answers[place]!);
+    for (const [position, command] of ((kind === BATCH ? body : [body]) as KvCommand[]).entries()) {
+      const actual = withoutReasons(answers[position]!);
       // The client knows whether it was malformed.
-      if (told.status === 'refused' && told.code === 'BAD_COMMAND') continue;
+      if (actual.status === 'refused' && actual.code === 'BAD_COMMAND') continue;
       this.checks += 1;
-      const expected = this.#twin.apply(command, index, time, told);
-      if (isEqual(told, expected)) continue;
+      const expected = this.#model.apply(command, index, time, actual);
+      if (isEqual(actual, expected)) continue;
       throw this.violation(
-        msg`${ref.member(id)} answers ${brief(command)} at index ${ref.index(index)} with ${brief(told)}, but must answer ${brief(expected)}`,
+        msg`${ref.member(id)} answers ${brief(command)} at index ${ref.index(index)} with ${brief(actual)}, but must answer ${brief(expected)}`,
       );
     }
   }

@@ -44,6 +44,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     const appended = this.ledger.find(index, term);
     if (kind !== 'command' || appended === null || view.replica === null) return;
     if (!clocksKeepBound(this.ledger.world.plan)) return;
+
     if (this.#term !== 0 && term !== this.#term) this.checks += 1;
     this.#term = term;
 

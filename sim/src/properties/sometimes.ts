@@ -103,16 +103,19 @@ export class Sometimes implements Hooks {
     if (shadow.role === 'leader' && role !== 'leader' && term === shadow.term) {
       this.#note('a leader stepped down without hearing of a higher term');
     }
+
     if (shadow.role === 'leader' && (role !== 'leader' || term !== shadow.term)) {
       const batch = this.#batches[shadow.id];
       if (batch !== undefined && batch.term === shadow.term && batch.lastIndex > step.commit) {
         this.#note('a leader was deposed before several commands proposed as one were committed');
       }
     }
+
     if (shadow.role === 'candidate' && role === 'follower' && term === shadow.term) {
       this.#note('a candidate lost to another in the same term');
     }
     if (role !== 'leader' || shadow.role === 'leader') return;
+
     if (this.#leader !== 0 && this.#leader !== shadow.id) {
       if (raft.configuration.outgoing !== null) {
         this.#note('a leader changed while a joint configuration was in force');
@@ -135,12 +138,14 @@ export class Sometimes implements Hooks {
         this.#note('a configuration entry was truncated');
       }
     }
+
     if (step.role !== 'leader') return;
     if (step.message.type === 'Propose' && entries.length > 1) {
       this.#note('several commands were proposed as one');
       const { index: lastIndex, term } = entries[entries.length - 1]!;
       this.#batches[shadow.id] = { term, lastIndex };
     }
+
     for (let i = 0; i < entries.length; i += 1) {
       if (entries[i]!.kind === 'configuration') this.#changed(step, entries[i]!);
     }
@@ -154,6 +159,7 @@ export class Sometimes implements Hooks {
     if (previous.outgoing === null && next.outgoing !== null) {
       this.#note('a joint configuration was entered');
     }
+
     if (previous.outgoing !== null && next.outgoing === null) {
       this.#note('a joint configuration was left');
     }
@@ -161,6 +167,7 @@ export class Sometimes implements Hooks {
       const before = previous.members.find((member) => member.id === id);
       if (role === 'voter' && before?.role === 'learner') this.#note('a learner was promoted');
     }
+
     const own = (id: MemberId) => id === step.shadow.id;
     if (!next.members.some(({ id, role }) => own(id) && role !== 'leaving')) {
       this.#note('a leader removed itself');

@@ -32,6 +32,7 @@ export function rolesAfter(
       roles.set(id, isPromotion ? 'voter' : 'learner');
     }
   }
+
   const after = votersIn(roles);
   const kept = before.filter((id) => after.includes(id)).length;
   const moved = before.length + after.length - 2 * kept;

@@ -40,7 +40,7 @@ export function anyWatch(number: number): KvWatch {
 }
 
 /** Describes how the events of one entry differ from its changes. Returns null if they match. */
-export function mistakeOfWatch(
+export function describeMismatch(
   [, namespace, prefix, options = {}]: KvWatch,
   events: readonly KvChange[],
   changes: readonly Change[] | undefined,
@@ -51,14 +51,14 @@ export function mistakeOfWatch(
     change.namespace === namespace &&
     (change.kind === 'flush' || change.key.startsWith(prefix)) &&
     (change.kind !== 'conflict' || options.conflicts === true);
-  const asHeard = ({ previous, ...change }: Change): Change =>
+  const asReceived = ({ previous, ...change }: Change): Change =>
     options.previous && previous !== undefined ? { ...change, previous } : change;
-  const expected = inOrder(changes.filter(isSelected).map(asHeard));
-  const heard = inOrder(events.map(({ ring: _, ...change }) => change));
+  const expected = inOrder(changes.filter(isSelected).map(asReceived));
+  const received = inOrder(events.map(({ ring: _, ...change }) => change));
 
-  return isEqual(heard, expected)
+  return isEqual(received, expected)
     ? null
-    : `hears ${brief(heard)}, but must hear ${brief(expected)}`;
+    : `receives ${brief(received)}, but must receive ${brief(expected)}`;
 }
 
 /** Sorts the expiries, which come first in an entry and in any order. */

@@ -202,7 +202,7 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     this.healEverything([...world.members.map(({ id }) => id), CLIENTS], latency, (member) => {
       member.struck.clear();
       member.disk.heal(latency);
-      world.hastenDisk(member, latency);
+      world.speedUpDisk(member, latency);
       world.boot(member);
     });
     this.#clients.renew();

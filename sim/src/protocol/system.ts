@@ -85,12 +85,12 @@ export class ProtocolSystem implements System {
     if (!world.plan.liveness || claims.every((claim) => claim === undefined)) return PASS;
 
     this.#nemesis.healAll(HEALED_LATENCY);
-    world.tell('healed', 'every fault is over: all members are up and connected');
+    world.reportFault('healed', 'every fault is over: all members are up and connected');
     if (hasLoad && recovers !== undefined) yield* this.#recover(recovers);
 
     if (settles === undefined) return PASS;
     this.clients.retire();
-    world.tell('quiet', 'clients send no more requests');
+    world.reportFault('quiet', 'clients send no more requests');
     // The last requests are still in progress.
     yield { until: world.now + HEALED_LATENCY + settles * 1_000, isMet: null };
     return PASS;
@@ -107,7 +107,7 @@ export class ProtocolSystem implements System {
     this.#recovered += 1;
   }
 
-  judge(): RunOutcome {
+  checkHistory(): RunOutcome {
     const { model, history } = this.#protocol;
     const seen = this.clients.history();
     usersOwn('history', () => history?.(seen));
@@ -128,7 +128,7 @@ export class ProtocolSystem implements System {
     return rules.find(({ name }) => name === broken)?.definition;
   }
 
-  bears(knob: string): boolean {
+  supports(knob: string): boolean {
     return classesFor(this.#protocol).has(knob);
   }
 

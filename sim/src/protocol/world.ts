@@ -66,7 +66,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   boot(member: SimProtocolMember): void {
     if (member.isRunning) return;
     this.executed(EventKind.Boot, member.id, 0, member.boots);
-    if (this.now > 0) this.tell('start', msg`${member} starts from its disk`);
+    if (this.now > 0) this.reportFault('start', msg`${member} starts from its disk`);
     this.acting = member;
     member.boot();
     this.acting = null;
@@ -104,7 +104,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     if (thrown instanceof OwnMistake) throw thrown;
     if (!(thrown instanceof DiskFailed)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
-    this.tell('stop', msg`${member} stops: ${thrown.message}`);
+    this.reportFault('stop', msg`${member} stops: ${thrown.message}`);
     // Refused writes were not executed, and the machine continues to run; writes that were not
     // synced may be lost.
     this.crash(member, thrown.code === 'FSYNC_FAILED' ? 'drawn' : 'kept');

@@ -32,6 +32,7 @@ export class Backup {
       this.#world.note('operator:backup cut off');
       return;
     }
+
     let piece: Uint8Array | null | undefined;
     try {
       piece = capture.next();
@@ -40,8 +41,9 @@ export class Backup {
       this.#world.note('operator:backup failed');
       return;
     }
+
     if (piece === undefined) capture.more(() => this.#readLater(capture, 0));
-    else if (piece === null) this.#judge(capture);
+    else if (piece === null) this.#check(capture);
     else {
       this.#pieces.push(piece);
       this.#readLater(capture, this.#pause);
@@ -52,10 +54,17 @@ export class Backup {
     this.#world.defer(pause, EventKind.Later, this.#member.id, () => this.read(capture));
   }
 
-  #judge({ about, size, checksum }: Capture): void {
+  #check({ about, size, checksum }: Capture): void {
     const { index, term, configuration, configurationIndex, stateDigest } = about;
-    const place = { lastIncludedIndex: index, lastIncludedTerm: term };
-    const snapshot = { id: 'backup', ...place, configuration, configurationIndex, size, checksum };
+    const position = { lastIncludedIndex: index, lastIncludedTerm: term };
+    const snapshot = {
+      id: 'backup',
+      ...position,
+      configuration,
+      configurationIndex,
+      size,
+      checksum,
+    };
     const time = new ClusterTime(0);
     const restored = new ReplicatedState(this.#createMachine(), time, configuration, undefined);
     const bytes = new Uint8Array(size);
@@ -64,10 +73,12 @@ export class Backup {
       bytes.set(piece, end);
       end += piece.length;
     }
+
     restored.restore(snapshot, bytes, 0);
     const { hi, lo } = restored.digest();
     this.#world.note('operator:backup complete');
     if (hexOf(hi) + hexOf(lo) === stateDigest) return;
+
     throw new Violation(
       'S19',
       msg`a backup of ${this.#member} at index ${ref.index(index)} restores another state than it had there`,

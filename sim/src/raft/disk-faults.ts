@@ -15,7 +15,7 @@ export class DiskFaults {
   }
 
   /** Whether the member may stop. A full disk is no reason to. */
-  get excusesStop(): boolean {
+  get allowsStop(): boolean {
     return this.#isDamaged || this.#hasFailed;
   }
 

@@ -19,11 +19,11 @@ import {
   readProofFrame,
   readRefusalFrame,
 } from 'seedraft/wire';
-import { arrived, isSame } from '../engine/frames.ts';
+import { roundTrip, isSame } from '../engine/frames.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 
-export function tryGreeting(id: MemberId, incarnation: string, boots: number): void {
+export function checkHandshakeFrames(id: MemberId, incarnation: string, boots: number): void {
   const address = `n${id}:2`;
   const isSecret = boots % 2 === 0;
   const handshake: Handshake = {
@@ -36,18 +36,21 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
     nonce: new Uint8Array(isSecret ? NONCE_BYTES : 0).fill(id),
   };
   const frame = encodeHandshake(handshake);
-  arrived(handshake, frame, readHandshakeFrame);
+  roundTrip(handshake, frame, readHandshakeFrame);
+
   const dialled = proofInput('dialler', frame, frame);
   const accepted = proofInput('acceptor', frame, frame);
   if (isSame(dialled, accepted)) {
     throw violated('S22.handshake', msg`the proof of one side would be valid for the other`);
   }
+
   const mac = dialled.slice(0, 32);
-  arrived(mac, encodeProof(mac), readProofFrame);
+  roundTrip(mac, encodeProof(mac), readProofFrame);
   const refusal = { code: PEER_REFUSALS[boots % PEER_REFUSALS.length]!, sentence: address };
-  arrived(refusal, encodeRefusal(refusal), readRefusalFrame);
-  const whereabouts = { asks: isSecret, moved: [{ id, address }] };
-  arrived(whereabouts, encodeAddressUpdate(whereabouts), readAddressUpdateFrame);
+  roundTrip(refusal, encodeRefusal(refusal), readRefusalFrame);
+
+  const addressUpdate = { asks: isSecret, moved: [{ id, address }] };
+  roundTrip(addressUpdate, encodeAddressUpdate(addressUpdate), readAddressUpdateFrame);
   const facts = { version: '1.0.0', name: `n${id}`, peerAddress: address, clientAddress: '' };
   const about: About = {
     type: 'About',
@@ -58,5 +61,5 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
     process: incarnation,
     ...facts,
   };
-  arrived(about, encodePeer(about), readPeerFrame);
+  roundTrip(about, encodePeer(about), readPeerFrame);
 }

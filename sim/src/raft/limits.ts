@@ -51,23 +51,23 @@ export class Limits {
     const code = reply.type === 'Refused' ? reply.code : null;
 
     if (code === 'OVERLOADED' && Math.max(open, arrival.open) <= maxOpenRequests) {
-      throw this.#broken(
+      throw this.#violation(
         'S27',
         msg`is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`,
       );
     }
     if (code === 'STATE_LIMIT' && names.every((name) => DELETIONS.includes(name))) {
-      throw this.#broken('S27', 'refuses a request with STATE_LIMIT that adds nothing');
+      throw this.#violation('S27', 'refuses a request with STATE_LIMIT that adds nothing');
     }
     if (reply.type === 'Ok' && stateBytes > maxStateBytes && names.includes('put')) {
-      throw this.#broken(
+      throw this.#violation(
         'S22.state-size',
         msg`accepts a put with ${stateBytes} bytes, above ${maxStateBytes}`,
       );
     }
   }
 
-  #broken(rule: string, what: Part): Violation {
+  #violation(rule: string, what: Part): Violation {
     return new Violation(rule, msg`${this.#member} ${what}`);
   }
 }

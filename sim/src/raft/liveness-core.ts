@@ -4,7 +4,7 @@ import { type Configuration, changedMember, type Entry, type MemberId } from 'se
 import type { MemberMessage } from 'seedraft/replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { Ledger } from '../properties/ledger.ts';
-import { isQuorum, votersEver } from '../properties/quorum.ts';
+import { isQuorum, allVoters } from '../properties/quorum.ts';
 import type { MemberShadow } from '../properties/shadow.ts';
 import type { Draw } from '../time/random.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -23,7 +23,7 @@ export interface CoreWorld extends RaftFaultWorld {
 }
 
 /** Thrown if the state before the phase makes liveness impossible. The run is then inconclusive. */
-export class Excuse extends Error {}
+export class LivenessImpossible extends Error {}
 
 /**
  * Selects the core and starts its members. Throws an Excuse, a Violation of S6 if committed entries
@@ -59,12 +59,13 @@ class CorePicker {
       const lacking = missing();
       if (lacking === undefined) break;
       const wanted = configurations.some(
-        (one) => !isQuorum(one, (id) => this.#counts(id)) && votersEver(one).includes(shadow.id),
+        (one) => !isQuorum(one, (id) => this.#counts(id)) && allVoters(one).includes(shadow.id),
       );
       if (wanted) this.#admit(shadow);
     }
+
     const lacking = missing();
-    if (lacking !== undefined) this.#excuse(lacking);
+    if (lacking !== undefined) this.#giveUp(lacking);
     // Add some more members to test catching up and larger cores, unless the core was chosen to be hard.
     const latest = configurations[0]!;
     for (const shadow of order) {
@@ -72,22 +73,23 @@ class CorePicker {
       if (!known || this.#core.includes(shadow.id)) continue;
       if (preferred === 'any' && draw.chance(`also ${shadow.id}`, 300_000)) this.#admit(shadow);
     }
-    this.#gatherFounders();
+
+    this.#addInitialMembers();
     this.#core.sort((one, other) => one - other);
     this.#checkIntact();
     return this.#core;
   }
 
   /** Adds all initial members if one has not bootstrapped yet, since it must hear from all of them. If one has lost its disk, the cluster must be created again; nothing was promised yet, so nothing is demanded. */
-  #gatherFounders(): void {
+  #addInitialMembers(): void {
     const world = this.#world;
-    const unfounded = this.#core.filter((id) => world.member(id).replica?.founding != null);
-    if (unfounded.length === 0) return;
+    const pending = this.#core.filter((id) => world.member(id).replica?.founding != null);
+    if (pending.length === 0) return;
     for (let id = 1; id <= world.plan.members.length; id += 1) {
       if (this.#core.includes(id)) continue;
       if (!world.revive(id)) {
-        throw new Excuse(
-          `${ref.members(unfounded)} cannot bootstrap without ${ref.member(id)}, whose disk is lost`,
+        throw new LivenessImpossible(
+          `${ref.members(pending)} cannot bootstrap without ${ref.member(id)}, whose disk is lost`,
         );
       }
       this.#core.push(id);
@@ -95,11 +97,11 @@ class CorePicker {
   }
 
   /** Ends the phase because too many voters of a configuration have damaged or lost disks. The atlas prevents this for configurations in force, but another may take effect after the damage, as when a learner is promoted. If undamaged members would suffice, the simulator has a bug. */
-  #excuse(lacking: Configuration): never {
+  #giveUp(lacking: Configuration): never {
     const { impaired } = this.#world;
-    const left = votersEver(lacking).filter((id) => !impaired.includes(id));
+    const left = allVoters(lacking).filter((id) => !impaired.includes(id));
     if (!isQuorum(lacking, (id) => left.includes(id))) {
-      throw new Excuse(
+      throw new LivenessImpossible(
         `no quorum of ${ref.configuration(lacking)} is left with its disk: only ${ref.members(left)} could vote`,
       );
     }
@@ -116,7 +118,8 @@ class CorePicker {
         if (!found.includes(configuration)) found.push(configuration);
       }
     }
-    for (const { configuration, index } of this.#entriesUnderWay()) {
+
+    for (const { configuration, index } of this.#entriesInTransit()) {
       if (configuration === null || index <= committed.index) continue;
       if (!found.includes(configuration)) found.push(configuration);
     }
@@ -124,7 +127,7 @@ class CorePicker {
   }
 
   /** Entries in messages that the receiver may still append. */
-  *#entriesUnderWay(): Generator<Entry> {
+  *#entriesInTransit(): Generator<Entry> {
     for (const message of this.#world.messagesUnderWay()) {
       if (message.type !== 'AppendEntries') continue;
       const durableTerm = this.#ledger.shadowOf(message.to)?.durableTerm ?? 0;
@@ -141,6 +144,7 @@ class CorePicker {
     const isLearner = (id: MemberId): boolean =>
       known.some(({ members }) => members.some((one) => one.id === id && one.role === 'learner'));
     for (const shadow of candidates) if (isLearner(shadow.id)) this.#admit(shadow);
+
     const promoted = known.map(({ members, outgoing, autoLeave, highestId }) => ({
       members: members.map((member) =>
         member.role === 'learner' && !this.#core.includes(member.id)
@@ -152,7 +156,8 @@ class CorePicker {
       highestId,
     }));
     return promoted.filter(
-      ({ members }, at) => !members.every((member, place) => member === known[at]?.members[place]),
+      ({ members }, at) =>
+        !members.every((member, position) => member === known[at]?.members[position]),
     );
   }
 
@@ -178,6 +183,7 @@ class CorePicker {
       const shadow = this.#ledger.shadowOf(id);
       return shadow !== undefined && this.#ledger.contains(shadow.durable, index, last.entry.term);
     });
+
     if (holder !== undefined) return;
     const core = ref.members(this.#core);
     throw new Violation(

@@ -9,21 +9,21 @@ import type { Phase } from '../engine/system.ts';
 import type { ClientOperation, MemberView } from '../plan/observer.ts';
 import { everySetting, longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from '../properties/ledger.ts';
-import { votersEver } from '../properties/quorum.ts';
+import { allVoters } from '../properties/quorum.ts';
 import { type RuleDefinition, seconds } from '../properties/rule.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Part, Text } from '../violations/text.ts';
 import { join, msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import { type CoreWorld, Excuse, pickCore } from './liveness-core.ts';
-import { bearableForAll, type Calm } from './timing.ts';
+import { type CoreWorld, LivenessImpossible, pickCore } from './liveness-core.ts';
+import { healedLimitsForAll, type HealedLimits } from './timing.ts';
 
 /** The operations of the engine for the liveness phase, except for running events. */
 export interface LivenessHost extends CoreWorld {
   /** Ends the safety phase. No planned fault is injected or healed any more, and scheduled actions of faults and operators are dropped. Clients finish their open operations and start no new ones. Members and links keep their state: down, paused, slow or blocked. */
   freezeFaults(): void;
   /** Heals the core for good. Its links, also those to clients, lose and reorder nothing, and have a latency in [latency / 2, latency]. Its members are not slow, their clocks stay within `drift`, and their turns and disk operations take at most `latency`. Existing damage to data remains. Returns the time by which all messages in transit have arrived. */
-  healCore(core: readonly MemberId[], calm: Calm): Micros;
+  healCore(core: readonly MemberId[], limits: HealedLimits): Micros;
   /** Starts a write by a separate client, which knows all members, reaches only the core, and tries `first` first. The client never gives up, so `outcome` stays 'open' until it knows the result. */
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
   /**
@@ -99,8 +99,7 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
   {
     id: 'L6',
     name: 'No livelock because of a one-way connection',
-    definition:
-      'A member that can only send or only receive does not prevent L1 to L7.',
+    definition: 'A member that can only send or only receive does not prevent L1 to L7.',
     antecedent:
       'liveness phases with a running member outside the core that is connected in one direction only',
     catches: ['M34'],
@@ -143,7 +142,8 @@ export function* livenessPhase(world: LivenessHost, ledger: Ledger): Phase<Liven
   try {
     return yield* new LivenessPhase(world, ledger).run();
   } catch (thrown) {
-    if (thrown instanceof Excuse) return { outcome: 'inconclusive', reason: thrown.message };
+    if (thrown instanceof LivenessImpossible)
+      return { outcome: 'inconclusive', reason: thrown.message };
     throw thrown;
   }
 }
@@ -171,8 +171,9 @@ class LivenessPhase {
     world.freezeFaults();
     this.#core = pickCore(world, this.#ledger);
     this.#failOthers();
-    this.#lateUntil = world.healCore(this.#core, this.#calm());
+    this.#lateUntil = world.healCore(this.#core, this.#limits());
     for (const id of this.#core) this.#checks.L7 = (this.#checks.L7 ?? 0) + world.unanswered(id);
+
     const bound = this.#bound();
     const within = `${Math.ceil(bound / this.#timeout)} election timeouts`;
     yield* this.#demand(
@@ -181,6 +182,7 @@ class LivenessPhase {
       () => this.#leader() !== null,
       () => `has no leader after ${within}`,
     );
+
     const fresh = world.submitFresh(this.#core, world.draw.pick('first asked', this.#core));
     const acknowledged = () => fresh.outcome === 'ok';
     yield* this.#demand(
@@ -198,15 +200,15 @@ class LivenessPhase {
     return { outcome: 'live', core: this.#core, bound: Math.ceil(bound / this.#timeout), checks };
   }
 
-  #calm(): Calm {
-    const calm = bearableForAll(everySetting(this.#world.plan));
-    if (calm === null) {
-      throw new Excuse(
+  #limits(): HealedLimits {
+    const limits = healedLimitsForAll(everySetting(this.#world.plan));
+    if (limits === null) {
+      throw new LivenessImpossible(
         'the shortest election timeout is only one millisecond above the heartbeat, which is the resolution of the clocks: no leader can stay',
       );
     }
-    this.#latency = calm.latency;
-    return calm;
+    this.#latency = limits.latency;
+    return limits;
   }
 
   /** Whether members that cannot win an election are prevented from deposing leaders. */
@@ -248,6 +250,7 @@ class LivenessPhase {
       bytes = Math.max(bytes, view.raft?.snapshot?.size ?? 0);
       if (configurations.latest?.configuration.outgoing != null) this.#checks.L4 = 1;
     }
+
     if (behind > 0) this.#checks.L5 = 1;
     const messages = 2 * behind + 2 * Math.ceil(bytes / Math.max(1, snapshotChunkBytes)) + 20;
     return ELECTIONS * this.#timeout + 40 * heartbeatInterval * 1000 + messages * 8 * this.#latency;
@@ -278,6 +281,7 @@ class LivenessPhase {
     const keys = draw.shuffle('keys', this.#world.writtenKeys()).slice(0, SAMPLE);
     const left = this.#world.readBack(this.#core, draw.pick('first read', this.#core), keys);
     this.#checks.L7 = (this.#checks.L7 ?? 0) + keys.length;
+
     const within = bound + keys.length * 8 * this.#latency;
     const span = `${Math.ceil(within / this.#timeout)} election timeouts`;
     yield* this.#demand(
@@ -308,7 +312,7 @@ class LivenessPhase {
       if (raft === null) return false;
       return raft.configuration.outgoing === null && raft.commitIndex >= raft.configurationIndex;
     };
-    yield* this.#insist(
+    yield* this.#retry(
       'L4',
       () => this.#leaves(bound, left),
       () => `is still in a joint configuration after ${within}`,
@@ -324,6 +328,7 @@ class LivenessPhase {
       if (raft === null || raft.configurationIndex === asked) return false;
       return raft.configuration.outgoing !== null && !raft.configuration.autoLeave;
     };
+
     while (yield* this.#runUntil(() => left() || isNewlyExplicit(), bound)) {
       if (left()) return true;
       asked = this.#leader()?.raft?.configurationIndex ?? 0;
@@ -340,6 +345,7 @@ class LivenessPhase {
       const all = [this.#world.member(raft.id), ...this.#followers(raft)];
       return all.filter((view) => isBehind(view, target, raft));
     };
+
     const caughtUp = () => this.#leader() !== null && behind().length === 0;
     yield* this.#demand('L5', bound, caughtUp, () => {
       const members = behind().map(
@@ -372,7 +378,7 @@ class LivenessPhase {
       const isEarly = this.#world.now <= this.#lateUntil;
       if (!(yield* this.#runUntil(lost, TENURE * this.#timeout))) return true;
       if (isEarly && this.#world.now <= this.#lateUntil + this.#timeout) continue;
-      const isVoter = votersEver(raft.configuration).includes(raft.id);
+      const isVoter = allVoters(raft.configuration).includes(raft.id);
       former = isVoter ? priority : -Infinity;
     }
     return false;
@@ -383,22 +389,22 @@ class LivenessPhase {
   }
 
   #demand(rule: string, bound: Micros, isMet: () => boolean, failing: () => Part): Phase<void> {
-    return this.#insist(rule, () => this.#runUntil(isMet, bound), failing);
+    return this.#retry(rule, () => this.#runUntil(isMet, bound), failing);
   }
 
   /**
    * Checks a demand while the world runs. If it fails, finds out whether an outsider that can only
    * receive or send is the cause.
    */
-  *#insist(rule: string, demanded: () => Phase<boolean>, failing: () => Part): Phase<void> {
+  *#retry(rule: string, demanded: () => Phase<boolean>, failing: () => Part): Phase<void> {
     if (yield* this.#holds(demanded)) return;
-    const sentence = failing();
+    const message = failing();
     const before = this.#oneWay;
     if (before.length > 0) {
       this.#cut(before);
-      if (yield* demanded()) throw this.#livelock(before, sentence);
+      if (yield* demanded()) throw this.#livelock(before, message);
     }
-    throw this.#violation(rule, sentence);
+    throw this.#violation(rule, message);
   }
 
   /**

@@ -25,7 +25,7 @@ export class MemberProgressRules {
     this.#failedAt = appliedIndex;
   }
 
-  judge(replica: Replica, open: ReadonlyMap<number, Submission | Order>): void {
+  check(replica: Replica, open: ReadonlyMap<number, Submission | Order>): void {
     const { rows, diskFaults } = this.#member;
     if (rows?.isBusy || (rows !== null && diskFaults === 'hindered')) return;
     if (open.size > 0) this.#checkWaiting(replica, open.values());
@@ -47,6 +47,7 @@ export class MemberProgressRules {
     const { everyEntries } = this.#plan.snapshot;
     const id = raft.snapshot?.id ?? '';
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
+
     // A snapshot of a state on disk holds the rows that were saved last, so its index may lag.
     const takenAt = member.rows?.isUsed ? this.#base.applied : 0;
     const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
@@ -57,6 +58,7 @@ export class MemberProgressRules {
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;
     if (!isDue || waits || member.store!.isWritingSnapshot) return;
+
     throw violated(
       'S22.snapshot-due',
       msg`${member} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,

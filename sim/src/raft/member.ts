@@ -28,7 +28,7 @@ import {
   type Tracer,
   type Transport,
 } from 'seedraft/replica';
-import { Reception, type Submission } from '../clients/connection.ts';
+import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk, DiskHost } from '../disk/disk.ts';
 import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
@@ -42,12 +42,12 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import { DiskFaults } from './disk-faults.ts';
-import { tryGreeting } from './greeting.ts';
+import { checkHandshakeFrames } from './greeting.ts';
 import { Limits } from './limits.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { throughOldWire, type Versions } from './versions.ts';
-import type { WatchedRows } from './watched-rows.ts';
-import type { WatchedStore } from './watched-store.ts';
+import type { CheckedRows } from './watched-rows.ts';
+import type { CheckedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -79,15 +79,15 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   incarnation = '';
   disk: Disk | null = null;
   /** The disk as the replica uses it. */
-  store: WatchedStore | null = null;
-  rows: WatchedRows | null = null;
+  store: CheckedStore | null = null;
+  rows: CheckedRows | null = null;
   replica: Replica | null = null;
   machine: StateMachine | null = null;
   /** True if the member is lost for good, because its disk is lost or it ran with an empty one. */
   gone = false;
   /** True if it runs under an old id with an empty disk. */
   hasAmnesia = false;
-  readonly faultsOfDisk = new DiskFaults();
+  readonly diskFaultState = new DiskFaults();
   metDamage = false;
   /** After a rollback of the disk: the last index that the member had acknowledged. */
   forgotten = 0;
@@ -108,9 +108,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #own = 0;
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
-  #chores: MemberProgressRules | null = null;
+  #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
-  readonly #reception = new Reception(this, (submitted) =>
+  readonly #connections = new MemberConnections(this, (submitted) =>
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
   );
   readonly #streams = new Map<string, Stream>();
@@ -122,7 +122,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   }
 
   get diskFaults(): MemberView['diskFaults'] {
-    return this.faultsOfDisk.current;
+    return this.diskFaultState.current;
   }
   get rowStep(): RowStep | null {
     return this.disk?.rowStep ?? null;
@@ -157,13 +157,13 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   started(replica: Replica, machine: StateMachine, recovered: RecoveredMember): void {
     this.replica = replica;
     this.machine = machine;
-    this.#chores = new MemberProgressRules(this, this.#world.plan);
+    this.#progressRules = new MemberProgressRules(this, this.#world.plan);
     this.#limits = new Limits(this, this.#world.plan);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
     this.versions?.connect(this);
-    if (this.#world.plan.bytes) tryGreeting(this.id, this.incarnation, this.boots);
+    if (this.#world.plan.bytes) checkHandshakeFrames(this.id, this.incarnation, this.boots);
   }
 
   override stopped(): void {
@@ -171,11 +171,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.replica = null;
     this.machine = null;
     this.#requests.clear();
-    this.#reception.close();
+    this.#connections.close();
   }
 
   /** Returns the longest promise of earlier boots that has not expired. A real node keeps it in a file. */
-  recall(raft: RaftConfig): number {
+  earlierPromise(raft: RaftConfig): number {
     const now = this.clock();
     const isOver = now - this.#bootedAt >= this.#promised;
     const earlier = isOver ? this.#own : Math.max(this.#promised, this.#own);
@@ -201,14 +201,14 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       const message = flight.message as MemberMessage;
       const { incarnation } = flight;
       world.network.recycle(flight);
-      replica.receive(at, incarnation, this.#asSpoken(message));
+      replica.receive(at, incarnation, this.#inOwnVersion(message));
     } else if (kind === EventKind.Tick) {
       replica.tick(at);
-      this.#chores!.judge(replica, this.#requests);
+      this.#progressRules!.check(replica, this.#requests);
     } else if (kind === EventKind.Persisted) {
       this.store!.persisted(ordinal);
       replica.persisted(at, ordinal);
-      this.faultsOfDisk.written('log');
+      this.diskFaultState.written('log');
     } else {
       this.#takeRare(replica, at, kind, ordinal, item);
     }
@@ -222,6 +222,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       const opened = this.#open(this.#askedBy(kind, item));
       if (opened !== null) asked.push(opened);
     }
+
     if (asked.length === 0) return;
     const requests = asked.map(({ request }) => request);
     for (const observer of world.observers.requests) observer.onRequests(this, requests);
@@ -232,7 +233,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #takeRare(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
     switch (kind) {
       case EventKind.PersistFailed:
-        this.faultsOfDisk.failed(item as string, 'log');
+        this.diskFaultState.failed(item as string, 'log');
         replica.persistFailed(at, ordinal, item as string);
         return;
       case EventKind.SnapshotWritten:
@@ -250,9 +251,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       }
       case EventKind.SnapshotFailed: {
         const { id, code } = item as { id: string; code: string };
-        this.faultsOfDisk.failed(code);
+        this.diskFaultState.failed(code);
         this.store!.failed(id);
-        this.#chores!.snapshotFailed(replica);
+        this.#progressRules!.snapshotFailed(replica);
         replica.snapshotFailed(at, id, code);
         return;
       }
@@ -268,18 +269,18 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       case EventKind.RowsWritten:
         this.rows!.answered(ordinal);
         replica.rowsWritten(at, ordinal);
-        this.faultsOfDisk.written('rows');
+        this.diskFaultState.written('rows');
         return;
       case EventKind.RowsFailed:
         this.rows!.answered(ordinal);
-        this.faultsOfDisk.failed(item as string, 'rows');
+        this.diskFaultState.failed(item as string, 'rows');
         replica.rowsFailed(at, ordinal, item as string);
         return;
       case EventKind.BootstrapWritten:
         replica.bootstrapWritten(at);
         return;
       case EventKind.BootstrapFailed:
-        this.faultsOfDisk.failed(item as string);
+        this.diskFaultState.failed(item as string);
         replica.bootstrapFailed(at, item as string);
         return;
       case EventKind.ClientRequest:
@@ -309,7 +310,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   /** Registers a request for the replica. Returns null if the member answered it without the replica. */
   #open(asked: Submission | Order): ClientsRequest | null {
-    if ('client' in asked && this.#reception.takes(asked)) return null;
+    if ('client' in asked && this.#connections.tryHandle(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
@@ -330,11 +331,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       throw violated('S22.output', msg`${this} sends ${message.type} to nobody`);
     }
     this.#world.hosting += 1;
-    this.#world.network.sendPeer(this.id, this.incarnation, this.#asSpoken(message));
+    this.#world.network.sendPeer(this.id, this.incarnation, this.#inOwnVersion(message));
     this.#world.hosting -= 1;
   }
 
-  #asSpoken(message: MemberMessage): MemberMessage {
+  #inOwnVersion(message: MemberMessage): MemberMessage {
     return this.level < HIGHEST_LEVEL ? throughOldWire(message) : message;
   }
 
@@ -343,6 +344,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if (asked === undefined) {
       throw violated('S22.output', msg`${this} answers request ${requestId}, which is not open`);
     }
+
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#world.hosting += 1;
     this.#requests.delete(requestId);
@@ -356,7 +358,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onStep(message: Message, effects: Effects): void {
     this.#world.hosting += 1;
-    this.#reception.tellNews();
+    this.#connections.broadcastChanges();
     if (this.rows !== null && effects.messages.some(isSnapshot)) this.rows.wanted('follower');
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     this.versions?.noteProposals(message, this.raft!.configuration);

@@ -19,13 +19,13 @@ import type { LivenessHost } from './liveness.ts';
 import type { SimMember } from './member.ts';
 import { OldCopies } from './old-copies.ts';
 import { Operators } from './operators.ts';
-import type { Calm } from './timing.ts';
+import type { HealedLimits } from './timing.ts';
 import type { World } from './world.ts';
 
 /** Delay until a member that stopped by itself is restarted. */
-const SUPERVISION: Micros = 1_000_000;
+const RESTART_DELAY: Micros = 1_000_000;
 /** Delay until an operator notices a member that returned without data, or damaged. */
-const NOTICE: Micros = 500_000;
+const OPERATOR_DELAY: Micros = 500_000;
 
 export class Nemesis extends Injector<SimMember> implements LivenessHost {
   readonly draw: Draw;
@@ -99,7 +99,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     if (member.gone || member.replica !== null) return;
     if (!this.#world.roster.boot(member)) {
       this.lose(member);
-      this.#operators.rejoin(id, NOTICE);
+      this.#operators.rejoin(id, OPERATOR_DELAY);
     } else if (hasVersions(this.#world.plan)) this.#operators.raiseLevel();
   }
 
@@ -116,8 +116,9 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     if (member.gone || member.hasAmnesia) return;
     world.roster.forget(member);
     world.roster.boot(member);
+
     // Eventually an operator reads the logs, stops the member, and replaces it correctly.
-    world.defer(NOTICE + SUPERVISION, EventKind.Later, id, () => {
+    world.defer(OPERATOR_DELAY + RESTART_DELAY, EventKind.Later, id, () => {
       world.roster.crash(member, 'dropped');
       member.gone = true;
       member.disk = null;
@@ -136,7 +137,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   #supervise(member: SimMember): void {
     if (member.hasAmnesia || (this.#frozen && !this.#core.includes(member.id))) return;
-    this.#world.defer(SUPERVISION, EventKind.Later, member.id, () => {
+    this.#world.defer(RESTART_DELAY, EventKind.Later, member.id, () => {
       if (member.status === 'down') this.restart(member.id);
     });
   }
@@ -154,7 +155,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   // --- disk
 
   disk(id: MemberId, fault: DiskFault): boolean {
-    return this.#world.roster.spoil(this.#world.member(id), fault);
+    return this.#world.roster.injectDiskFault(this.#world.member(id), fault);
   }
   setBack(id: MemberId, age: Micros): boolean {
     return this.#oldCopies.setBack(this.#world.member(id), age);
@@ -203,19 +204,20 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
       this.lose(member);
       return false;
     }
+
     member.pauses = 0;
     member.resume();
     return true;
   }
 
   *messagesUnderWay(): Generator<MemberMessage> {
-    for (const { message } of this.#world.network.underWay()) yield message as MemberMessage;
+    for (const { message } of this.#world.network.inTransit()) yield message as MemberMessage;
     for (const member of this.#world.members) {
       for (const { message } of member.waitingMessages()) yield message as MemberMessage;
     }
   }
 
-  healCore(core: readonly MemberId[], { latency, drift }: Calm): Micros {
+  healCore(core: readonly MemberId[], { latency, drift }: HealedLimits): Micros {
     this.#core = core;
     for (const observer of this.#world.observers.liveness) observer.onLiveness(core);
     this.#world.network.heal([...core, 0], latency);
@@ -228,7 +230,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
       member.rearm();
       member.resume();
       member.disk?.heal?.(latency);
-      this.#world.hastenDisk(member, latency);
+      this.#world.speedUpDisk(member, latency);
     }
     return this.#world.network.lastArrival;
   }

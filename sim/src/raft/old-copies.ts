@@ -58,40 +58,45 @@ export class OldCopies {
     const reconnect = (): void => {
       for (const undo of links.values()) undo();
     };
+
     let memory: Memory | null = null;
     const isDue = (): boolean => {
       if (member.status !== 'down') return true;
       memory = this.#isQuiet(member.id) ? this.#memoryOf(member.id, term) : null;
       return memory !== null && memory.until > copied;
     };
+
     const start = (): void => {
       if (memory === null || member.status !== 'down') {
         reconnect();
         this.#faults.restart(member.id);
         return;
       }
+
       this.#world.roster.setBack(member, copy, memory.until);
       links.get(memory.leader)!();
       this.#faults.restart(member.id);
       this.#faults.report('old-copy', msg`${member} is set back to an old copy of its disk`, [
         'old-copy',
       ]);
-      this.#awaitWord(member, memory, reconnect);
+      this.#awaitLeader(member, memory, reconnect);
     };
     this.#faults.when(isDue, TIMEOUT, start, start);
   }
 
-  #awaitWord(member: SimMember, { leader, term, until }: Memory, reconnect: () => void): void {
+  #awaitLeader(member: SimMember, { leader, term, until }: Memory, reconnect: () => void): void {
     this.#unaware.add(member);
     const isAware = (): boolean => {
       const { raft, disk } = member;
       if (raft === null || disk === null || disk.pending) return false;
       return raft.repairUntil >= until || raft.durableIndex >= until;
     };
+
     const isForgotten = (): boolean => {
       const { raft } = this.#world.member(leader);
       return raft?.role !== 'leader' || raft.currentTerm !== term || member.gone;
     };
+
     const end = (): void => {
       this.#unaware.delete(member);
       if (!isAware()) this.#faults.wipe(member.id, REJOIN);

@@ -6,8 +6,8 @@
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
 import type { Capture, ClientReply, ClientRequest } from 'seedraft/replica';
-import { checkCareless } from '../clients/careless.ts';
-import { passedRequest } from '../clients/passage.ts';
+import { checkMalformedReply } from '../clients/careless.ts';
+import { requestThroughCodec } from '../clients/passage.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
 import { EventKind } from '../time/choices.ts';
@@ -23,10 +23,10 @@ const RETRY: Micros = 100_000;
 const NO_ANSWER: Micros = 1_000_000;
 const TIMEOUT: Micros = 5_000_000;
 /** Interval at which an operator checks the new member until it has replaced the lost one. */
-const LOOK_AFTER: Micros = 12_000_000;
+const REJOIN_CHECK_INTERVAL: Micros = 12_000_000;
 
 /** Permanent refusals; after all others the request is repeated. */
-const DEFINITE: ReadonlySet<string> = new Set<RefusalCode | string>([
+const PERMANENT_REFUSALS: ReadonlySet<string> = new Set<RefusalCode | string>([
   'INVALID_CHANGE',
   'NOT_JOINT',
   'UNKNOWN_MEMBER',
@@ -52,10 +52,10 @@ export class Operators {
 
   /** Requests a change, and checks before each attempt that it is still safe. Disks may have been lost meanwhile, or another change may have removed voters that this one relied on. The atlas knows only the configurations in force. */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void {
-    const isWise = () => keepsQuorum(this.#faults, changes);
+    const isSafe = () => keepsQuorum(this.#faults, changes);
     const request: ClientRequest = { type: 'ChangeMembership', changes, mode };
     // An explicitly requested change is made even if it is unsafe from the beginning.
-    this.#insist(request, this.#world.now + TIMEOUT, isWise() ? isWise : () => true);
+    this.#retry(request, this.#world.now + TIMEOUT, isSafe() ? isSafe : () => true);
   }
 
   /** Sends a request to one member, once. */
@@ -64,7 +64,7 @@ export class Operators {
   }
 
   askMalformed(member: SimMember, request: ClientRequest): void {
-    this.#enter(member, { request, answer: (reply) => checkCareless({ request }, reply) });
+    this.#enter(member, { request, answer: (reply) => checkMalformedReply({ request }, reply) });
   }
 
   /** Copies the state of this member. */
@@ -98,7 +98,7 @@ export class Operators {
   /** Adds a new member in place of a lost one, and repeats the steps until it has replaced it. */
   rejoin(lost: MemberId, after: Micros): void {
     let successor: SimMember | null = null;
-    const look = (): void => {
+    const check = (): void => {
       const role = this.#roleOf(lost);
       if (role === null) return;
       const joining: SimMember =
@@ -106,9 +106,9 @@ export class Operators {
       successor = joining;
       if (role === 'voter') replaceMember(this.#faults, lost, joining);
       else this.#replaceLearner(lost, joining);
-      this.#world.defer(LOOK_AFTER, EventKind.Later, lost, look);
+      this.#world.defer(REJOIN_CHECK_INTERVAL, EventKind.Later, lost, check);
     };
-    this.#world.defer(after, EventKind.Later, lost, look);
+    this.#world.defer(after, EventKind.Later, lost, check);
   }
 
   #replaceLearner(lost: MemberId, joining: SimMember): void {
@@ -124,29 +124,32 @@ export class Operators {
     return null;
   }
 
-  #insist(request: ClientRequest, until: Micros, isWise: () => boolean): void {
+  #retry(request: ClientRequest, until: Micros, isSafe: () => boolean): void {
     const world = this.#world;
     const again = (): void => {
       if (world.now + RETRY > until) world.note('operator:gave up');
-      else world.defer(RETRY, EventKind.Operator, 0, () => this.#insist(request, until, isWise));
+      else world.defer(RETRY, EventKind.Operator, 0, () => this.#retry(request, until, isSafe));
     };
+
     const leader = this.#faults.leader();
     if (leader === null) {
       again();
       return;
     }
-    if (!isWise()) {
+    if (!isSafe()) {
       world.note('operator:thought better of it');
       return;
     }
+
     let answered = false;
     this.#order(world.member(leader.id), request, (reply) => {
       if (answered) return;
       answered = true;
       this.#count(request, reply);
       if (reply.type === 'Unknown') again();
-      else if (reply.type === 'Refused' && !DEFINITE.has(reply.code)) again();
+      else if (reply.type === 'Refused' && !PERMANENT_REFUSALS.has(reply.code)) again();
     });
+
     // The leader may crash before it answers.
     world.defer(NO_ANSWER, EventKind.Later, 0, () => {
       if (answered) return;
@@ -159,8 +162,8 @@ export class Operators {
   #order(member: SimMember, request: Order['request'], answer: (reply: ClientReply) => void): void {
     if (member.replica === null) return;
     const isOnWire = this.#world.plan.bytes && ON_WIRE.has(request.type);
-    const heard = isOnWire ? passedRequest(request as ClientRequest) : request;
-    this.#enter(member, { request: heard, answer });
+    const decoded = isOnWire ? requestThroughCodec(request as ClientRequest) : request;
+    this.#enter(member, { request: decoded, answer });
   }
 
   #enter(member: SimMember, order: Order): void {

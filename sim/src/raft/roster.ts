@@ -22,12 +22,12 @@ import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import { Versions } from './versions.ts';
-import { WatchedRows } from './watched-rows.ts';
-import { WatchedStore } from './watched-store.ts';
+import { CheckedRows } from './watched-rows.ts';
+import { CheckedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
 /** Adds the lease promises of earlier boots to a recovered state. */
-function recalling(recovered: RecoveredMember, promised: number): RecoveredMember {
+function withPromise(recovered: RecoveredMember, promised: number): RecoveredMember {
   return { ...recovered, core: { ...recovered.core, promised } };
 }
 
@@ -61,7 +61,7 @@ const DAMAGING: ReadonlySet<DiskFault['kind']> = new Set([
 
 /** The roster's interface to its world. */
 export type RosterWorld = MemberWorld &
-  Pick<World, 'note' | 'plan' | 'tell'> & {
+  Pick<World, 'note' | 'plan' | 'reportFault'> & {
     readonly network: Pick<Network, 'addMember'>;
     readonly atlas: Pick<World['atlas'], 'impair' | 'impaired' | 'permits' | 'recovered'>;
   };
@@ -168,7 +168,7 @@ export class Roster {
   }
 
   /** Injects a disk fault. Returns false if there was nothing that it could affect, or if recovery would become impossible. */
-  spoil(member: SimMember, fault: DiskFault): boolean {
+  injectDiskFault(member: SimMember, fault: DiskFault): boolean {
     const { atlas, observers } = this.#world;
     if (member.disk === null || member.hasAmnesia) return false;
     const damaging = DAMAGING.has(fault.kind);
@@ -176,7 +176,7 @@ export class Roster {
     if (!member.disk.inject(fault)) return false;
     if (damaging) {
       atlas.impair(member.id);
-      member.faultsOfDisk.damaged();
+      member.diskFaultState.damaged();
     }
     for (const observer of observers.diskFault) observer.onDiskFault(member, fault);
     return true;
@@ -198,31 +198,39 @@ export class Roster {
     this.#world.executed(EventKind.Boot, member.id, 0, member.boots);
     this.#world.acting = member;
     member.metDamage = member.disk.tainted;
+
     const recovery = member.disk.recover();
     if (recovery.outcome !== 'intact') this.#assertDamaged(member, recovery.sentence);
     if (recovery.outcome === 'damaged') {
       this.#world.acting = null;
       this.#world.note('recovery:damaged');
-      this.#world.tell('recovery', msg`${member} finds its disk damaged: ${recovery.sentence}`);
+      this.#world.reportFault(
+        'recovery',
+        msg`${member} finds its disk damaged: ${recovery.sentence}`,
+      );
       return false;
     }
+
     if (recovery.outcome === 'repairable') {
       this.#world.note('recovery:repairable');
-      this.#world.tell('recovery', msg`${member} must repair its log: ${recovery.sentence}`);
+      this.#world.reportFault('recovery', msg`${member} must repair its log: ${recovery.sentence}`);
     }
-    member.faultsOfDisk.recovered();
-    if (member.disk.willFailRead) member.faultsOfDisk.damaged();
+
+    member.diskFaultState.recovered();
+    if (member.disk.willFailRead) member.diskFaultState.damaged();
     const machine = this.createMachine();
     const rows = member.disk.openRows?.();
     const isUsed = !!rows && this.#isOnDisk(member);
-    member.rows = rows ? new WatchedRows(rows, member.name, isUsed) : null;
+    member.rows = rows ? new CheckedRows(rows, member.name, isUsed) : null;
+
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
     member.level = member.isUpgraded ? HIGHEST_LEVEL : level;
-    const recovered = recalling(recovery.member, member.recall(raft));
+    const recovered = withPromise(recovery.member, member.earlierPromise(raft));
     member.boots += 1;
     member.settings = raft;
     member.startedAt = this.#world.now;
-    member.store = new WatchedStore(member.disk, member, this.#world.plan);
+    member.store = new CheckedStore(member.disk, member, this.#world.plan);
+
     const replica = new Replica({
       id: member.id,
       raft,
@@ -264,15 +272,15 @@ export class Roster {
    * Whether a member may stop itself for this reason: its disk failed, or the cluster uses features
    * that its version lacks. In the second case it is restarted with the new version.
    */
-  excuses(member: SimMember, thrown: unknown): thrown is MemberStopped {
+  mayStop(member: SimMember, thrown: unknown): thrown is MemberStopped {
     if (!(thrown instanceof MemberStopped)) return false;
-    if (!this.#versions?.isOutdated(member, thrown)) return member.faultsOfDisk.excusesStop;
+    if (!this.#versions?.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;
     return true;
   }
 
   /** Handles a member that stopped by itself, perhaps during its boot. Its host keeps running, so no written data is lost. */
-  fell(member: SimMember): void {
+  stoppedItself(member: SimMember): void {
     if (member.replica === null) this.#halt(member, 'kept');
     else this.crash(member, 'kept');
   }
@@ -284,11 +292,11 @@ export class Roster {
   }
 
   /** Checks that reported damage is real. An incomplete last write, or a disk that was repaired, is no reason to give up a member. */
-  #assertDamaged(member: SimMember, sentence: string): void {
+  #assertDamaged(member: SimMember, message: string): void {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(
       'S11',
-      msg`${member} declares its disk damaged, and nothing was done to it since it was whole: ${sentence}`,
+      msg`${member} declares its disk damaged, and nothing was done to it since it was whole: ${message}`,
     );
   }
 }

@@ -29,7 +29,7 @@ export class RaftSystem implements System {
   readonly #own: OwnSystem | null;
   readonly #nemesis: Nemesis;
   readonly #rulebook: Rulebook;
-  #judged = 0;
+  #checked = 0;
   /** Counts of the checks after everything was healed. */
   #live: Readonly<Record<string, number>> = {};
 
@@ -47,15 +47,16 @@ export class RaftSystem implements System {
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
+
     const range = rangeOf(record?.trace);
     this.trace = range && new Trace(this.world, range);
     this.world.network.trace = this.trace;
     this.world.clients = this.clients;
   }
 
-  start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
-    this.world.start([this.clients, ...trace, ...witnesses, this.#rulebook, ...observers]);
+    this.world.start([this.clients, ...trace, ...earlyObservers, this.#rulebook, ...observers]);
     this.#nemesis.schedule();
     this.clients.start();
   }
@@ -83,12 +84,12 @@ export class RaftSystem implements System {
     usersOwn('settled', () => own.settled?.(machineBehind(machine!)));
   }
 
-  judge(): RunOutcome {
+  checkHistory(): RunOutcome {
     this.clients.checkWatches(this.#rulebook.ledger.changes);
     const { check } = this.#subject;
     if (check === null) return PASS;
     const history = this.clients.history();
-    this.#judged = history.length;
+    this.#checked = history.length;
     const verdict = check(history, this.world.plan.blackBox);
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
@@ -97,7 +98,7 @@ export class RaftSystem implements System {
     return outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
   }
 
-  bears(): boolean {
+  supports(): boolean {
     return true;
   }
 
@@ -109,7 +110,7 @@ export class RaftSystem implements System {
     });
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
-      rules: { ...this.#rulebook.checks(), ...this.#live, LIN: this.#judged },
+      rules: { ...this.#rulebook.checks(), ...this.#live, LIN: this.#checked },
       messages,
       sometimes: this.#rulebook.sometimes(),
     };

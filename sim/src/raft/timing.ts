@@ -4,7 +4,7 @@ import type { RaftConfig } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
 
 /** The limits for the environment of a healed core. */
-export interface Calm {
+export interface HealedLimits {
   /** Maximum duration of a message, a turn, or a disk operation. */
   readonly latency: Micros;
   /** Maximum rate error of a clock, in parts per million. */
@@ -20,14 +20,14 @@ const READING: Micros = 1_000;
 const LATENCIES = 4;
 
 /** Returns the limits under which a leader can last, or null if the timeouts leave no slack. Half of the slack is for clocks, within the drift that leases assume. The other half is for the network, within a tenth of the shortest election timeout and a twentieth of the timeout range, since otherwise candidates would collide. */
-export function bearable(raft: RaftConfig): Calm | null {
+export function healedLimits(raft: RaftConfig): HealedLimits | null {
   const { clockDriftBound, electionTimeoutMin, electionTimeoutMax, heartbeatInterval } = raft;
-  const room = (electionTimeoutMin - heartbeatInterval) * 1_000 - READING;
-  if (room <= 0) return null;
+  const slack = (electionTimeoutMin - heartbeatInterval) * 1_000 - READING;
+  if (slack <= 0) return null;
   // One clock is slow and the other fast: the heartbeat interval grows and the timeout shrinks.
-  const apart = room / 2 / ((heartbeatInterval + electionTimeoutMin) * 1_000);
+  const apart = slack / 2 / ((heartbeatInterval + electionTimeoutMin) * 1_000);
   const spread = Math.floor(((electionTimeoutMax - electionTimeoutMin) * 1_000) / 20);
-  const late = Math.floor(room / 2 / LATENCIES);
+  const late = Math.floor(slack / 2 / LATENCIES);
   return {
     drift: Math.floor(Math.min(clockDriftBound, apart) * 1_000_000),
     latency: Math.max(20, Math.min(electionTimeoutMin * 100, spread, late)),
@@ -35,11 +35,11 @@ export function bearable(raft: RaftConfig): Calm | null {
 }
 
 /** Returns limits that suit members with any of these settings. */
-export function bearableForAll(settings: readonly RaftConfig[]): Calm | null {
-  const calms = settings.map(bearable).filter((calm) => calm !== null);
-  if (calms.length < settings.length) return null;
+export function healedLimitsForAll(settings: readonly RaftConfig[]): HealedLimits | null {
+  const allLimits = settings.map(healedLimits).filter((limits) => limits !== null);
+  if (allLimits.length < settings.length) return null;
   return {
-    drift: Math.min(...calms.map(({ drift }) => drift)),
-    latency: Math.min(...calms.map(({ latency }) => latency)),
+    drift: Math.min(...allLimits.map(({ drift }) => drift)),
+    latency: Math.min(...allLimits.map(({ latency }) => latency)),
   };
 }

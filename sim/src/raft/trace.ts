@@ -38,63 +38,63 @@ export class Trace implements Observer, NetworkTrace {
     return events > this.#range.from && events <= this.#range.to;
   }
 
-  #say(text: string): void {
+  #log(text: string): void {
     this.lines.push(`#${this.#world.choices.events - 1} t=${seconds(this.#world.now)} ${text}`);
   }
 
   onBoot(member: MemberView, { core, incarnation }: RecoveredMember): void {
     if (!this.#on) return;
-    this.#say(`${formatBoot(member.name, core)} incarnation=${incarnation.slice(0, 8)}`);
+    this.#log(`${formatBoot(member.name, core)} incarnation=${incarnation.slice(0, 8)}`);
   }
   onCrash(member: MemberView): void {
-    if (this.#on) this.#say(`${member.name} is down`);
+    if (this.#on) this.#log(`${member.name} is down`);
   }
   onWipe(member: MemberView): void {
-    if (this.#on) this.#say(`${member.name} has lost its disk`);
+    if (this.#on) this.#log(`${member.name} has lost its disk`);
   }
 
   onStep(member: MemberView, message: Message, effects: Effects): void {
     if (!this.#on) return;
-    this.#say(`${formatInput(member.name, message)} at=${message.at}`);
+    this.#log(`${formatInput(member.name, message)} at=${message.at}`);
     for (const event of effects.events) {
       const line = formatEvent(member.name, event);
-      if (line !== null) this.#say(`  ${line}`);
+      if (line !== null) this.#log(`  ${line}`);
     }
-    if (effects.persist !== null) this.#say(`  ${formatPersist(member.name, effects.persist)}`);
+    if (effects.persist !== null) this.#log(`  ${formatPersist(member.name, effects.persist)}`);
     const { commits, replies } = effects;
-    if (commits.length > 0) this.#say(`  ${member.name} commits ${formatEntries(commits)}`);
-    for (const reply of replies) this.#say(`  ${member.name} ${formatReply(reply)}`);
+    if (commits.length > 0) this.#log(`  ${member.name} commits ${formatEntries(commits)}`);
+    for (const reply of replies) this.#log(`  ${member.name} ${formatReply(reply)}`);
   }
 
   onRequests(member: MemberView, requests: readonly ClientRequest[]): void {
     if (!this.#on || requests.length === 1) return;
-    this.#say(`${member.name} is asked as one: ${requests.map(({ type }) => type).join(', ')}`);
+    this.#log(`${member.name} is asked as one: ${requests.map(({ type }) => type).join(', ')}`);
   }
 
   onDurable(member: MemberView, seq: number): void {
-    if (this.#on) this.#say(`  ${member.name} seq=${seq} is durable`);
+    if (this.#on) this.#log(`  ${member.name} seq=${seq} is durable`);
   }
   onRestore(member: MemberView, snapshot: SnapshotMetadata): void {
-    if (this.#on) this.#say(`  ${member.name} restores ${formatSnapshot(snapshot)}`);
+    if (this.#on) this.#log(`  ${member.name} restores ${formatSnapshot(snapshot)}`);
   }
   onInvoke(operation: ClientOperation): void {
-    if (this.#on) this.#say(`${formatOperation(operation)} invoked`);
+    if (this.#on) this.#log(`${formatOperation(operation)} invoked`);
   }
   onComplete(operation: ClientOperation): void {
-    if (this.#on) this.#say(formatCompletion(operation));
+    if (this.#on) this.#log(formatCompletion(operation));
   }
-  onFault(fault: string, phase: 'inject' | 'heal', sentence: string): void {
-    if (this.#on) this.#say(`${phase} ${fault}: ${sentence}`);
+  onFault(fault: string, phase: 'inject' | 'heal', message: string): void {
+    if (this.#on) this.#log(`${phase} ${fault}: ${message}`);
   }
   onLiveness(core: readonly MemberId[]): void {
-    if (this.#on) this.#say(`liveness phase with ${core.map((id) => `n${id}`).join(', ')}`);
+    if (this.#on) this.#log(`liveness phase with ${core.map((id) => `n${id}`).join(', ')}`);
   }
 
   onSend(flight: Flight, arrival: Micros): void {
-    if (this.#on) this.#say(`  ${formatFlight(flight)} arrives t=${seconds(arrival)}`);
+    if (this.#on) this.#log(`  ${formatFlight(flight)} arrives t=${seconds(arrival)}`);
   }
   onLost(flight: Flight, loss: Loss): void {
-    if (this.#on) this.#say(`  ${formatFlight(flight)} is lost: ${loss}`);
+    if (this.#on) this.#log(`  ${formatFlight(flight)} is lost: ${loss}`);
   }
 }
 
@@ -228,8 +228,8 @@ export function formatOperation(operation: ClientOperation): string {
 
 export function formatCompletion(operation: ClientOperation): string {
   const output = operation.outcome === 'ok' ? ` = ${JSON.stringify(operation.output)}` : '';
-  const place = operation.index > 0 ? ` at ${operation.index}` : '';
-  return `${formatOperation(operation)} ${operation.outcome}${output}${place}`;
+  const position = operation.index > 0 ? ` at ${operation.index}` : '';
+  return `${formatOperation(operation)} ${operation.outcome}${output}${position}`;
 }
 
 function formatFlight(flight: Flight): string {

@@ -8,7 +8,7 @@ import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
-export class WatchedRows implements RowStore {
+export class CheckedRows implements RowStore {
   readonly #rows: RowStore;
   readonly #name: string;
   /** False if this boot moves the state from the rows into memory. */

@@ -10,20 +10,20 @@ import { BOUNDS } from '../violations/checks.ts';
 import type { Part } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import type { WatchedRows } from './watched-rows.ts';
+import type { CheckedRows } from './watched-rows.ts';
 
 /** An aborted transfer leaves one snapshot behind until the next one. */
-const LEFT = 1;
+const MAX_LEFT_BEHIND = 1;
 
 interface User {
   readonly name: string;
   /** A damaged disk may have lost the record of what it should delete. */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
-  readonly rows?: WatchedRows | null;
+  readonly rows?: CheckedRows | null;
   clock(): number;
 }
 
-export class WatchedStore implements Store {
+export class CheckedStore implements Store {
   readonly #store: Store;
   readonly #user: User;
   readonly #retained: number;
@@ -146,9 +146,10 @@ export class WatchedStore implements Store {
       this.#base = by;
       return;
     }
+
     const oldest = this.#replacedAt - this.#retained;
     const left = [...this.#used].filter(([id, at]) => id !== this.#base && at < oldest);
-    if (left.length > LEFT && this.#user.diskFaults !== 'damaged') {
+    if (left.length > MAX_LEFT_BEHIND && this.#user.diskFaults !== 'damaged') {
       throw this.#violation(
         'S22.old-snapshots',
         msg`keeps old snapshots: ${left.map(([id]) => id).join(', ')}`,

@@ -85,10 +85,10 @@ export class World extends Engine<SimMember> implements WorldView {
 
   /** Takes down a member that may stop itself. Any other error that it throws is a violation. */
   protected processFailed(member: SimMember, thrown: unknown): void {
-    if (!this.roster.excuses(member, thrown)) throw unhandledError(member.name, thrown);
+    if (!this.roster.mayStop(member, thrown)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
-    this.tell('stop', msg`${member} stops: ${thrown.message}`);
-    this.roster.fell(member);
+    this.reportFault('stop', msg`${member} stops: ${thrown.message}`);
+    this.roster.stoppedItself(member);
     this.onStopped(member);
   }
 

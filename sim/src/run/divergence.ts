@@ -48,6 +48,7 @@ export function firstDivergence(first: Runner, second: Runner): Divergence | nul
   const a = first({ record });
   const b = second({ record });
   if (a.hash === b.hash) return null;
+
   const block = firstDifferentBlock(a.checkpoints, b.checkpoints);
   const event = firstDifference(a.choices!, b.choices!);
   // In this block or before its end: members' states may differ some time before their messages do.
@@ -59,7 +60,7 @@ export function firstDivergence(first: Runner, second: Runner): Divergence | nul
   return {
     event: at,
     time: Math.min(choices[0][at]?.time ?? Infinity, choices[1][at]?.time ?? Infinity),
-    sentence: tell(at, choices, inside !== null),
+    sentence: describe(at, choices, inside !== null),
     traces: [first(stop).trace ?? [], second(stop).trace ?? []],
   };
 }
@@ -100,7 +101,7 @@ function firstDifferentDigest(
   return null;
 }
 
-function tell(event: number, [a, b]: readonly [Choice[], Choice[]], inside: boolean): string {
+function describe(event: number, [a, b]: readonly [Choice[], Choice[]], inside: boolean): string {
   const name = (choice: Choice | undefined): string => {
     if (choice === undefined) return 'nothing (the run is over)';
     const { kind, a: from, b: to, ordinal, time } = choice;

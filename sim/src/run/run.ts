@@ -89,8 +89,8 @@ export class Run {
 
   /** Like `next` without the traps, which cost more than an event. For systems whose code cannot reach the host's time and randomness. */
   step(): RunResult | null {
-    const ending = this.#attempt(() => this.#step());
-    return ending === null ? null : this.#conclude(ending);
+    const outcome = this.#attempt(() => this.#step());
+    return outcome === null ? null : this.#conclude(outcome);
   }
 
   #attempt<T extends RunOutcome | null>(action: () => T): T | RunOutcome {
@@ -114,14 +114,14 @@ export class Run {
 
   *#begin(system: System): Phase<RunOutcome> {
     const { world } = system;
-    const { stopAt, witnesses, observers } = this.#options;
-    system.start(witnesses?.(world) ?? [], observers?.(world) ?? []);
+    const { stopAt, witnesses, earlyObservers = witnesses, observers } = this.#options;
+    system.start(earlyObservers?.(world) ?? [], observers?.(world) ?? []);
     const isMet = stopAt === undefined ? null : () => world.choices.events >= stopAt;
     if (yield { until: this.#plan.duration, isMet }) return PASS;
     const healed = yield* system.heal();
     for (const observer of world.observers.end) observer.onEnd();
-    const judged = system.judge();
-    return judged === PASS ? healed : judged;
+    const checked = system.checkHistory();
+    return checked === PASS ? healed : checked;
   }
 
   #conclude(ran: RunOutcome): RunResult {
@@ -135,18 +135,19 @@ export class Run {
     return this.#result(system, expected(this.#plan, ran === PASS ? finished : ran));
   }
 
-  #result(system: System, ending: RunOutcome): RunResult {
+  #result(system: System, outcome: RunOutcome): RunResult {
     const { world, clients, trace } = system;
     const { record } = this.#options;
     const choices = world.choices.words();
-    const definition = system.definitionOf?.(ending.rule);
+    const definition = system.definitionOf?.(outcome.rule);
     const counts = system.counts();
     const faults = { ...counts.faults };
     for (const name of knobClassesOf(this.#plan)) {
-      if (system.bears(name)) faults[name] = (faults[name] ?? 0) + 1;
+      if (system.supports(name)) faults[name] = (faults[name] ?? 0) + 1;
     }
+
     return {
-      ...ending,
+      ...outcome,
       ...(definition !== undefined && { definition }),
       hash: world.choices.hash,
       events: world.choices.events,

@@ -26,7 +26,7 @@ export interface Edit {
  * Can a scenario express this plan? Settings depend on each other: timeouts must be in order, a
  * lease needs quorum checks, and lease reads need a lease.
  */
-export function isSayable({ raft, workload }: Plan): boolean {
+export function isExpressible({ raft, workload }: Plan): boolean {
   const leases = 'reads' in workload ? workload.reads.lease : 0;
   return validateConfig(raft).length === 0 && (raft.leaseReads || leases === 0);
 }
@@ -36,7 +36,7 @@ const edit = (what: string, apply: Edit['apply']): Edit => ({
   what,
   apply(plan) {
     const edited = apply(plan);
-    return edited !== null && isSayable(edited) ? edited : null;
+    return edited !== null && isExpressible(edited) ? edited : null;
   },
 });
 
@@ -78,15 +78,16 @@ export function memberEdits(plan: Plan): Edit[] {
   // The user decides which programs there are.
   if (plan.workload.kind === 'programs') return [];
   const edits: Edit[] = [];
-  for (let place = plan.members.length - 1; place >= 0; place -= 1) {
-    edits.push(edit(`member n${place + 1}`, (now) => withoutMember(now, place)));
+  for (let position = plan.members.length - 1; position >= 0; position -= 1) {
+    edits.push(edit(`member n${position + 1}`, (now) => withoutMember(now, position)));
   }
+
   // Some bugs occur only in clusters of even size.
-  for (let place = plan.members.length - 1; place > 0; place -= 1) {
+  for (let position = plan.members.length - 1; position > 0; position -= 1) {
     edits.push(
-      edit(`members n${place} and n${place + 1}`, (now) => {
-        const fewer = withoutMember(now, place);
-        return fewer === null ? null : withoutMember(fewer, place - 1);
+      edit(`members n${position} and n${position + 1}`, (now) => {
+        const fewer = withoutMember(now, position);
+        return fewer === null ? null : withoutMember(fewer, position - 1);
       }),
     );
   }
@@ -94,14 +95,15 @@ export function memberEdits(plan: Plan): Edit[] {
 }
 
 /** Removes a member, or returns null if it is needed. The others are renumbered without gaps, as scenario files require. */
-export function withoutMember(plan: Plan, place: number): Plan | null {
+export function withoutMember(plan: Plan, position: number): Plan | null {
   const { members } = plan;
-  if (place >= members.length || members.length === 1) return null;
-  const rest = members.filter((_, at) => at !== place);
+  if (position >= members.length || members.length === 1) return null;
+  const rest = members.filter((_, at) => at !== position);
   if (rest.every(({ learner }) => learner)) return null;
+
   const faults: FaultPlan[] = [];
   for (const fault of plan.faults) {
-    const parameters = renumbered(fault.parameters, place + 1);
+    const parameters = renumbered(fault.parameters, position + 1);
     if (parameters === GONE) return null;
     faults.push({ ...fault, parameters: parameters as FaultPlan['parameters'] });
   }
@@ -110,10 +112,18 @@ export function withoutMember(plan: Plan, place: number): Plan | null {
 }
 
 const OF_CLIENTS = [
-  ...(['skew', 'duplicates', 'sessionless', 'readers', 'visitors', 'strangers'] as const),
-  ...(['newcomers', 'sticky', 'watchers'] as const),
-  ...(['valueBytes', 'retries'] as const),
-];
+  'skew',
+  'duplicates',
+  'sessionless',
+  'readers',
+  'visitors',
+  'strangers',
+  'newcomers',
+  'sticky',
+  'watchers',
+  'valueBytes',
+  'retries',
+] as const;
 const GONE = Symbol('names the member that goes');
 
 /** Renumbers the members in a parameter: those after the removed one move down by one. */
@@ -157,11 +167,11 @@ export function knobEdits(plan: Plan): Edit[] {
       ...now,
       network: { ...now.network, latency: constant(now.network.latency.minimum) },
     })),
-    ...plan.members.map(({ name }, place) =>
+    ...plan.members.map(({ name }, position) =>
       edit(`the clock of ${name}`, (now) => ({
         ...now,
         members: now.members.map((member, at) =>
-          at === place ? { ...member, clock: { offset: 0, drift: 0 } } : member,
+          at === position ? { ...member, clock: { offset: 0, drift: 0 } } : member,
         ),
       })),
     ),
@@ -236,18 +246,20 @@ export function timingEdits(plan: Plan): Edit[] {
       if (to < first) edits.push(shift(0, first - to));
     }
   }
-  plan.faults.forEach((fault, place) => {
-    const before = place === 0 ? 0 : plan.faults[place - 1]!.at;
+
+  plan.faults.forEach((fault, position) => {
+    const before = position === 0 ? 0 : plan.faults[position - 1]!.at;
     const gap = fault.at - before;
-    if (place > 0 && gap > 2_000) {
-      edits.push(shift(place, gap - 1_000), shift(place, Math.floor(gap / 2)));
+    if (position > 0 && gap > 2_000) {
+      edits.push(shift(position, gap - 1_000), shift(position, Math.floor(gap / 2)));
     }
+
     edits.push(
       edit(`half the length of ${fault.fault}`, (now) => {
-        const { duration } = now.faults[place] ?? { duration: 0 };
+        const { duration } = now.faults[position] ?? { duration: 0 };
         return duration < 2_000
           ? null
-          : replaced(now, place, { duration: Math.floor(duration / 2) });
+          : replaced(now, position, { duration: Math.floor(duration / 2) });
       }),
     );
   });
@@ -258,15 +270,17 @@ export function timingEdits(plan: Plan): Edit[] {
 function shift(from: number, by: number): Edit {
   return edit('time before a fault', (now) => {
     if (from >= now.faults.length) return null;
-    const faults = now.faults.map((fault, place) =>
-      place < from ? fault : { ...fault, at: Math.max(0, fault.at - by) },
+    const faults = now.faults.map((fault, position) =>
+      position < from ? fault : { ...fault, at: Math.max(0, fault.at - by) },
     );
     return { ...now, faults };
   });
 }
 
-function replaced(plan: Plan, place: number, fields: Partial<FaultPlan>): Plan {
-  const faults = plan.faults.map((fault, at) => (at === place ? { ...fault, ...fields } : fault));
+function replaced(plan: Plan, position: number, fields: Partial<FaultPlan>): Plan {
+  const faults = plan.faults.map((fault, at) =>
+    at === position ? { ...fault, ...fields } : fault,
+  );
   return { ...plan, faults };
 }
 

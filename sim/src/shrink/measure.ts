@@ -18,6 +18,7 @@ export function planSize(plan: Plan): number {
   for (const { parameters, duration } of faults) {
     size += Object.keys(parameters).length + (duration > 0 ? 1 : 0);
   }
+
   for (const { clock, log } of members) {
     size += (clock.offset !== 0 ? 1 : 0) + (clock.drift !== 0 ? 1 : 0) + (log?.length ?? 0);
   }

@@ -38,13 +38,13 @@ export function sendsOf(plan: Plan, steps: readonly ScheduleStep[]): Sends {
 /** Keeps only the steps at these positions (ascending). */
 export function onlySteps(
   steps: readonly ScheduleStep[],
-  places: readonly number[],
+  positions: readonly number[],
   sends: Sends,
 ): ScheduleStep[] {
-  const kept = new Set(places);
+  const kept = new Set(positions);
   const left: ScheduleStep[] = [];
-  for (const place of places) {
-    const step = steps[place]!;
+  for (const position of positions) {
+    const step = steps[position]!;
     const moved = 'ordinal' in step ? movedUp(step, sends.get(linkOf(step)) ?? [], kept) : step;
     if (moved !== null) left.push(moved);
   }

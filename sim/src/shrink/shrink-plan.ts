@@ -54,7 +54,7 @@ export interface PlanShrink {
 const SEEDS = 10;
 const FEW_EVENTS = 40;
 /** If nothing more can be removed and the run still has more events than this, `MORE_SEEDS` seeds are tried. */
-const LONG_STORY = 400;
+const LONG_RUN = 400;
 const MORE_SEEDS = 60;
 
 /** Shrinks a plan that fails as `sameFailure` demands. The result fails in the same way. */
@@ -68,6 +68,7 @@ export function shrinkPlan(
   let best = derived({ ...plan, swarm: [], expect: 'pass' });
   const first = sameFailure(best, Infinity);
   if (first === null) throw new Error('a plan that does not fail cannot be shrunk');
+
   let trial = first;
   let runs = 1;
   let seeds = 0;
@@ -80,16 +81,19 @@ export function shrinkPlan(
     if (tried.has(key)) return false;
     isSpent ||= runs >= budget.runs || budget.stop?.() === true;
     if (isSpent) return false;
+
     tried.add(key);
-    if (!isSayable(candidate)) return false;
+    if (!isExpressible(candidate)) return false;
     const { events, simulatedMicros } = trial;
     const smaller = planSize(candidate) - planSize(best);
     if (smaller > 0) return false;
+
     runs += 1;
     const { faults, members } = best;
     onProgress({ runs, events, faults: faults.length, members: members.length, trying: what });
     const found = sameFailure(candidate, smaller < 0 ? Math.floor(events * 1.1) + 10 : events);
     if (found === null) return false;
+
     const shorter = candidate.duration < best.duration && found.events <= events;
     const sooner = found.events < events || found.simulatedMicros < simulatedMicros;
     if (smaller === 0 && !shorter && !(found.events <= events && sooner)) return false;
@@ -137,6 +141,7 @@ export function shrinkPlan(
     seeds += count;
     return all(edits);
   };
+
   const soonerSeeds = (): boolean => otherSeeds(SEEDS, FEW_EVENTS) && cut();
 
   cut();
@@ -151,7 +156,7 @@ export function shrinkPlan(
     again = all(timingEdits(best)) || again;
     again = cut() || again;
     again = soonerSeeds() || again;
-    if (!again && otherSeeds(MORE_SEEDS, LONG_STORY)) {
+    if (!again && otherSeeds(MORE_SEEDS, LONG_RUN)) {
       cut();
       again = true;
     }
@@ -160,7 +165,7 @@ export function shrinkPlan(
 }
 
 /** Whether a scenario file can express the plan. Edits for which none can are refused. */
-function isSayable(plan: Plan): boolean {
+function isExpressible(plan: Plan): boolean {
   try {
     return readScenario(planToScenario(plan)).ok;
   } catch {

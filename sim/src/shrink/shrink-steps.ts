@@ -20,7 +20,7 @@ import { derived } from '../scenario/draw-plan.ts';
 import { parseStep } from '../steps/parse.ts';
 import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { ddmin } from './ddmin.ts';
-import { isSayable, seedEdits, withoutMember } from './edits.ts';
+import { isExpressible, seedEdits, withoutMember } from './edits.ts';
 import type { SameFailure } from './same-failure.ts';
 import { onlySteps, sendsOf } from './sends.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
@@ -53,7 +53,7 @@ export function shrinkSchedule(
     isSpent ||= runs >= budget.runs || budget.stop?.() === true;
     if (isSpent) return false;
     const candidate = derived(edited);
-    if (!isSayable(candidate)) return false;
+    if (!isExpressible(candidate)) return false;
     runs += 1;
     if (sameFailure(withSteps(candidate, fewer), Infinity) === null) return false;
     best = candidate;
@@ -70,19 +70,19 @@ export function shrinkSchedule(
       const sends = sendsOf(best, all);
       runs += 1;
       // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget is spent.
-      const fails = (places: readonly number[]): boolean =>
-        !isSpent && take(best, onlySteps(all, places, sends));
+      const fails = (positions: readonly number[]): boolean =>
+        !isSpent && take(best, onlySteps(all, positions, sends));
       ddmin([...all.keys()], fails);
     }
   };
 
   /** Tries to remove the members at these positions, given in descending order. */
-  const dismiss = (places: readonly number[]): boolean => {
+  const removeMembers = (positions: readonly number[]): boolean => {
     let fewer: Plan | null = best;
     let left = steps;
-    for (const place of places) {
-      fewer = fewer === null ? null : withoutMember(fewer, place);
-      left = stepsWithout(left, place + 1);
+    for (const position of positions) {
+      fewer = fewer === null ? null : withoutMember(fewer, position);
+      left = stepsWithout(left, position + 1);
     }
     return fewer !== null && left.length > 0 && take(fewer, left);
   };
@@ -93,9 +93,9 @@ export function shrinkSchedule(
    */
   const fewerMembers = (): boolean => {
     let changed = false;
-    for (let place = best.members.length - 1; place >= 0; place -= 1) {
-      for (let other = place; other >= 0 && place < best.members.length; other -= 1) {
-        if (dismiss(other === place ? [place] : [place, other])) {
+    for (let position = best.members.length - 1; position >= 0; position -= 1) {
+      for (let other = position; other >= 0 && position < best.members.length; other -= 1) {
+        if (removeMembers(other === position ? [position] : [position, other])) {
           changed = true;
           break;
         }
@@ -104,9 +104,9 @@ export function shrinkSchedule(
     return changed;
   };
 
-  const calmer = (): boolean => {
+  const resetSettings = (): boolean => {
     let changed = false;
-    for (const apply of CALMER) {
+    for (const apply of SETTING_RESETS) {
       const calm = apply(best);
       if (JSON.stringify(calm) !== JSON.stringify(best) && take(calm, steps)) changed = true;
     }
@@ -114,16 +114,17 @@ export function shrinkSchedule(
   };
 
   if (!startsOf(plan, recorded).some(([start, all]) => take(start, all))) return null;
-  for (const without of wholesale(steps, best)) {
+  for (const without of stepGroups(steps, best)) {
     const fewer = steps.filter((step) => !without(step));
     if (fewer.length < steps.length) take(best, fewer);
   }
+
   fewerMembers();
   minimize();
   // Each of these may make more steps removable, and fewer steps may free more members and knobs.
   for (let again = true; again && !isSpent; ) {
     again = fewerMembers();
-    again = calmer() || again;
+    again = resetSettings() || again;
     if (again) minimize();
   }
   const before = recorded.steps.length;
@@ -153,7 +154,7 @@ const DISK_SEEDS = 20;
  * Settings that a schedule may not need. PreVote goes last, together with its messages, which are
  * steps too.
  */
-const CALMER: readonly ((plan: Plan) => Plan)[] = [
+const SETTING_RESETS: readonly ((plan: Plan) => Plan)[] = [
   (plan) => ({
     ...plan,
     members: plan.members.map((member) => ({ ...member, clock: { offset: 0, drift: 0 } })),
@@ -217,7 +218,7 @@ function tearing(steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
 }
 
 /** Steps that can be removed as a group: clocks, one member, one client. */
-function wholesale(
+function stepGroups(
   steps: readonly ScheduleStep[],
   plan: Plan,
 ): ((step: ScheduleStep) => boolean)[] {

@@ -41,10 +41,12 @@ export function recordSchedule(plan: Plan): RecordedSchedule {
       steps.push(step);
       timed.push(step);
     }
+
     const losses = recorder.losses.get(event) ?? [];
     steps.push(...losses);
     timed.push(...losses);
   });
+
   // A rule that watches disks throws before the member is notified, so the last write has no event.
   const written = recorder.names().map((member): ScheduleStep => ({ step: 'persisted', member }));
   return { steps: [...steps, ...written], timed: [...timed, ...written] };
@@ -174,6 +176,7 @@ class StepRecorder implements Observer, NetworkTrace {
       if (request.type !== 'OpenSession') return null;
       return { step: 'session', member, client, timeout: request.timeout };
     }
+
     const number = this.#numbers.get(operation.id) ?? (this.#perClient.get(client) ?? 0) + 1;
     if (!this.#numbers.has(operation.id)) this.#perClient.set(client, number);
     this.#numbers.set(operation.id, number);
@@ -188,6 +191,7 @@ class StepRecorder implements Observer, NetworkTrace {
         ttl,
       };
     }
+
     const read = operation.mode === 'lease' ? 'lease-get' : 'get';
     const step = operation.readOnly ? read : 'put';
     return { step, member, client, operation: number, key: keyOf(operation.input) };

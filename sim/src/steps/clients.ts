@@ -106,7 +106,7 @@ export class ScheduleClients extends Invocations {
       request,
       connection: null,
       requestId: 0,
-      isDoubled: false,
+      isDuplicated: false,
     };
   }
 

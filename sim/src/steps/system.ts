@@ -78,7 +78,7 @@ export class StepsSystem implements System {
     return PASS;
   }
 
-  judge(): RunOutcome {
+  checkHistory(): RunOutcome {
     const verdict = assertHistory(this.clients.history(), { blackBox: false });
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
@@ -94,7 +94,7 @@ export class StepsSystem implements System {
       : outcomeOfError(thrown);
   }
 
-  bears(): boolean {
+  supports(): boolean {
     return false;
   }
 

@@ -131,13 +131,13 @@ export class ScheduleWorld implements WorldView, RosterWorld {
 
   /** Stops a member that threw. Only an error caused by a disk fault is not a violation. */
   #handleMemberError(member: SimMember, thrown: unknown): void {
-    if (!this.roster.excuses(member, thrown)) throw unhandledError(member.name, thrown);
+    if (!this.roster.mayStop(member, thrown)) throw unhandledError(member.name, thrown);
     this.#next = [];
     this.#inDisk = false;
     this.acting = null;
     this.note(`stopped:${thrown.code}`);
-    this.tell('stop', msg`${member} stops: ${thrown.message}`);
-    this.roster.fell(member);
+    this.reportFault('stop', msg`${member} stops: ${thrown.message}`);
+    this.roster.stoppedItself(member);
   }
 
   /** Delivers a copy; the message remains in flight only if `stays`. */
@@ -193,9 +193,9 @@ export class ScheduleWorld implements WorldView, RosterWorld {
 
   /** Injects a disk fault. Returns false if the atlas forbids it or there is nothing to damage. */
   spoil(member: SimMember, kind: DiskStep): boolean {
-    if (!this.roster.spoil(member, { kind })) return false;
+    if (!this.roster.injectDiskFault(member, { kind })) return false;
     this.executed(EventKind.Inject, member.id, 0, 0);
-    this.tell(kind, describeDiskFault(kind, member));
+    this.reportFault(kind, describeDiskFault(kind, member));
     return true;
   }
 
@@ -331,7 +331,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     this.notes.set(name, (this.notes.get(name) ?? 0) + 1);
   }
 
-  tell(fault: string, message: string | Text): void {
+  reportFault(fault: string, message: string | Text): void {
     this.observers.reportFault(fault, 'inject', message);
   }
 

@@ -3,7 +3,7 @@ import { encodeTailMarker } from 'seedraft/store';
 import { describe, it } from 'vitest';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
 import { StoreEfficiencyRules } from '../../../sim/src/disk/store-efficiency-rules.ts';
-import { WatchedRows } from '../../../sim/src/raft/watched-rows.ts';
+import { CheckedRows } from '../../../sim/src/raft/watched-rows.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 describe('a store', () => {
@@ -35,30 +35,30 @@ describe('a store', () => {
         hardState: { ...hardState, term },
         lastIndex: 0,
       });
-    rules.syncsWitness(witness(1), true);
-    rules.syncsWitness(witness(2), false);
+    rules.onTailMarkerSync(witness(1), true);
+    rules.onTailMarkerSync(witness(2), false);
     expectViolation('S25', 'term and vote are the same', () =>
-      rules.syncsWitness(witness(2), false),
+      rules.onTailMarkerSync(witness(2), false),
     );
-    expectViolation('S25', 'nothing in it', () => rules.wrote(putting()));
+    expectViolation('S25', 'nothing in it', () => rules.onWritten(putting()));
   });
 
   it('frees the space of deleted groups within ten writes', () => {
     const { rules } = store();
     const deleteAndGoOn = () => {
-      rules.wrote(deleting(...[1, 2, 3, 4].map(groupKey)));
-      for (let seq = 5; seq < 15; seq += 1) rules.wrote(putting(groupKey(seq)));
+      rules.onWritten(deleting(...[1, 2, 3, 4].map(groupKey)));
+      for (let seq = 5; seq < 15; seq += 1) rules.onWritten(putting(groupKey(seq)));
     };
     deleteAndGoOn();
-    rules.reclaims(groupKey(1), groupKey(4));
-    rules.wrote(putting(groupKey(7)));
+    rules.onReclaim(groupKey(1), groupKey(4));
+    rules.onWritten(putting(groupKey(7)));
     deleteAndGoOn();
-    expectViolation('S22.store-space', 'does not free', () => rules.wrote(putting(groupKey(7))));
+    expectViolation('S22.store-space', 'does not free', () => rules.onWritten(putting(groupKey(7))));
   });
 
   it('gives up the groups that a snapshot has replaced within ten writes', () => {
     const { rules, chain } = store();
-    rules.seals('s', 40);
+    rules.onSeal('s', 40);
     chain.snapshot = { id: 's' };
     for (let write = 0; write <= 10; write += 1) rules.checkLog();
     expectViolation('S22', 'keeps group 1', () => rules.checkLog());
@@ -68,14 +68,14 @@ describe('a store', () => {
 
   it('deletes the chunks of a dropped snapshot, and has few compacted at once', () => {
     const { rules } = store();
-    rules.wrote(putting(...chunks));
+    rules.onWritten(putting(...chunks));
     rules.checkSnapshots();
-    rules.drops('s');
+    rules.onDrop('s');
     expectViolation('S22', 'keeps 3 chunks', () => rules.checkSnapshots());
-    rules.wrote(deleting(...chunks));
+    rules.onWritten(deleting(...chunks));
     rules.checkSnapshots();
     expectViolation('S22', '3 chunks compacted at once', () =>
-      rules.reclaims(chunks[0], chunks[2]),
+      rules.onReclaim(chunks[0], chunks[2]),
     );
   });
 });
@@ -85,7 +85,7 @@ describe('rows', () => {
     let views = 0;
     const ignore = () => {};
     const rows = { freeze: () => ++views, release: ignore, write: ignore, read: ignore };
-    return new WatchedRows(rows, 'n1', true);
+    return new CheckedRows(rows, 'n1', true);
   }
 
   it('are frozen only for somebody, and released with their snapshot', () => {

@@ -1,6 +1,6 @@
 /** What a member asks of its disk without need is a finding, and what it needs is not. */
 import { describe, it } from 'vitest';
-import { WatchedStore } from '../../../sim/src/raft/watched-store.ts';
+import { CheckedStore } from '../../../sim/src/raft/watched-store.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 const RAFT = { electionTimeoutMax: 100, heartbeatInterval: 20 };
@@ -8,7 +8,7 @@ const RAFT = { electionTimeoutMax: 100, heartbeatInterval: 20 };
 function watched() {
   const user = { name: 'n1', diskFaults: 'none', at: 0, clock: () => user.at };
   const ignore = () => {};
-  const store = new WatchedStore(
+  const store = new CheckedStore(
     {
       persist: ignore,
       writeSnapshot: ignore,

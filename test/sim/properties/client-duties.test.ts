@@ -16,7 +16,7 @@ describe('a watch', () => {
     const put = { kind: 'put', namespace: 'default', key: 'k', item: null };
     ask.onEvent(2, null);
     for (const index of indexes) ask.onEvent(index, put);
-    watches.judge([[], [], [put], [put], [put], [put]]);
+    watches.check([[], [], [put], [put], [put], [put]]);
   }
 
   it('may end anywhere', () => {
@@ -24,16 +24,16 @@ describe('a watch', () => {
   });
 
   it('misses no change', () => {
-    expect(() => watching(3, 5)).toThrow('at index 4 hears [], but must hear [{"kind":"put"');
+    expect(() => watching(3, 5)).toThrow('at index 4 receives [], but must receive [{"kind":"put"');
   });
 
   it('hears no change twice', () => {
-    expect(() => watching(3, 3, 4)).toThrow('begins after index 2, and at index 3 hears');
+    expect(() => watching(3, 3, 4)).toThrow('begins after index 2, and at index 3 receives');
   });
 
   it('hears nothing old', () => {
-    expect(() => watching(2)).toThrow('hears of index 2 after index 2');
-    expect(() => watching(4, 3)).toThrow('hears of index 3 after index 4');
+    expect(() => watching(2)).toThrow('receives index 2 after index 2');
+    expect(() => watching(4, 3)).toThrow('receives index 3 after index 4');
   });
 });
 
@@ -49,40 +49,40 @@ describe('a client', () => {
   function connected(...members: number[]): ClientProgressRules {
     const rules = new ClientProgressRules(0, duties);
     for (const id of members) {
-      rules.dials(0, id, id);
-      rules.hears(0, id, { type: 'welcome', credits: 8 } as never);
+      rules.onDial(0, id, id);
+      rules.onFrame(0, id, { type: 'welcome', credits: 8 } as never);
     }
     return rules;
   }
 
   it('waits no longer than its longest delay', () => {
     const rules = connected(1);
-    rules.endsTurn(0, [put('a')]);
-    rules.beginsTurn(100);
-    expect(() => rules.beginsTurn(101)).toThrow('has asked nobody for 101 ms');
+    rules.onTurnEnd(0, [put('a')]);
+    rules.onTurnStart(100);
+    expect(() => rules.onTurnStart(101)).toThrow('has asked nobody for 101 ms');
   });
 
   it('asks a silent member for a sign of life', () => {
     const rules = connected(1);
-    rules.sends(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
-    rules.beginsTurn(500);
-    expect(() => rules.beginsTurn(501)).toThrow('asks for no sign of life');
+    rules.onSend(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
+    rules.onTurnStart(500);
+    expect(() => rules.onTurnStart(501)).toThrow('does not probe it');
   });
 
   it('tries the members that it was told of', () => {
     const rules = connected();
-    rules.learns(['n1:1', 'n2:1']);
+    rules.onMembers(['n1:1', 'n2:1']);
     const dialsForEver = () => {
       for (let id = 1; id < 20; id += 1) {
-        rules.dials(id, id, 1);
-        rules.loses(id);
+        rules.onDial(id, id, 1);
+        rules.onLost(id);
       }
     };
     expect(dialsForEver).toThrow('never tries n2');
   });
 
   it('keeps one unused connection at most', () => {
-    connected(1).endsTurn(2000, []);
-    expect(() => connected(1, 2).endsTurn(2000, [])).toThrow('keeps 2 connections');
+    connected(1).onTurnEnd(2000, []);
+    expect(() => connected(1, 2).onTurnEnd(2000, [])).toThrow('keeps 2 connections');
   });
 });

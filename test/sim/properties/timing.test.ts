@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { bearable, type Calm } from '../../../sim/src/raft/timing.ts';
+import { healedLimits, type HealedLimits } from '../../../sim/src/raft/timing.ts';
 
 const timeouts = (heartbeatInterval: number, room: number, span: number): RaftConfig => ({
   ...defaultConfig,
@@ -21,7 +21,7 @@ const timeouts = (heartbeatInterval: number, room: number, span: number): RaftCo
  * of a follower. The leader's clock is slow, the first heartbeat meets no delay, the second every
  * one: a turn of the leader, the way, a turn of the follower.
  */
-function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Calm): number {
+function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: HealedLimits): number {
   const slow = 1 - drift / 1_000_000;
   const fast = 1 + drift / 1_000_000;
   const sent = (heartbeatInterval * 1_000) / slow;
@@ -37,7 +37,7 @@ describe('the room between heartbeat and election timeout', () => {
         fc.integer({ min: 0, max: 60_000 }),
         (heartbeat, room, span) => {
           const raft = timeouts(heartbeat, room, span);
-          const calm = bearable(raft)!;
+          const calm = healedLimits(raft)!;
           expect(longestGap(raft, calm)).toBeLessThan((raft.electionTimeoutMin - 1) * 1_000);
         },
       ),
@@ -46,14 +46,14 @@ describe('the room between heartbeat and election timeout', () => {
   });
 
   it('leaves clocks their whole bound and messages a share of the timeouts where it is wide', () => {
-    expect(bearable(timeouts(200, 800, 1_000))).toEqual({ drift: 50_000, latency: 50_000 });
+    expect(healedLimits(timeouts(200, 800, 1_000))).toEqual({ drift: 50_000, latency: 50_000 });
   });
 
   it('is what swarm seed 13602 lacked', () => {
-    expect(bearable(timeouts(1_379, 2, 1_174))).toEqual({ drift: 181, latency: 125 });
+    expect(healedLimits(timeouts(1_379, 2, 1_174))).toEqual({ drift: 181, latency: 125 });
   });
 
   it('bears nothing when it is no wider than the reading of a clock', () => {
-    expect(bearable(timeouts(50, 1, 50))).toBeNull();
+    expect(healedLimits(timeouts(50, 1, 50))).toBeNull();
   });
 });

@@ -139,7 +139,7 @@ export class ProgramNemesis extends Injector<Host> {
     this.healEverything(all, latency, (host) => {
       host.isSupervised = true;
       host.files.heal(latency);
-      world.hastenDisk(host, latency);
+      world.speedUpDisk(host, latency);
       world.boot(host);
       let hasNews = false;
       while (host.install()) hasNews = true;

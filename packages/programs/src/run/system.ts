@@ -166,7 +166,7 @@ export class ProgramsSystem implements System {
     this.#iterations.end();
     this.#nemesis.healAll(HEALED_LATENCY);
     seen.healed = world.now / 1000;
-    world.tell('healed', 'every fault is over; clients begin nothing new');
+    world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
     if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
@@ -211,7 +211,7 @@ export class ProgramsSystem implements System {
     }
   }
 
-  judge(): RunOutcome {
+  checkHistory(): RunOutcome {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
     const { model } = this.#config;
@@ -239,7 +239,7 @@ export class ProgramsSystem implements System {
       : 'Holds after every operation and every exposed value.';
   }
 
-  bears(): boolean {
+  supports(): boolean {
     return true;
   }
 

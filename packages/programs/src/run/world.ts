@@ -104,7 +104,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       return;
     }
     this.executed(EventKind.Boot, host.id, 0, host.boots);
-    if (this.now > 0) this.tell('start', msg`${host} starts`);
+    if (this.now > 0) this.reportFault('start', msg`${host} starts`);
     this.earlyObserver?.onStart(host);
     host.start();
   }
@@ -156,7 +156,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   }
 
   exited(host: Host, code: number): void {
-    this.tell('exit', msg`${host} ends with code ${code}`);
+    this.reportFault('exit', msg`${host} ends with code ${code}`);
     host.kill();
     host.options.ended?.(code);
     if (!host.isSupervised) return;

@@ -41,8 +41,8 @@ export class ClientLimitRules {
   #usedAt: Micros = 0;
   #searchesSince: Micros = Infinity;
   /** Requests to each member in the current second without a useful answer. */
-  readonly #vain = new Map<number, number>();
-  #vainSince: Micros = Infinity;
+  readonly #fruitless = new Map<number, number>();
+  #fruitlessSince: Micros = Infinity;
   readonly #lost = new Set<number>();
   readonly #refused = new Map<ClientOperation, number>();
 
@@ -52,19 +52,19 @@ export class ClientLimitRules {
   }
 
   /** Records that the client has a request and no connection. */
-  searches(now: Micros): void {
+  onSearch(now: Micros): void {
     this.#searchesSince = now;
   }
 
-  welcomed(now: Micros): void {
+  onWelcome(now: Micros): void {
     const took = now - this.#searchesSince;
     this.#searchesSince = Infinity;
     if (took <= this.#limits.search * 1000) return;
-    throw this.#broken('L2', msg`needed ${seconds(took)} to find a member that answers`);
+    throw this.#violation('L2', msg`needed ${seconds(took)} to find a member that answers`);
   }
 
   /** Checks a request. `operation` is the first one in it, or null if no caller asked for it. */
-  asks(
+  onRequest(
     now: Micros,
     at: Connection,
     request: RequestFrame['request'],
@@ -73,69 +73,71 @@ export class ClientLimitRules {
     at.open += 1;
     if (at.open > at.credits) {
       const what = msg`has ${at.open} requests open at ${ref.member(at.member)}, which allows ${at.credits}`;
-      throw this.#broken('S22.client-limit', what);
+      throw this.#violation('S22.client-limit', what);
     }
     if (request.type === 'Status') {
-      if (operation === null) this.#probes(now, at);
+      if (operation === null) this.#checkProbe(now, at);
       return;
     }
     if (operation !== null && (this.#refused.get(operation) ?? 0) >= BOUNDS.refusedAttempts) {
-      throw this.#broken(
+      throw this.#violation(
         'S25.client-retry',
         msg`repeats ${ref.operation(operation.id)}, which was refused for good`,
       );
     }
-    if ('sequence' in request) this.#writes(now, request);
+
+    if ('sequence' in request) this.#checkWrite(now, request);
     if (request.type === 'Watch') return;
-    if (request.type !== 'Query' || request.mode !== 'stale') this.#counts(now, at.member);
+    if (request.type !== 'Query' || request.mode !== 'stale') this.#countFruitless(now, at.member);
   }
 
   /** Checks the size of a batch. */
-  groups(calls: readonly Call[]): void {
+  onBatch(calls: readonly Call[]): void {
     if (calls.length <= 1) return;
     const { maxCommands, maxBytes } = this.#limits.batching;
     if (calls.length > maxCommands) {
-      throw this.#broken(
+      throw this.#violation(
         'S22.client-limit',
         msg`sends ${calls.length} commands as one, above ${maxCommands}`,
       );
     }
+
     const { length } = encode(calls.map(({ ask }) => ('command' in ask ? ask.command : null)));
     // The limit is rough: it counts a character as one byte.
     if (length <= 3 * maxBytes) return;
-    throw this.#broken(
+    throw this.#violation(
       'S22.client-limit',
       msg`sends ${length} bytes of commands as one, far above ${maxBytes}`,
     );
   }
 
   /** Checks a failed call. Reads and writes in a session must be retried, except for reads at a named member. */
-  settles({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
+  onSettled({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
-    throw this.#broken(
+    throw this.#violation(
       'S25.client-retry',
       msg`gives up ${ref.operation(id)} with ${outcome.code}, and could repeat it`,
     );
   }
 
   /** Records that a member has reported this session as expired. */
-  loses(sessionId: number): void {
+  onLost(sessionId: number): void {
     this.#lost.add(sessionId);
   }
 
   /** Checks that none of the `open` operations uses a session that is being closed. */
-  closes(sessionId: number, open: Iterable<ClientOperation>): void {
+  onCloseSession(sessionId: number, open: Iterable<ClientOperation>): void {
     for (const { id, sessionId: used } of open) {
       if (used !== sessionId) continue;
-      throw this.#broken(
+      throw this.#violation(
         'S25.client-session',
         msg`closes the session of ${ref.operation(id)}, which is open`,
       );
     }
   }
 
-  answered(
+  onReply(
     now: Micros,
     request: string,
     operation: ClientOperation | null,
@@ -144,21 +146,21 @@ export class ClientLimitRules {
     if (request === 'OpenSession') this.#usedAt = now;
     const verdict = reply.type === 'Refused' ? verdictOn(reply.code) : null;
     if (verdict === 'elsewhere' || verdict === 'later') {
-      this.#vainSince = Math.min(this.#vainSince, now);
+      this.#fruitlessSince = Math.min(this.#fruitlessSince, now);
     } else if (request !== 'Status') {
-      this.#vainSince = Infinity;
-      this.#vain.clear();
+      this.#fruitlessSince = Infinity;
+      this.#fruitless.clear();
     }
     if (verdict !== 'final' || operation === null) return;
     this.#refused.set(operation, (this.#refused.get(operation) ?? 0) + 1);
   }
 
   /** Checks a write in a session. An empty batch, which keeps the session alive, does not count against the window. */
-  #writes(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
+  #checkWrite(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
     const { window, sessionTimeout } = this.#limits;
     const { sessionId, sequence, firstIncomplete } = request;
     if (this.#lost.has(sessionId)) {
-      throw this.#broken(
+      throw this.#violation(
         'S25.client-session',
         msg`uses session ${sessionId}, although it was told that it has expired`,
       );
@@ -167,43 +169,45 @@ export class ClientLimitRules {
       this.#usedAt = now;
       if (sequence - firstIncomplete <= window) return;
       const what = msg`sends sequence ${sequence} although it still waits for ${firstIncomplete}: more than ${window} are open`;
-      throw this.#broken('S22.client-limit', what);
+      throw this.#violation('S22.client-limit', what);
     }
+
     const idle = now - this.#usedAt;
     if (firstIncomplete < sequence || idle <= BOUNDS.idleSessionTimeouts * sessionTimeout! * 1000)
       return;
-    throw this.#broken(
+    throw this.#violation(
       'S25.client-session',
       msg`keeps a session that it has not used for ${seconds(idle)}`,
     );
   }
 
-  #probes(now: Micros, at: Connection): void {
+  #checkProbe(now: Micros, at: Connection): void {
     const since = now - at.probedAt;
     at.probedAt = now;
     if (since * BOUNDS.probes >= this.#limits.silence * 1000) return;
-    throw this.#broken(
+    throw this.#violation(
       'S25.client-probe',
       msg`asks ${ref.member(at.member)} for its status again after ${seconds(since)}`,
     );
   }
 
-  #counts(now: Micros, member: number): void {
-    if (now < this.#vainSince) return;
-    if (now - this.#vainSince > SECOND) {
-      this.#vain.clear();
-      this.#vainSince = now;
+  #countFruitless(now: Micros, member: number): void {
+    if (now < this.#fruitlessSince) return;
+    if (now - this.#fruitlessSince > SECOND) {
+      this.#fruitless.clear();
+      this.#fruitlessSince = now;
     }
-    const times = (this.#vain.get(member) ?? 0) + 1;
-    this.#vain.set(member, times);
+
+    const times = (this.#fruitless.get(member) ?? 0) + 1;
+    this.#fruitless.set(member, times);
     if (times <= BOUNDS.requestsPerSecond) return;
-    throw this.#broken(
+    throw this.#violation(
       'S25.client-retry',
       msg`has asked ${ref.member(member)} ${times} times in a second, in vain`,
     );
   }
 
-  #broken(rule: CheckId | 'L2', what: Text): Violation {
+  #violation(rule: CheckId | 'L2', what: Text): Violation {
     return new Violation(rule, msg`${this.#name} ${what}`);
   }
 }

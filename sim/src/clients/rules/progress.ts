@@ -12,7 +12,7 @@ import { violated } from '../../violations/violation.ts';
 /** Rounds of dialing without an answer within which every known member must have been tried. */
 const ROUNDS = 3;
 
-export interface Duties {
+export interface ProgressOptions {
   readonly members: readonly MemberId[];
   readonly backoff: Backoff;
   readonly silence: number;
@@ -21,7 +21,7 @@ export interface Duties {
 }
 
 /** A connection as the client knows it. */
-interface Line {
+interface KnownConnection {
   readonly member: MemberId;
   /** The credits from the welcome, or 0 until it arrives. */
   credits: number;
@@ -35,97 +35,118 @@ interface Line {
 
 export class ClientProgressRules {
   readonly #name: string;
-  readonly #duties: Duties;
-  readonly #lines = new Map<number, Line>();
+  readonly #options: ProgressOptions;
+  readonly #connections = new Map<number, KnownConnection>();
   /** The members in the latest list that it received. */
-  #told: readonly MemberId[] = [];
+  #knownMembers: readonly MemberId[] = [];
   /** The members that it has dialed or lost since it last received anything. */
   #tried: MemberId[] = [];
   /** Since when it has had calls and no open request. */
   #waitsSince = Infinity;
 
-  constructor(client: number, duties: Duties) {
+  constructor(client: number, options: ProgressOptions) {
     this.#name = `client ${client}`;
-    this.#duties = duties;
+    this.#options = options;
   }
 
-  dials(at: number, id: number, member: MemberId): void {
+  onDial(at: number, id: number, member: MemberId): void {
     const requests = { credits: 0, open: new Set<number>(), watches: new Set<number>() };
-    this.#lines.set(id, { member, ...requests, quietSince: at, isProbed: false, refusedAt: -1 });
+    this.#connections.set(id, {
+      member,
+      ...requests,
+      quietSince: at,
+      isProbed: false,
+      refusedAt: -1,
+    });
     this.#tried.push(member);
-    if (this.#tried.length <= ROUNDS * (this.#duties.members.length + this.#told.length)) return;
-    const connected = [...this.#lines.values()].map((line) => line.member);
-    const left = this.#told.find((one) => !this.#tried.includes(one) && !connected.includes(one));
+    if (this.#tried.length <= ROUNDS * (this.#options.members.length + this.#knownMembers.length))
+      return;
+
+    const connected = [...this.#connections.values()].map((connection) => connection.member);
+    const left = this.#knownMembers.find(
+      (one) => !this.#tried.includes(one) && !connected.includes(one),
+    );
     if (left !== undefined)
-      throw this.#broken(msg`finds no member, and never tries ${ref.member(left)}`);
+      throw this.#violation(msg`finds no member, and never tries ${ref.member(left)}`);
   }
 
-  sends(at: number, id: number, frame: ClientFrame): void {
-    const line = this.#lines.get(id);
-    if (line === undefined || frame.type !== 'request') return;
-    if (line.open.size + line.watches.size === 0) line.quietSince = at;
-    line.open.add(frame.requestId);
-    if (frame.request.type === 'Status') line.isProbed = true;
+  onSend(at: number, id: number, frame: ClientFrame): void {
+    const connection = this.#connections.get(id);
+    if (connection === undefined || frame.type !== 'request') return;
+    if (connection.open.size + connection.watches.size === 0) connection.quietSince = at;
+    connection.open.add(frame.requestId);
+    if (frame.request.type === 'Status') connection.isProbed = true;
   }
 
-  hears(at: number, id: number, frame: ClientFrame): void {
-    const line = this.#lines.get(id)!;
-    line.quietSince = at;
-    line.isProbed = false;
+  onFrame(at: number, id: number, frame: ClientFrame): void {
+    const connection = this.#connections.get(id)!;
+    connection.quietSince = at;
+    connection.isProbed = false;
     if (this.#tried.length > 0) this.#tried = [];
-    if (frame.type === 'welcome') line.credits = frame.credits;
+    if (frame.type === 'welcome') connection.credits = frame.credits;
     else if (frame.type === 'event') {
-      if (line.open.delete(frame.requestId)) line.watches.add(frame.requestId);
+      if (connection.open.delete(frame.requestId)) connection.watches.add(frame.requestId);
     } else if (frame.type === 'reply') {
-      line.open.delete(frame.requestId);
-      line.watches.delete(frame.requestId);
-      if (frame.reply.type !== 'Ok') line.refusedAt = at;
-    } else if (frame.type === 'cluster') this.learns(frame.addresses);
+      connection.open.delete(frame.requestId);
+      connection.watches.delete(frame.requestId);
+      if (frame.reply.type !== 'Ok') connection.refusedAt = at;
+    } else if (frame.type === 'cluster') this.onMembers(frame.addresses);
   }
 
   /** Records a list of members that the client received. */
-  learns(addresses: readonly string[]): void {
+  onMembers(addresses: readonly string[]): void {
     if (addresses.length === 0) return;
-    this.#told = addresses.map(memberAt);
+    this.#knownMembers = addresses.map(memberAt);
   }
 
-  loses(id: number): void {
-    const line = this.#lines.get(id);
-    if (line === undefined) return;
-    this.#lines.delete(id);
+  onLost(id: number): void {
+    const connection = this.#connections.get(id);
+    if (connection === undefined) return;
+    this.#connections.delete(id);
     // Losing the leader's connection starts another back-off.
     this.#waitsSince = Infinity;
-    this.#tried.push(line.member);
+    this.#tried.push(connection.member);
   }
 
-  beginsTurn(at: number): void {
-    const { backoff, silence } = this.#duties;
+  onTurnStart(at: number): void {
+    const { backoff, silence: silence } = this.#options;
     if (at - this.#waitsSince > backoff.max) {
-      throw this.#broken(
+      throw this.#violation(
         msg`has asked nobody for ${at - this.#waitsSince} ms, although calls wait`,
       );
     }
-    for (const { member, open, credits, quietSince, isProbed, watches } of this.#lines.values()) {
+
+    for (const {
+      member,
+      open,
+      credits,
+      quietSince,
+      isProbed,
+      watches,
+    } of this.#connections.values()) {
       // It cannot probe without a credit, and a watch alone may be quiet for long.
       if (isProbed || open.size === 0 || open.size >= credits || watches.size > 0) continue;
       if (at - quietSince <= silence) continue;
-      throw this.#broken(
+      throw this.#violation(
         msg`waits ${at - quietSince} ms for ${ref.member(member)}, and does not probe it`,
       );
     }
   }
 
   /** Checks the end of a turn. `calls` are those that are open. */
-  endsTurn(at: number, calls: readonly Call[]): void {
+  onTurnEnd(at: number, calls: readonly Call[]): void {
     let isAsking = false;
     let spare = 0;
-    for (const line of this.#lines.values()) {
-      if (line.credits === 0 || line.open.size > 0) isAsking = true;
+    for (const connection of this.#connections.values()) {
+      if (connection.credits === 0 || connection.open.size > 0) isAsking = true;
       else {
-        if (line.watches.size === 0 && at - line.quietSince > this.#duties.idle) spare += 1;
-        if (at - line.refusedAt > this.#duties.backoff.initial) this.#checkFree(line, calls);
+        if (connection.watches.size === 0 && at - connection.quietSince > this.#options.idle)
+          spare += 1;
+        if (at - connection.refusedAt > this.#options.backoff.initial)
+          this.#checkFree(connection, calls);
       }
     }
+
     // The connection to the leader stays.
     if (spare > 1)
       throw violated(
@@ -135,15 +156,15 @@ export class ClientProgressRules {
     this.#waitsSince = isAsking || calls.length === 0 ? Infinity : Math.min(this.#waitsSince, at);
   }
 
-  #checkFree({ member }: Line, calls: readonly Call[]): void {
+  #checkFree({ member }: KnownConnection, calls: readonly Call[]): void {
     const waiting = calls.find((call) => isForAnyMember(call) && !call.unit?.connection);
     if (waiting === undefined) return;
-    throw this.#broken(
+    throw this.#violation(
       msg`lets a ${waiting.ask.type} wait that ${ref.member(member)} could answer`,
     );
   }
 
-  #broken(what: Text): Violation {
+  #violation(what: Text): Violation {
     return violated('S25.client-wait', msg`${this.#name} ${what}`);
   }
 }

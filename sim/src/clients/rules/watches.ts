@@ -3,7 +3,7 @@
 import type { Ask, Outcome } from 'seedraft/client/engine';
 import type { Index } from 'seedraft/core';
 import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from 'seedraft/kv';
-import { anyWatch, type ChangesByIndex, mistakeOfWatch } from '../../properties/watch-oracle.ts';
+import { anyWatch, type ChangesByIndex, describeMismatch } from '../../properties/watch-oracle.ts';
 import type { Stream } from '../../time/random.ts';
 import type { Text } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
@@ -16,7 +16,7 @@ interface Watch {
   /** The indexes of its first and last event, or -1 before the first. */
   first: Index;
   last: Index;
-  readonly heard: Map<Index, KvChange[]>;
+  readonly events: Map<Index, KvChange[]>;
 }
 
 /** Share (ppm) of the watches that are malformed. */
@@ -47,26 +47,27 @@ export class Watches {
     if (stream.chance(MALFORMED_SHARE)) return malformed(client, stream);
 
     const query = anyWatch(stream.uint32());
-    const watch: Watch = { client, query, first: -1, last: -1, heard: new Map() };
+    const watch: Watch = { client, query, first: -1, last: -1, events: new Map() };
     this.#all.push(watch);
+
     const onEvent = (index: Index, value: unknown): void =>
-      hear(watch, index, value as KvChange | null);
+      receive(watch, index, value as KvChange | null);
     const onSettled = (outcome: Outcome): void => {
       if (outcome.ok || outcome.code !== 'BAD_REQUEST') return;
-      throw broken(client, msg`is refused as malformed: ${JSON.stringify(query)}`);
+      throw violation(client, msg`is refused as malformed: ${JSON.stringify(query)}`);
     };
     return { ask: { type: 'watch', query, onEvent }, onSettled };
   }
 
   /** Checks every watch. The events of an entry are several frames, so the last entry may be incomplete. */
-  judge(changes: ChangesByIndex): void {
-    for (const { client, query, first, last, heard } of this.#all) {
+  check(changes: ChangesByIndex): void {
+    for (const { client, query, first, last, events: heard } of this.#all) {
       for (let index = first + 1; index < last; index += 1) {
-        const mistake = mistakeOfWatch(query, heard.get(index) ?? [], changes[index]);
-        if (mistake === null) continue;
-        throw broken(
+        const mismatch = describeMismatch(query, heard.get(index) ?? [], changes[index]);
+        if (mismatch === null) continue;
+        throw violation(
           client,
-          msg`begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mistake}`,
+          msg`begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
         );
       }
     }
@@ -76,26 +77,27 @@ export class Watches {
 function malformed(client: number, stream: Stream): Begun {
   const query = MALFORMED[stream.below(MALFORMED.length)];
   const onEvent = (): never => {
-    throw broken(client, msg`is malformed, and begins: ${JSON.stringify(query)}`);
+    throw violation(client, msg`is malformed, and begins: ${JSON.stringify(query)}`);
   };
   return { ask: { type: 'watch', query, onEvent }, onSettled: () => {} };
 }
 
-function hear(watch: Watch, index: Index, change: KvChange | null): void {
+function receive(watch: Watch, index: Index, change: KvChange | null): void {
   const isInOrder =
     change === null
       ? watch.first < 0
       : watch.first >= 0 && index > watch.first && index >= watch.last;
   if (!isInOrder)
-    throw broken(
+    throw violation(
       watch.client,
-      msg`hears of index ${ref.index(index)} after index ${ref.index(watch.last)}`,
+      msg`receives index ${ref.index(index)} after index ${ref.index(watch.last)}`,
     );
+
   watch.last = index;
   if (change === null) watch.first = index;
-  else watch.heard.set(index, [...(watch.heard.get(index) ?? []), change]);
+  else watch.events.set(index, [...(watch.events.get(index) ?? []), change]);
 }
 
-function broken(client: number, what: Text): Violation {
+function violation(client: number, what: Text): Violation {
   return violated('S23.watch', msg`a watch of client ${client} ${what}`);
 }

@@ -11,11 +11,11 @@ import { originsOf } from './origins.ts';
 
 /** `operations` are all those of the run. In a protocol, `term 3` and `index 7` are not Raft's. */
 export function aboutViolation(
-  { subject, sentence }: Pick<RunResult, 'subject' | 'sentence'>,
+  { subject, sentence: message }: Pick<RunResult, 'subject' | 'sentence'>,
   operations: readonly RecordedOperation[],
   isProtocol: boolean,
 ): About {
-  if (subject === undefined) return aboutUserMessage(sentence ?? '', operations, isProtocol);
+  if (subject === undefined) return aboutUserMessage(message ?? '', operations, isProtocol);
 
   const named = operations.filter((one) => subject.operations.some((ref) => matches(ref, one)));
   return { ...subject, operations: named.map(({ id }) => id) };

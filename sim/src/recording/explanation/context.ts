@@ -22,9 +22,10 @@ export function contextOf(
   for (const event of events) {
     if (event.number > end) break;
     if (event.number < since) continue;
-    const why = livesIn(event, involved);
+    const why = lifecycleReason(event, involved);
     if (why !== null) found.set(event.number, why);
   }
+
   for (const bar of faults) {
     const isOver = (bar.healedBy ?? Infinity) < since;
     if (bar.event > end || isOver || !touches(bar, involved)) continue;
@@ -34,12 +35,13 @@ export function contextOf(
     if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
     if (bar.isPending) continue;
     const weight = isDamage && touches(bar, new Set(header.about.members)) ? 6 : 3;
-    if (isDamage || !found.has(bar.event)) found.set(bar.event, { why: sentenceOf(bar), weight });
+    if (isDamage || !found.has(bar.event))
+      found.set(bar.event, { why: describeFault(bar), weight });
   }
   return found;
 }
 
-function livesIn(event: RecordedEvent, involved: ReadonlySet<string>): Weighed | null {
+function lifecycleReason(event: RecordedEvent, involved: ReadonlySet<string>): Weighed | null {
   const whys: string[] = [];
   for (const action of event.did) {
     const { member, type } = action;
@@ -90,6 +92,6 @@ const DAMAGE: ReadonlySet<string> = new Set([
   'old-copy',
 ]);
 
-function sentenceOf({ name, sentence, to }: FaultBar): string {
-  return to === null ? `${name}: ${sentence}` : `${name}: ${sentence}, until t=${seconds(to)} s`;
+function describeFault({ name, sentence: message, to }: FaultBar): string {
+  return to === null ? `${name}: ${message}` : `${name}: ${message}, until t=${seconds(to)} s`;
 }

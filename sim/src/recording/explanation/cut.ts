@@ -12,7 +12,7 @@ import type {
   Recording,
   StateChange,
 } from '../format/recording.ts';
-import { changed, UNBORN } from '../format/state-at.ts';
+import { changed, BEFORE_BOOT } from '../format/state-at.ts';
 import { thinned } from '../format/thinned.ts';
 import { relevantPast } from './relevant-past.ts';
 
@@ -30,6 +30,7 @@ export function cutRecording(recording: Recording, range: Range): Recording {
       ? [Math.max(0, events.length - range.last), events.length]
       : [Math.max(0, range.from), Math.min(events.length, range.to)];
   if (from === 0 && to === events.length) return recording;
+
   const past = relevantPast(recording).steps.map(({ event }) => event);
   const outside = new Set(past.filter((event) => event < from || event >= to));
   const isKept = (event: EventNumber): boolean =>
@@ -63,20 +64,20 @@ function folded(
   kept: readonly RecordedEvent[],
 ): readonly StateChange[] {
   const result: StateChange[] = [];
-  const now = new Map<string, { state: typeof UNBORN; isNew: boolean }>();
+  const now = new Map<string, { state: typeof BEFORE_BOOT; isNew: boolean }>();
   /** The protocol states written so far. */
-  const told = new Map<string, OwnState | undefined>();
+  const written = new Map<string, OwnState | undefined>();
   let at = 0;
   for (const { number } of kept) {
     for (let change = states[at]; change !== undefined && change.event <= number; ) {
       const { member, set, event } = change;
-      const known = now.get(member)?.state ?? UNBORN;
+      const known = now.get(member)?.state ?? BEFORE_BOOT;
       const isNew = event < number || now.get(member)?.isNew === true;
       const state = changed(known, set);
       now.set(member, { state, isNew });
       if (!isNew) {
         result.push(change);
-        told.set(member, state.own);
+        written.set(member, state.own);
       }
       at += 1;
       change = states[at];
@@ -84,14 +85,14 @@ function folded(
     for (const [member, { state, isNew }] of now) {
       if (!isNew) continue;
       const { log, own, ...fields } = state;
-      const patch = ownPatch(told.get(member), own);
+      const patch = ownPatch(written.get(member), own);
       const whole = {
         ...fields,
         log: { from: 0, runs: log },
         ...(patch !== null && { own: patch }),
       };
       result.push({ event: number, member, set: whole });
-      told.set(member, own);
+      written.set(member, own);
       now.set(member, { state, isNew: false });
     }
   }

@@ -52,14 +52,14 @@ export abstract class EventReasons {
     const answer = this.taken.get(event);
     const from = answer === undefined ? '' : ` from ${answer.from}`;
     const place = index > 0 ? `, at index ${index}` : '';
-    const end = outcome === 'ok' ? `${shown(output, 60)}${place}` : ENDINGS[outcome];
+    const end = outcome === 'ok' ? `${shown(output, 60)}${place}` : OUTCOMES[outcome];
     return `${client} learns${from} of ${this.named(operation)}: ${end}`;
   }
 }
 
 const shortName = (id: number): string => `operation ${id}`;
 
-const ENDINGS = {
+const OUTCOMES = {
   fail: 'it did not happen',
   info: 'its outcome is unknown',
   open: 'nothing yet',

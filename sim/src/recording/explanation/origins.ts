@@ -6,10 +6,10 @@ const RARE = 3;
 
 /** Returns, for each value in the message, the operations whose input contains it. */
 export function originsOf(
-  sentence: string,
+  message: string,
   operations: readonly RecordedOperation[],
 ): ReadonlyMap<string, readonly number[]> {
-  const text = plain(sentence);
+  const text = plain(message);
   const origins = new Map<string, number[]>();
   for (const { id, input } of operations) {
     for (const value of valuesIn(input)) {

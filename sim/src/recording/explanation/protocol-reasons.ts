@@ -27,7 +27,7 @@ export class ProtocolReasons extends EventReasons {
   /** Types of periodic messages that carry the named values. */
   readonly #carriers: ReadonlySet<string>;
   /** The first event that brought a member one of the named values. */
-  readonly #heard: EventNumber;
+  readonly #firstSeen: EventNumber;
   readonly #origins: ReadonlySet<number>;
 
   constructor(recording: Recording, subject: Subject) {
@@ -40,11 +40,12 @@ export class ProtocolReasons extends EventReasons {
       sent.push(message);
       this.#sent.set(message.sentBy, sent);
     }
+
     const brought = messages.filter(({ facts }) => facts.brings !== undefined);
-    this.#heard = Math.min(...brought.map(({ deliveredAt }) => deliveredAt ?? Infinity));
-    const isFlood = (type: string): boolean =>
-      messages.filter((message) => message.type === type).length >= FLOOD;
-    this.#carriers = new Set([...new Set(brought.map(({ type }) => type))].filter(isFlood));
+    this.#firstSeen = Math.min(...brought.map(({ deliveredAt }) => deliveredAt ?? Infinity));
+    const isPeriodic = (type: string): boolean =>
+      messages.filter((message) => message.type === type).length >= PERIODIC_COUNT;
+    this.#carriers = new Set([...new Set(brought.map(({ type }) => type))].filter(isPeriodic));
     const isAbout = events.some(({ number }) => this.#isAbout(this.taken.get(number)) > 0);
     this.#isKnown = isAbout || brought.length > 0;
   }
@@ -66,7 +67,7 @@ export class ProtocolReasons extends EventReasons {
   #repeated(event: EventNumber): Weighed | null {
     const message = this.taken.get(event);
     if (message === undefined || !this.#carriers.has(message.type)) return null;
-    if (event < this.#heard) return null;
+    if (event < this.#firstSeen) return null;
     const { from, to, type, facts } = message;
     if (facts.brings !== undefined) return null;
     return { why: `${to} receives ${type} from ${from} again`, weight: 1, kind: type };
@@ -85,6 +86,7 @@ export class ProtocolReasons extends EventReasons {
     const about = this.#isAbout(message);
     const brings = message?.facts.brings;
     if (message === undefined || (about === 0 && this.#isKnown && !brings)) return null;
+
     const { from, to, type, detail, facts } = message;
     if (brings !== undefined) {
       return {
@@ -92,6 +94,7 @@ export class ProtocolReasons extends EventReasons {
         weight: 6,
       };
     }
+
     // The client's operation describes the answer.
     if (type === 'ClientReply') return null;
     const operation = this.#subject.operations.get(facts.operation ?? 0);
@@ -130,6 +133,7 @@ export class ProtocolReasons extends EventReasons {
       (message) => message.facts.operation === undefined && this.#isAbout(message) > 0,
     );
     if (sent.length === 0) return null;
+
     const lost = sent.filter((message) => message.lost !== null && message.deliveredAt === null);
     const fresh = lost.filter(({ type, to }) => !this.#missed.has(`${type} ${to}`));
     for (const { type, to } of lost) this.#missed.add(`${type} ${to}`);
@@ -139,6 +143,7 @@ export class ProtocolReasons extends EventReasons {
       const targets = sent.filter((message) => message.type === type && !message.isCopy);
       return `${type} to ${targets.map(targetOf).join(', ')}`;
     });
+
     const about = Math.max(...sent.map((message) => this.#isAbout(message)));
     const why = `${first.from} sends ${parts.join('; ')}`;
     return { why, weight: 2 + about + (fresh.length > 0 ? 1 : 0) };
@@ -159,7 +164,7 @@ export class ProtocolReasons extends EventReasons {
 }
 
 /** A type with this many messages is sent periodically, not for single operations. */
-const FLOOD = 30;
+const PERIODIC_COUNT = 30;
 
 const FATES = {
   durable: '',

@@ -3,7 +3,7 @@
 import { RECOVERS } from '../../protocol/protocol.ts';
 import type { EventNumber, RecordedOperation, Recording } from '../format/recording.ts';
 import { marksOf } from '../format/shown.ts';
-import { meantOperations } from './named-operations.ts';
+import { relevantOperations } from './named-operations.ts';
 import { plain } from './origins.ts';
 
 export interface Subject {
@@ -22,29 +22,31 @@ type Counts = ReadonlyMap<string, number>;
 export function subjectOf(recording: Recording): Subject {
   const { header, messages, operations } = recording;
   const asked = new Map(operations.map((one) => [one.id, marksOfOperation(one)]));
-  const bearers = [...messages.map(({ facts }) => facts.marks ?? []), ...asked.values()];
-  const counts = countsOf(bearers);
-  const own = telling(namedFirst(seedsOf(recording, asked), recording), counts, bearers.length);
-  const beside = besides(own, bearers, counts);
+  const markSets = [...messages.map(({ facts }) => facts.marks ?? []), ...asked.values()];
+  const counts = countsOf(markSets);
+  const own = rareMarks(namedFirst(seedsOf(recording, asked), recording), counts, markSets.length);
+  const related = relatedMarks(own, markSets, counts);
   const weigh = (marks: readonly string[]): number => {
     if (marks.some((mark) => own.has(mark))) return 2;
-    return marks.some((mark) => beside.has(mark)) ? 1 : 0;
+    return marks.some((mark) => related.has(mark)) ? 1 : 0;
   };
-  const central = new Set(meantOperations(recording).map(({ id }) => id));
+
+  const central = new Set(relevantOperations(recording).map(({ id }) => id));
   for (const id of askedFor(recording, weigh)) central.add(id);
-  const meant = new Map<number, RecordedOperation>();
+  const relevant = new Map<number, RecordedOperation>();
   for (const one of operations) {
     const weight = weigh(asked.get(one.id) ?? []);
     if (weight === 2) central.add(one.id);
-    if (weight > 0 || central.has(one.id)) meant.set(one.id, one);
+    if (weight > 0 || central.has(one.id)) relevant.set(one.id, one);
   }
+
   const events = messages.flatMap(({ to, facts, deliveredAt }) => {
     const isBefore = deliveredAt !== null && deliveredAt <= (header.violation ?? 0);
-    const isToldOf = header.about.members.includes(to) && weigh(facts.marks ?? []) === 2;
-    const isTold = isToldOf || facts.brings !== undefined;
-    return isBefore && isTold ? [deliveredAt] : [];
+    const isAboutSubject = header.about.members.includes(to) && weigh(facts.marks ?? []) === 2;
+    const isNotified = isAboutSubject || facts.brings !== undefined;
+    return isBefore && isNotified ? [deliveredAt] : [];
   });
-  return { weigh, operations: meant, central, events };
+  return { weigh, operations: relevant, central, events };
 }
 
 /** Operations whose requests made a member send a message about the subject. */
@@ -68,7 +70,7 @@ function seedsOf(
   asked: ReadonlyMap<number, readonly string[]>,
 ): readonly string[] {
   const { header, messages, events } = recording;
-  const named = meantOperations(recording).flatMap(({ id }) => asked.get(id) ?? []);
+  const named = relevantOperations(recording).flatMap(({ id }) => asked.get(id) ?? []);
   if (header.isJudgedAtEnd) return named;
   const taken = messages.find(({ deliveredAt }) => deliveredAt === header.violation);
   const last = events.find(({ number }) => number === header.violation);
@@ -95,16 +97,16 @@ function namedFirst(marks: readonly string[], { header }: Recording): readonly s
 
 const valueIn = (mark: string): string => mark.slice(mark.indexOf('=') + 1);
 
-function countsOf(bearers: readonly (readonly string[])[]): Counts {
+function countsOf(markSets: readonly (readonly string[])[]): Counts {
   const counts = new Map<string, number>();
-  for (const marks of bearers) {
+  for (const marks of markSets) {
     for (const mark of marks) counts.set(mark, (counts.get(mark) ?? 0) + 1);
   }
   return counts;
 }
 
 /** Keeps the rare marks, or the rarest one if all are common. */
-function telling(marks: readonly string[], counts: Counts, all: number): ReadonlySet<string> {
+function rareMarks(marks: readonly string[], counts: Counts, all: number): ReadonlySet<string> {
   const count = (mark: string): number => counts.get(mark) ?? 0;
   const most = Math.max(30, all / 20);
   const rare = marks.filter((mark) => count(mark) <= most);
@@ -113,9 +115,9 @@ function telling(marks: readonly string[], counts: Counts, all: number): Readonl
 }
 
 /** Marks that occur together with the rarest of them, and about as rarely. */
-function besides(
+function relatedMarks(
   own: ReadonlySet<string>,
-  bearers: readonly (readonly string[])[],
+  markSets: readonly (readonly string[])[],
   counts: Counts,
 ): ReadonlySet<string> {
   const count = (mark: string): number => counts.get(mark) ?? 0;
@@ -124,6 +126,6 @@ function besides(
   const [rarest] = shared.sort((one, other) => count(one) - count(other));
   if (rarest === undefined) return new Set();
   const most = 2 * count(rarest) + 10;
-  const found = bearers.filter((marks) => marks.includes(rarest)).flat();
+  const found = markSets.filter((marks) => marks.includes(rarest)).flat();
   return new Set(found.filter((mark) => !own.has(mark) && count(mark) <= most));
 }

@@ -10,9 +10,9 @@ import type {
   Recording,
 } from '../format/recording.ts';
 import { combined, EventReasons } from './event-reasons.ts';
-import { meantOperations } from './named-operations.ts';
+import { relevantOperations } from './named-operations.ts';
 import type { Weighed } from './relevant-past.ts';
-import { owedRequests } from './waiting.ts';
+import { unansweredRequests } from './waiting.ts';
 
 /** Rules about the order in which state machines apply entries. */
 const OF_MACHINES: ReadonlySet<string> = new Set(['S5', 'S17', 'S18', 'S19', 'S20']);
@@ -46,7 +46,7 @@ export class RaftReasons extends EventReasons {
   readonly #committed = new Set<Index>();
   readonly #acknowledged = new Set<string>();
   /** Events with requests that were never answered. Empty unless liveness failed. */
-  readonly #owed: ReadonlySet<EventNumber>;
+  readonly #unanswered: ReadonlySet<EventNumber>;
 
   /** `past` has the events for which `of` will be called, in that order. */
   constructor(recording: Recording, past: readonly RecordedEvent[]) {
@@ -62,9 +62,10 @@ export class RaftReasons extends EventReasons {
         if (type === 'down' && member !== null) this.#downs.set(member, number);
       }
     }
-    this.#operations = new Map(meantOperations(recording).map((one) => [one.id, one]));
-    const owed = header.verdict === 'liveness' ? owedRequests(recording) : [];
-    this.#owed = new Set(owed.map(({ event }) => event));
+
+    this.#operations = new Map(relevantOperations(recording).map((one) => [one.id, one]));
+    const unanswered = header.verdict === 'liveness' ? unansweredRequests(recording) : [];
+    this.#unanswered = new Set(unanswered.map(({ event }) => event));
     const actions = past.flatMap(({ did }) => did);
     // Leaders of the terms in which the relevant entries were appended are relevant too.
     const appended = actions
@@ -98,7 +99,7 @@ export class RaftReasons extends EventReasons {
       case 'RequestVoteReply':
         return facts.granted === true ? this.#granted(from, to, facts.term ?? 0) : null;
       case 'AppendEntries': {
-        const entries = this.#meant(facts.entries ?? []);
+        const entries = this.#relevant(facts.entries ?? []);
         const isWritten = event.did.some(({ type: action }) => action === 'persist');
         if (entries === '' || !isWritten || !this.#members.has(to)) return null;
         return { why: `${from} sends ${entries} to ${to}`, weight: 4 };
@@ -112,7 +113,7 @@ export class RaftReasons extends EventReasons {
         const operation = this.#operations.get(facts.operation ?? 0);
         if (operation === undefined) return null;
         const why = `${to} receives ${this.named(operation)}`;
-        if (!this.#owed.has(event.number)) return { why, weight: 4 };
+        if (!this.#unanswered.has(event.number)) return { why, weight: 4 };
         return { why: `${why} and never answers it`, weight: 8 };
       }
       default:
@@ -127,7 +128,7 @@ export class RaftReasons extends EventReasons {
 
   #granted(voter: string, candidate: string, term: Term): Weighed | null {
     const key = `${candidate} ${term}`;
-    if (!this.#stands(candidate, term) || this.#leading.has(key)) return null;
+    if (!this.#replacements(candidate, term) || this.#leading.has(key)) return null;
     const voters = this.#voters.get(key) ?? new Set([candidate]);
     this.#voters.set(key, voters);
     if (voters.has(voter)) return null;
@@ -137,7 +138,7 @@ export class RaftReasons extends EventReasons {
   }
 
   /** Is the candidacy relevant? Lost elections are not, unless the rule is about votes. */
-  #stands(candidate: string, term: Term): boolean {
+  #replacements(candidate: string, term: Term): boolean {
     const isOfVotes = OF_VOTES.has(this.#rule);
     const counts = isOfVotes || this.#members.has(candidate);
     return this.#terms.has(term) && (counts || this.#elected.has(`${candidate} ${term}`));
@@ -169,9 +170,9 @@ export class RaftReasons extends EventReasons {
       case 'commit':
         return this.#ofCommit(member, action.entries);
       case 'apply': {
-        const entries = this.#meant(action.entries);
-        const isMeant = OF_MACHINES.has(this.#rule) && this.#members.has(member);
-        return entries === '' || !isMeant
+        const entries = this.#relevant(action.entries);
+        const isRelevant = OF_MACHINES.has(this.#rule) && this.#members.has(member);
+        return entries === '' || !isRelevant
           ? null
           : { why: `${member} applies ${entries}`, weight: 5 };
       }
@@ -179,8 +180,9 @@ export class RaftReasons extends EventReasons {
         if (!this.#members.has(member) || !this.#isOfSnapshots(action.index)) return null;
         return { why: `${member} installs the snapshot up to ${action.index}`, weight: 4 };
       case 'configuration': {
-        const isMeant = OF_CONFIGURATIONS.has(this.#rule) || this.#indexes.includes(action.index);
-        return isMeant ? { why: action.line, weight: 5 } : null;
+        const isRelevant =
+          OF_CONFIGURATIONS.has(this.#rule) || this.#indexes.includes(action.index);
+        return isRelevant ? { why: action.line, weight: 5 } : null;
       }
       default:
         return this.#ofOperation(event, member, action);
@@ -194,7 +196,7 @@ export class RaftReasons extends EventReasons {
       return { why: `${member} becomes leader of term ${term}`, weight: 7 };
     }
     if (role === 'candidate') {
-      if (!this.#stands(member, term)) return null;
+      if (!this.#replacements(member, term)) return null;
       return { why: `${member} campaigns in term ${term} (${reason})`, weight: 5 };
     }
     if (role !== 'follower' || !this.#members.has(member)) return null;
@@ -206,6 +208,7 @@ export class RaftReasons extends EventReasons {
     const key = `${member} ${term}`;
     const before = this.#votes.get(key);
     this.#votes.set(key, votedFor);
+
     const whom = votedFor === member ? 'itself' : votedFor;
     if (before !== undefined && before !== votedFor) {
       const first = before === member ? 'itself' : before;
@@ -218,21 +221,24 @@ export class RaftReasons extends EventReasons {
 
   #ofPersist(event: EventNumber, member: string, action: ActionOf<'persist'>): Weighed | null {
     if (!this.#members.has(member)) return null;
-    const entries = this.#meant(action.entries);
+    const entries = this.#relevant(action.entries);
     const lowest = Math.min(...this.#indexes);
     const parts: string[] = [];
     if (action.truncateFrom > 0 && action.truncateFrom <= Math.max(...this.#indexes, 0)) {
       parts.push(`drops its entries from ${action.truncateFrom} on`);
     }
+
     if (entries !== '') parts.push(`begins to write ${entries}`);
     else if (action.snapshotIndex >= lowest) {
       parts.push(`begins to write the snapshot up to ${action.snapshotIndex}`);
     }
+
     if (parts.length === 0 && OF_VOTES.has(this.#rule) && this.#terms.has(action.term)) {
       parts.push(
         `begins to write its vote for ${action.votedFor ?? 'nobody'} in term ${action.term}`,
       );
     }
+
     if (parts.length === 0) return null;
     return {
       why: `${member} ${parts.join(' and ')}${this.#durability(event, member, action)}`,
@@ -251,14 +257,14 @@ export class RaftReasons extends EventReasons {
   }
 
   #ofCommit(member: string, entries: readonly LogRun[]): Weighed | null {
-    const meant = this.#meant(entries);
-    if (meant === '') return null;
+    const relevant = this.#relevant(entries);
+    if (relevant === '') return null;
     const covered = this.#indexes.filter((index) => covers(entries, index));
     const isFirst = covered.some((index) => !this.#committed.has(index));
     for (const index of covered) this.#committed.add(index);
-    if (isFirst) return { why: `${member} is the first to commit ${meant}`, weight: 6 };
+    if (isFirst) return { why: `${member} is the first to commit ${relevant}`, weight: 6 };
     return this.#members.has(member)
-      ? { why: `${member} learns that ${meant} is committed`, weight: 3 }
+      ? { why: `${member} learns that ${relevant} is committed`, weight: 3 }
       : null;
   }
 
@@ -275,13 +281,13 @@ export class RaftReasons extends EventReasons {
   }
 
   /** The relevant entries among these, as `7@3, 8@3`; empty if there are none. */
-  #meant(entries: readonly LogRun[]): string {
-    const meant: string[] = [];
+  #relevant(entries: readonly LogRun[]): string {
+    const relevant: string[] = [];
     for (const index of this.#indexes) {
       const run = entries.find((one) => covers([one], index));
-      if (run !== undefined) meant.push(`${index}@${run.term}`);
+      if (run !== undefined) relevant.push(`${index}@${run.term}`);
     }
-    return meant.join(', ');
+    return relevant.join(', ');
   }
 }
 

@@ -1,10 +1,10 @@
 /** Finds the most frequent refusal during a failed liveness phase, which is its likely cause. */
 import { lastIn } from '../format/log-runs.ts';
 import type { MessageFacts, RecordedMessage, Recording } from '../format/recording.ts';
-import { stateAt, UNBORN } from '../format/state-at.ts';
+import { stateAt, BEFORE_BOOT } from '../format/state-at.ts';
 
 /** Fewer repetitions than this occur in any run. */
-const LEAST = 5;
+const MIN_REPEATS = 5;
 
 /** Describes the most frequent refusal. Returns null if none is repeated often enough. */
 export function repeatedRefusal(recording: Recording): string | null {
@@ -17,8 +17,9 @@ export function repeatedRefusal(recording: Recording): string | null {
     const count = (found.get(refused)?.count ?? 0) + 1;
     found.set(refused, { count, last: message });
   }
+
   const [most] = [...found].sort(([, one], [, other]) => other.count - one.count);
-  if (most === undefined || most[1].count < LEAST) return null;
+  if (most === undefined || most[1].count < MIN_REPEATS) return null;
   const [what, { count, last }] = most;
   return `Likely cause: ${what} ${count} times${reasonOf(recording, last)}.`;
 }
@@ -38,13 +39,14 @@ function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
 function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const { from, to, type, facts, sentBy } = refusal;
   if (facts.granted !== false && type !== 'AppendEntriesReply') return '';
-  const { log, leader, votedFor } = stateAt(recording, sentBy).get(from) ?? UNBORN;
+  const { log, leader, votedFor } = stateAt(recording, sentBy).get(from) ?? BEFORE_BOOT;
   const asked = lastAsked(recording, refusal);
   const own = lastIn(log);
   if (type === 'AppendEntriesReply') {
     const { prevIndex = 0, prevTerm = 0 } = asked ?? {};
     return `, since they follow ${prevIndex}@${prevTerm} and its own log ends at ${own.index}@${own.term}`;
   }
+
   const { lastIndex = 0, lastTerm = 0 } = asked ?? {};
   if (asked !== null && (own.term - lastTerm || own.index - lastIndex) > 0) {
     return `, since its own log ends at ${own.index}@${own.term} and that of ${to} at ${lastIndex}@${lastTerm}`;

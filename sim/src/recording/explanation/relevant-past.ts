@@ -8,7 +8,7 @@ import type { EventNumber, RecordedEvent, Recording } from '../format/recording.
 import { causalPast, numbered } from './causal-past.ts';
 import { contextOf } from './context.ts';
 import type { EventReasons } from './event-reasons.ts';
-import { meantOperations } from './named-operations.ts';
+import { relevantOperations } from './named-operations.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { subjectOf } from './protocol-subject.ts';
 import { covers, RaftReasons } from './raft-reasons.ts';
@@ -56,11 +56,12 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
     const reason = reasons.of(event);
     if (reason !== null) found.set(event.number, reason);
   }
+
   const final = found.get(violation);
   found.delete(violation);
   const weighed = folded(found, reasons);
   const last = numbered(recording.events).get(violation);
-  if (last !== undefined) weighed.set(violation, finale(recording, last, final));
+  if (last !== undefined) weighed.set(violation, lastStep(recording, last, final));
   for (const [event, found] of contextOf(recording, [...weighed.keys()])) {
     const known = weighed.get(event);
     if (known === undefined) weighed.set(event, found);
@@ -79,6 +80,7 @@ function folded(
     const key = kind ?? reasons.shortened(why);
     kinds.set(key, [...(kinds.get(key) ?? []), event]);
   }
+
   const result = new Map(found);
   for (const [first, ...others] of kinds.values()) {
     if (first === undefined || others.length + 1 < REPEATED) continue;
@@ -90,18 +92,25 @@ function folded(
   return result;
 }
 
-function finale({ header }: Recording, event: RecordedEvent, known: Weighed | undefined): Weighed {
-  const said = header.isJudgedAtEnd ? 'the last event; the rule is checked after it' : 'here the rule is broken';
+function lastStep(
+  { header }: Recording,
+  event: RecordedEvent,
+  known: Weighed | undefined,
+): Weighed {
+  const text = header.isJudgedAtEnd
+    ? 'the last event; the rule is checked after it'
+    : 'here the rule is broken';
   const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
-  return { why: event.number === header.violation ? `${said}${also}` : said, weight: Infinity };
+  return { why: event.number === header.violation ? `${text}${also}` : text, weight: Infinity };
 }
 
 /** Returns the events at which the search starts: the violation, and those of its subject. */
 function startsOf(recording: Recording): readonly EventNumber[] {
   const { header, events } = recording;
   const { about, violation, isJudgedAtEnd } = header;
-  const starts = new Set(meantOperations(recording).flatMap(({ events: own }) => own));
+  const starts = new Set(relevantOperations(recording).flatMap(({ events: own }) => own));
   if (violation !== null && !isJudgedAtEnd) starts.add(violation);
+
   const committed = new Set<number>();
   for (const { number, did } of events) {
     for (const action of did) {

@@ -9,7 +9,7 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { stateAt, UNBORN } from '../format/state-at.ts';
+import { stateAt, BEFORE_BOOT } from '../format/state-at.ts';
 
 export interface Waiting {
   /** A member or a client. */
@@ -20,7 +20,7 @@ export interface Waiting {
 }
 
 /** A request that was received and not answered. */
-interface Owed {
+interface Unanswered {
   readonly member: string;
   readonly operation: RecordedOperation;
   readonly event: EventNumber;
@@ -44,14 +44,16 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
     const what = `${role} in term ${term}${follows}, log to ${last.index}@${last.term}, commit ${commitIndex}, applied ${lastApplied}`;
     return { who: name, what: isCore ? what : `outside of the core: ${what}`, event: null };
   });
-  const owed = new Map<string, { readonly first: Owed; count: number }>();
-  for (const one of owedRequests(recording)) {
+
+  const unanswered = new Map<string, { readonly first: Unanswered; count: number }>();
+  for (const one of unansweredRequests(recording)) {
     const key = `${one.member} ${one.operation.id}`;
-    const known = owed.get(key) ?? { first: one, count: 0 };
+    const known = unanswered.get(key) ?? { first: one, count: 0 };
     known.count += 1;
-    owed.set(key, known);
+    unanswered.set(key, known);
   }
-  const waiting = [...owed.values()].map(({ first, count }): Waiting => {
+
+  const waiting = [...unanswered.values()].map(({ first, count }): Waiting => {
     const { id, client, f } = first.operation;
     const often = count === 1 ? '' : `, asked ${count} times`;
     const what = `has not answered operation ${id} (${f}) of ${client}${often}`;
@@ -64,20 +66,26 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
 function whoWaitsOfOwn({ header, states: changes, operations }: Recording): readonly Waiting[] {
   const states = stateAt({ states: changes }, Infinity);
   const standing = header.members.map(({ name }): Waiting => {
-    const { status, own } = states.get(name) ?? UNBORN;
+    const { status, own } = states.get(name) ?? BEFORE_BOOT;
     const fields = Object.entries(own?.fields ?? {}).map(([field, text]) => `${field} ${text}`);
     return { who: name, what: [status, ...fields].join(', '), event: null };
   });
+
   const open = operations.filter(({ outcome }) => outcome === 'open');
-  const owed = open.map(({ id, client, f, member, events }): Waiting => {
+  const unanswered = open.map(({ id, client, f, member, events }): Waiting => {
     const what = `waits for operation ${id} (${f}), last asked of ${member}`;
     return { who: client, what, event: events[0] ?? null };
   });
-  return [...standing, ...owed];
+  return [...standing, ...unanswered];
 }
 
 /** Returns the requests that members of the core received since their last boot and never answered. */
-export function owedRequests({ header, events, messages, operations }: Recording): readonly Owed[] {
+export function unansweredRequests({
+  header,
+  events,
+  messages,
+  operations,
+}: Recording): readonly Unanswered[] {
   const core = new Set(header.liveness?.core);
   const started = new Map<string, EventNumber>();
   for (const { number, did } of events) {
@@ -85,24 +93,28 @@ export function owedRequests({ header, events, messages, operations }: Recording
       if (type === 'boot' && member !== null) started.set(member, number);
     }
   }
-  const owed = new Map<string, EventNumber[]>();
+
+  const unanswered = new Map<string, EventNumber[]>();
   const of = (member: string, { operation, attempt }: MessageFacts): EventNumber[] => {
     const key = `${member} ${operation} ${attempt}`;
-    const open = owed.get(key) ?? [];
-    owed.set(key, open);
+    const open = unanswered.get(key) ?? [];
+    unanswered.set(key, open);
     return open;
   };
+
   for (const { type, to, facts, deliveredAt } of messages) {
     if (type !== 'ClientRequest' || facts.operation === undefined || deliveredAt === null) continue;
     if (deliveredAt > (started.get(to) ?? 0)) of(to, facts).push(deliveredAt);
   }
+
   for (const { type, from, facts, sentBy } of messages) {
     if (type !== 'ClientReply' || facts.operation === undefined) continue;
     if (sentBy > (started.get(from) ?? 0)) of(from, facts).shift();
   }
+
   const byId = new Map(operations.map((operation) => [operation.id, operation]));
-  const found: Owed[] = [];
-  for (const [key, open] of owed) {
+  const found: Unanswered[] = [];
+  for (const [key, open] of unanswered) {
     const [member = '', id] = key.split(' ');
     const operation = byId.get(Number(id));
     if (operation === undefined || !core.has(member)) continue;

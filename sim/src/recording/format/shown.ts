@@ -30,13 +30,13 @@ function plain(_key: string, value: unknown): unknown {
   return isNamed ? Object.fromEntries(entries) : entries;
 }
 
-const MOST = { first: 20, last: 40 } as const;
+const KEPT_ITEMS = { first: 20, last: 40 } as const;
 
 const leftOut = (count: number): string => `… ${count} more …`;
 
 /** Keeps both ends of a long list. States grow and are formatted at every step, so this saves time. */
 function endsOf<T>(all: readonly T[], between: (count: number) => T): readonly T[] {
-  const { first, last } = MOST;
+  const { first, last } = KEPT_ITEMS;
   const count = all.length - first - last;
   return count <= 1 ? all : [...all.slice(0, first), between(count), ...all.slice(-last)];
 }
@@ -63,8 +63,8 @@ export function fieldsOf(state: unknown): Texts {
     !(state instanceof Set) &&
     !Array.isArray(state);
   const fields = isFielded ? Object.entries(state) : [['state', state] as const];
-  const told = fields.filter(([, value]) => value !== undefined);
-  return Object.fromEntries(told.map(([field, value]) => [field, shown(value)]));
+  const written = fields.filter(([, value]) => value !== undefined);
+  return Object.fromEntries(written.map(([field, value]) => [field, shown(value)]));
 }
 
 /** Returns the numbers and short strings in a value with their field names, as `tx=2`. A message's type is left out. */

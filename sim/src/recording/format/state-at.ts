@@ -4,7 +4,7 @@ import { patchedOwn } from './own-state.ts';
 import type { EventNumber, MemberState, Recording, StateChange } from './recording.ts';
 
 /** A member before its first boot. */
-export const UNBORN: MemberState = {
+export const BEFORE_BOOT: MemberState = {
   status: 'down',
   role: 'follower',
   term: 0,
@@ -27,7 +27,7 @@ export function stateAt(
   const states = new Map(before);
   for (const change of recording.states) {
     if (change.event > event) break;
-    states.set(change.member, changed(states.get(change.member) ?? UNBORN, change.set));
+    states.set(change.member, changed(states.get(change.member) ?? BEFORE_BOOT, change.set));
   }
   return states;
 }

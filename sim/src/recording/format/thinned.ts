@@ -10,16 +10,16 @@ export function thinned(
   isKept: (event: EventNumber) => boolean,
 ): readonly RecordedEvent[] {
   /** By removed event: its nearest causes that are kept. */
-  const stands = new Map<EventNumber, readonly EventNumber[]>();
+  const replacements = new Map<EventNumber, readonly EventNumber[]>();
   const kept: RecordedEvent[] = [];
   for (const event of events) {
     const causes = new Set<EventNumber>();
     for (const cause of event.causes) {
-      for (const one of stands.get(cause) ?? [cause]) causes.add(one);
+      for (const one of replacements.get(cause) ?? [cause]) causes.add(one);
     }
     const sorted = [...causes].sort((one, other) => one - other);
     if (isKept(event.number)) kept.push({ ...event, causes: sorted });
-    else stands.set(event.number, sorted);
+    else replacements.set(event.number, sorted);
   }
   return kept;
 }

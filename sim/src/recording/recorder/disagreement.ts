@@ -98,6 +98,7 @@ export function explained(
       const { machine } = member as SimMember;
       if (at === index && side !== undefined && machine !== null) states.set(side, held(machine));
     };
+
     return [
       {
         onApply: (member, applied) => reached(member, applied.index),
@@ -105,8 +106,9 @@ export function explained(
       },
     ];
   });
+
   const [first, second] = sides;
-  const [here, there] = [placeOf(first, second), placeOf(second, first)];
+  const [here, there] = [describeSide(first, second), describeSide(second, first)];
   const seen = haveSameAnswer(first, second)
     ? `After ${request} at index ${index}, the state ${here} differs from the state ${there}`
     : `${request} at index ${index} gave ${answerOf(first)} ${here}, and ${answerOf(second)} ${there}`;
@@ -132,11 +134,11 @@ function differenceOf(
       ? ['before', 'after']
       : [`on ${first.member}`, `on ${second.member}`];
   const all = one === undefined || other === undefined ? [] : differencesOf(one, other);
-  const told = all.slice(0, SHOWN).map(({ path, values: [left, right] }) => {
+  const written = all.slice(0, SHOWN).map(({ path, values: [left, right] }) => {
     return `${path === '' ? 'it' : path} is ${left} ${here} and ${right} ${there}`;
   });
   const more = all.length > SHOWN ? `, and ${all.length - SHOWN} more differences` : '';
-  return told.length === 0 ? '' : `: ${told.join('; ')}${more}`;
+  return written.length === 0 ? '' : `: ${written.join('; ')}${more}`;
 }
 
 /** The maximum of differences that are shown. */
@@ -157,7 +159,7 @@ function answerOf({ answer }: Side): string {
 }
 
 /** Describes a side as `on n2 before it went down` or `on n2 after it restored its snapshot of entry 171`. */
-function placeOf(side: Side, other: Side): string {
+function describeSide(side: Side, other: Side): string {
   const { member, restored, event } = side;
   if (restored > 0) return `on ${member} after it restored its snapshot of entry ${restored}`;
   if (member !== other.member) return `on ${member}`;

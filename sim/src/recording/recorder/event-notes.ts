@@ -45,7 +45,7 @@ export class EventNotes implements Observer {
   isOver = false;
   protected readonly moment: Moment;
   readonly #operations: Asked[] = [];
-  #places = 0;
+  #position = 0;
 
   constructor(moment: Moment) {
     this.moment = moment;
@@ -59,14 +59,14 @@ export class EventNotes implements Observer {
     this.isOver = true;
   }
 
-  onFault(fault: string, phase: 'inject' | 'heal', sentence: string): void {
-    this.lookAround();
-    this.input(sentence);
-    this.did({ type: 'fault', member: null, line: sentence, fault, phase });
+  onFault(fault: string, phase: 'inject' | 'heal', message: string): void {
+    this.recordStatuses();
+    this.input(message);
+    this.did({ type: 'fault', member: null, line: message, fault, phase });
   }
 
   /** Records the status of all members, which faults may have paused or resumed. */
-  protected lookAround(): void {}
+  protected recordStatuses(): void {}
 
   // --- operations
 
@@ -82,14 +82,15 @@ export class EventNotes implements Observer {
       line: clip(`${line} invoked`),
       operation: id,
     });
+
     const open = { returned: null, completedAt: null, member: '' };
     this.#operations.push({
       operation,
       events: new Set([event]),
-      invoked: this.#places,
+      invoked: this.#position,
       ...open,
     });
-    this.#places += 1;
+    this.#position += 1;
   }
 
   onComplete(operation: AnyOperation): void {
@@ -101,8 +102,8 @@ export class EventNotes implements Observer {
     asked.events.add(this.moment.event);
     asked.completedAt = this.moment.now;
     if (outcome !== 'ok') return;
-    asked.returned = this.#places;
-    this.#places += 1;
+    asked.returned = this.#position;
+    this.#position += 1;
   }
 
   /** Returns all operations. `messages` are all those of the run. */

@@ -23,7 +23,7 @@ const FIRST: ReadonlySet<number> = new Set([
   EventKind.Boot,
   EventKind.Crash,
 ]);
-const WORLDLY: ReadonlySet<number> = new Set([
+const WORLD_KINDS: ReadonlySet<number> = new Set([
   EventKind.Inject,
   EventKind.Heal,
   EventKind.Later,
@@ -45,6 +45,7 @@ export function recordEvents(
     const causes = new Set(latest.get(where));
     if (message !== null) causes.add(message.sentBy);
     for (const asked of actions.asked.get(number) ?? []) causes.add(asked);
+
     const outer = enclosing(choices, number);
     if (outer !== null) causes.add(outer);
     causes.delete(number);
@@ -52,6 +53,7 @@ export function recordEvents(
     for (const name of actions.downed.get(number) ?? []) {
       latest.set(name, [...(latest.get(name) ?? []), number]);
     }
+
     return {
       number,
       time,
@@ -65,7 +67,7 @@ export function recordEvents(
 }
 
 function whereOf({ kind, a, b }: Choice, nameOf = endpointName): Endpoint {
-  if (WORLDLY.has(kind)) return WORLD;
+  if (WORLD_KINDS.has(kind)) return WORLD;
   const endpoint = FIRST.has(kind) ? a : b;
   return endpoint === 0 ? WORLD : nameOf(endpoint);
 }

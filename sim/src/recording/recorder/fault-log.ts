@@ -40,7 +40,7 @@ export class FaultLog implements Observer {
     }
   }
 
-  onFault(name: string, phase: 'inject' | 'heal', sentence: string, facts: FaultFacts = {}): void {
+  onFault(name: string, phase: 'inject' | 'heal', message: string, facts: FaultFacts = {}): void {
     const { event, now } = this.#moment;
     const { id, members = [], isPending } = facts;
     if (phase === 'heal') {
@@ -49,7 +49,15 @@ export class FaultLog implements Observer {
       return;
     }
 
-    const bar: Bar = { name, sentence, members, event, from: now, to: null, healedBy: null };
+    const bar: Bar = {
+      name,
+      sentence: message,
+      members,
+      event,
+      from: now,
+      to: null,
+      healedBy: null,
+    };
     if (isPending) bar.isPending = true;
     this.bars.push(bar);
     if (id !== undefined) this.#byId.set(id, bar);

@@ -12,7 +12,7 @@ import {
 } from '../format/recording.ts';
 import type { EventNotes } from './event-notes.ts';
 
-interface WorldWords {
+interface WorldNames {
   readonly members: readonly Pick<MemberView, 'id' | 'name'>[];
   readonly protocol?: Pick<Protocol, 'name' | 'messages'>;
 }
@@ -27,7 +27,7 @@ export function headerOf(
   result: RunResult,
   operations: readonly RecordedOperation[],
   { isOver, liveness }: Pick<EventNotes, 'isOver' | 'liveness'>,
-  world: WorldWords | null,
+  world: WorldNames | null,
 ): RecordingHeader {
   const { verdict, rule, check, sentence, summary, reason, hash, events, simulatedMicros } = result;
   const isBroken = verdict === 'violation' || verdict === 'liveness';
@@ -58,11 +58,11 @@ export function headerOf(
     ),
     liveness,
     leftOut: null,
-    ...(protocol !== undefined && { protocol: wordsOf(protocol, result.definition) }),
+    ...(protocol !== undefined && { protocol: protocolHeader(protocol, result.definition) }),
   };
 }
 
-function wordsOf(
+function protocolHeader(
   { name, messages }: Pick<Protocol, 'name' | 'messages'>,
   definition: string | undefined,
 ) {

@@ -95,12 +95,12 @@ export class MessageLog implements NetworkTrace, Mail {
     const known = new Map<string, Set<string>>();
     const taken = this.rows.filter(({ deliveredAt }) => deliveredAt !== null);
     for (const row of taken.sort((one, other) => one.deliveredAt! - other.deliveredAt!)) {
-      const heard = known.get(row.to) ?? new Set();
-      known.set(row.to, heard);
-      if (heard.size === values.length) continue;
+      const firstSeen = known.get(row.to) ?? new Set();
+      known.set(row.to, firstSeen);
+      if (firstSeen.size === values.length) continue;
       const held = valuesIn(this.#sent.get(row.id));
-      const brings = values.filter((value) => held.has(value) && !heard.has(value));
-      for (const value of brings) heard.add(value);
+      const brings = values.filter((value) => held.has(value) && !firstSeen.has(value));
+      for (const value of brings) firstSeen.add(value);
       // Clients' messages are described by their operations.
       const isOfClient = row.facts.operation !== undefined;
       if (brings.length > 0 && !isOfClient) row.facts = { ...row.facts, brings };

@@ -85,6 +85,7 @@ function rowsOf({ rows, far, near }: Columns): Record<string, unknown>[] {
       row[key] = values[n];
     });
   }
+
   for (const [key, values] of Object.entries(near)) {
     let last = 0;
     result.forEach((row, n) => {

@@ -20,7 +20,7 @@ import type { StateLog } from './state-log.ts';
 type WriteAction = Extract<Action, { type: 'write' }>;
 type Writing = { -readonly [K in keyof WriteAction]: WriteAction[K] };
 
-interface UnderWay {
+interface PendingWrite {
   readonly event: EventNumber;
   readonly action: Writing;
   readonly records: Readonly<Record<string, unknown>>;
@@ -37,11 +37,11 @@ export class ProtocolNotes extends EventNotes {
   readonly #world: ProtocolWorld;
   readonly #faults: FaultLog;
   /** By member: its pending writes, in order. */
-  readonly #writes = new Map<string, UnderWay[]>();
+  readonly #writes = new Map<string, PendingWrite[]>();
   /** By request: its operation. */
   readonly #requests = new Map<number, number>();
   /** By member that has just gone down: the writes that were pending. */
-  readonly #fallen = new Map<string, UnderWay[]>();
+  readonly #pendingAtCrash = new Map<string, PendingWrite[]>();
 
   constructor(moment: Moment, states: StateLog, world: ProtocolWorld, faults: FaultLog) {
     super(moment);
@@ -55,13 +55,13 @@ export class ProtocolNotes extends EventNotes {
   }
 
   /** Records a member's state. `isDisk` is true if its durable records may have changed too. */
-  #look(member: SimProtocolMember, isDisk: boolean): void {
+  #recordState(member: SimProtocolMember, isDisk: boolean): void {
     const known = this.#states.known(member.name);
     this.#states.note(member.name, changeOf(known, member, this.#world.protocol.leads, isDisk));
   }
 
-  protected override lookAround(): void {
-    for (const member of this.#world.members) this.#look(member, false);
+  protected override recordStatuses(): void {
+    for (const member of this.#world.members) this.#recordState(member, false);
   }
 
   #stepped(name: string, input: ProtocolInput, effects: ProtocolEffects): void {
@@ -73,6 +73,7 @@ export class ProtocolNotes extends EventNotes {
     } else if (input.type === 'Request') {
       this.#requests.set(input.request.id, input.request.operation);
     } else if (input.type === 'Persisted') this.#durable(name);
+
     const { persist, replies = [] } = effects;
     if (persist !== undefined) this.#writing(name, persist.records);
     for (const reply of replies) {
@@ -81,10 +82,10 @@ export class ProtocolNotes extends EventNotes {
       const line = `${name} answers operation ${operation}: ${what}`;
       this.did({ type: 'answer', member: name, line, operation });
     }
-    this.#look(member, input.type === 'Start' || input.type === 'Persisted');
+    this.#recordState(member, input.type === 'Start' || input.type === 'Persisted');
   }
 
-  #writing(member: string, records: UnderWay['records']): void {
+  #writing(member: string, records: PendingWrite['records']): void {
     const line = `${member} begins to write ${shown(records, 200)}`;
     const action: Writing = { type: 'write', member, line, fate: null };
     this.did(action);
@@ -103,21 +104,21 @@ export class ProtocolNotes extends EventNotes {
 
   onCrash({ name }: MemberView): void {
     this.downs(name);
-    this.#fallen.set(name, this.#writes.get(name) ?? []);
+    this.#pendingAtCrash.set(name, this.#writes.get(name) ?? []);
     this.#writes.delete(name);
   }
 
   /** Finds out what became of pending writes, after the crash was applied to the disk. */
   #settle(name: string): void {
     const member = this.#member(name);
-    const writes = this.#fallen.get(name) ?? [];
-    this.#fallen.delete(name);
+    const writes = this.#pendingAtCrash.get(name) ?? [];
+    this.#pendingAtCrash.delete(name);
     for (const { action, records } of writes) {
       const keys = Object.keys(records);
       const there = keys.filter((key) => isWritten(records[key], member.disk.records.get(key)));
       action.fate = there.length === 0 ? 'undone' : there.length < keys.length ? 'torn' : 'kept';
     }
-    this.#look(member, true);
+    this.#recordState(member, true);
   }
 }
 

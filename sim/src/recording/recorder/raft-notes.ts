@@ -17,7 +17,7 @@ import {
 import type { Micros } from '../../time/clock.ts';
 import { runsOf } from '../format/log-runs.ts';
 import type { Action, EventNumber, LogRun, MemberState } from '../format/recording.ts';
-import { UNBORN } from '../format/state-at.ts';
+import { BEFORE_BOOT } from '../format/state-at.ts';
 import { EventNotes } from './event-notes.ts';
 import type { Moment } from './message-log.ts';
 import { changeOf, wholeState } from './raft-state.ts';
@@ -25,16 +25,16 @@ import type { StateLog } from './state-log.ts';
 
 type Persisting = Extract<Action, { type: 'persist' }> & { durableAt: Micros | null };
 
-interface UnderWay {
+interface PendingWrite {
   readonly event: EventNumber;
   readonly action: Persisting;
-  isTold: boolean;
+  isNotified: boolean;
 }
 
 export class RaftNotes extends EventNotes {
   readonly #states: StateLog;
   readonly #world: WorldView;
-  readonly #writes = new Map<MemberId, UnderWay[]>();
+  readonly #writes = new Map<MemberId, PendingWrite[]>();
 
   constructor(moment: Moment, states: StateLog, world: WorldView) {
     super(moment);
@@ -71,6 +71,7 @@ export class RaftNotes extends EventNotes {
     this.input(formatInput(name, message));
     if (message.type === 'Persisted') this.#answered(member.id, message.seq);
     if (raft === null) return;
+
     const before = this.#states.known(name);
     this.#states.note(name, changeOf(before, member, raft, effects.persist));
     const term = raft.currentTerm;
@@ -78,6 +79,7 @@ export class RaftNotes extends EventNotes {
       const line = `${name} moves from term ${before.term} to ${term}`;
       this.did({ type: 'term', member: name, line, term, before: before.term });
     }
+
     const votedFor = named(raft.votedFor);
     if (votedFor !== null && (votedFor !== before.votedFor || term > before.term)) {
       const line = `${name} votes for ${votedFor === name ? 'itself' : votedFor} in term ${term}`;
@@ -97,6 +99,7 @@ export class RaftNotes extends EventNotes {
         this.did({ type: 'configuration', member: name, line, index: event.index });
       }
     }
+
     if (persist !== null) this.#persists(id, name, persist);
     if (commits.length > 0) this.#moved('commit', name, runsOf(commits));
     for (const reply of replies) {
@@ -122,14 +125,14 @@ export class RaftNotes extends EventNotes {
       durableAt: null,
     };
     this.did(action);
-    this.#writesOf(id).push({ event: this.moment.event, action, isTold: false });
+    this.#writesOf(id).push({ event: this.moment.event, action, isNotified: false });
   }
 
   /** Links a completion to all writes up to it. */
   #answered(id: MemberId, seq: number): void {
     for (const write of this.#writesOf(id)) {
-      if (write.action.seq > seq || write.isTold) continue;
-      write.isTold = true;
+      if (write.action.seq > seq || write.isNotified) continue;
+      write.isNotified = true;
       this.follows(write.event);
     }
   }
@@ -171,21 +174,21 @@ export class RaftNotes extends EventNotes {
   }
 
   onLiveness(core: readonly MemberId[]): void {
-    this.lookAround();
+    this.recordStatuses();
     const { event, now } = this.moment;
     this.liveness = { at: now, event: event + 1, core: core.map((id) => `n${id}`) };
   }
 
   // --- writing
 
-  protected override lookAround(): void {
+  protected override recordStatuses(): void {
     for (const { name, status } of this.#world.members) this.#status(name, status);
   }
 
   /** Records a member's status, unless it has not booted yet. */
   #status(name: string, status: MemberState['status']): void {
     const known = this.#states.known(name);
-    if (known !== UNBORN && known.status !== status) this.#states.note(name, { status });
+    if (known !== BEFORE_BOOT && known.status !== status) this.#states.note(name, { status });
   }
 
   /** Joins entries that are committed or applied one after another into one action. */
@@ -194,18 +197,18 @@ export class RaftNotes extends EventNotes {
     const last = actions.at(-1);
     const joins = last !== undefined && last.type === type && last.member === member;
     const all = joined(joins ? last.entries : [], entries);
-    const verb = type === 'commit' ? 'commits' : 'applies';
+    const word = type === 'commit' ? 'commits' : 'applies';
     const action: Action = {
       type,
       member,
-      line: `${member} ${verb} ${formatRuns(all)}`,
+      line: `${member} ${word} ${formatRuns(all)}`,
       entries: all,
     };
     if (joins) actions[actions.length - 1] = action;
     else actions.push(action);
   }
 
-  #writesOf(id: MemberId): UnderWay[] {
+  #writesOf(id: MemberId): PendingWrite[] {
     const writes = this.#writes.get(id) ?? [];
     this.#writes.set(id, writes);
     return writes;

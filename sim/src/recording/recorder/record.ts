@@ -40,27 +40,32 @@ export interface RecordingPrograms extends SimulatedPrograms {
 type AnyWorld = World | ScheduleWorld | ProtocolWorld;
 
 /** Records a run. The options are those of `run`, but no trace is made. */
-export function record(plan: Plan, options: Omit<RunOptions, 'witnesses'> = {}): Recorded {
+export function record(
+  plan: Plan,
+  options: Omit<RunOptions, 'earlyObservers' | 'witnesses'> = {},
+): Recorded {
   const { own } = options;
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
     return (own as RecordingPrograms).record(plan);
   }
+
   const recorder = new RunRecorder(plan);
   const { trace: _, ...asked } = options.record ?? {};
   const result = run(plan, {
     ...options,
     record: { ...asked, choices: true },
-    witnesses: (world) => recorder.watch(world as AnyWorld),
+    earlyObservers: (world) => recorder.watch(world as AnyWorld),
   });
   const recording = recorder.recording(result);
   const again = (watch: (world: AnyWorld) => readonly Observer[]) =>
-    run(plan, { ...options, record: {}, witnesses: (world) => watch(world as AnyWorld) });
+    run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) });
   let { disagreement } = recorder.machines;
   if (result.rule === 'LIN' && options.own !== undefined && 'machine' in options.own) {
     const { about } = recording.header;
     const named = recording.operations.filter(({ id }) => about.operations.includes(id));
     disagreement = comparedWithReference(named, options.own.machine, again);
   }
+
   let cause: string | null = null;
   if (result.verdict === 'liveness') cause = repeatedRefusal(recording);
   else if (disagreement !== null && OF_MACHINES.has(result.rule ?? '')) {
@@ -103,6 +108,7 @@ class RunRecorder implements Moment {
       world.earlyObserver = notes.witness;
       this.#notes = notes;
     } else this.#notes = new RaftNotes(this, this.#states, world);
+
     if (world instanceof ScheduleWorld) world.mail = this.#messages;
     else world.network.trace = this.#messages;
     // Only a user's state machine is explained.

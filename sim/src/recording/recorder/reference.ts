@@ -66,10 +66,10 @@ class ReferenceLog implements Observer {
   }
 
   #reached(member: MemberView, index: Index, digest: Digest, value: unknown): void {
-    const { index: wanted, input, member: told } = this.#asked;
+    const { index: wanted, input, member: written } = this.#asked;
     const { machine } = member as SimMember;
     const { name } = member;
-    if (index !== wanted || name !== told || machine === null || this.#right === null) return;
+    if (index !== wanted || name !== written || machine === null || this.#right === null) return;
     const restored = this.#restored.get(name) ?? 0;
     const answer = this.#answer(machine, value);
     const side = { member: name, event: this.#event(), digest, restored, ...answer };

@@ -9,7 +9,7 @@ export interface Difference {
 }
 
 /** Limits of the search. */
-const MOST = 100;
+const MAX_DIFFERENCES = 100;
 const DEPTH = 6;
 
 export function differencesOf(one: unknown, other: unknown, path = '', depth = 0): Difference[] {
@@ -23,7 +23,7 @@ export function differencesOf(one: unknown, other: unknown, path = '', depth = 0
       const inner = path === '' ? key : `${path}.${key}`;
       return differencesOf(left.get(key), right.get(key), inner, depth + 1);
     })
-    .slice(0, MOST);
+    .slice(0, MAX_DIFFERENCES);
 }
 
 /** Returns the fields of a value, or null for a scalar. Lists of pairs, such as the entries of a map, are compared by key. */

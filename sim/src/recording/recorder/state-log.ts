@@ -1,7 +1,7 @@
 /** Changes in the visible state of members, event by event. */
 
 import type { MemberState, StateChange } from '../format/recording.ts';
-import { changed, UNBORN } from '../format/state-at.ts';
+import { changed, BEFORE_BOOT } from '../format/state-at.ts';
 import type { Moment } from './message-log.ts';
 
 export type Change = { -readonly [K in keyof StateChange['set']]: StateChange['set'][K] };
@@ -16,7 +16,7 @@ export class StateLog {
   }
 
   known(name: string): MemberState {
-    return this.#known.get(name) ?? UNBORN;
+    return this.#known.get(name) ?? BEFORE_BOOT;
   }
 
   note(member: string, set: Change): void {

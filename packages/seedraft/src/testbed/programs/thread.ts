@@ -40,10 +40,10 @@ async function execute({ plan, options, isRecorded }: RunRequest): Promise<Answe
       void faults.push({ at: world.now, fault });
     const range = rangeOf(options.record?.trace);
     const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
-    const witnesses = () => recorder?.observers() ?? [];
+    const earlyObservers = () => recorder?.observers() ?? [];
     const observers = () => [{ onFault }];
 
-    const run = new Run(plan, { ...options, witnesses, observers }, () => system);
+    const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
     const result = await drive(world, () => run.step());
 
     const recording = recorder?.recording(result) ?? null;
