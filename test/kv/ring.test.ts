@@ -17,7 +17,7 @@ import {
   watch,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { ringAfter } from '../../sim/src/properties/ring-twin.ts';
+import { ringAfter } from '../../sim/src/properties/ring-model.ts';
 
 class Rings {
   readonly machine = new KvMachine();

@@ -28,7 +28,7 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
-import { checkMalformedReply, malformed } from './careless.ts';
+import { checkMalformedReply, malformed } from './malformed.ts';
 import type { Mutable } from './client.ts';
 import {
   CLUSTER,
@@ -37,7 +37,7 @@ import {
   type Submission,
   type Submitted,
 } from './connection.ts';
-import { throughCodec } from './passage.ts';
+import { throughCodec } from './frame-codec.ts';
 import { ClientLimitRules } from './rules/limits.ts';
 import { ClientProgressRules } from './rules/progress.ts';
 

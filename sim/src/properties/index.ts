@@ -27,11 +27,11 @@ import { EqualStates } from './s20-equal-states.ts';
 import { AcknowledgedStays } from './s21-acknowledged-stays.ts';
 import { Bounds } from './s22-bounds.ts';
 import { AnswersAreTrue } from './s23-answers-are-true.ts';
-import { ExpiredSessions } from './s24-expired-goes.ts';
+import { ExpiredSessions } from './s24-expired-sessions.ts';
 import { NoIdleWork } from './s25-no-idle-work.ts';
 import { FairElections } from './s26-fair-elections.ts';
 import { ReasonsHold } from './s27-reasons-hold.ts';
-import { StoreMatchesModel } from './s28-store-follows-twin.ts';
+import { StoreMatchesModel } from './s28-store-matches-model.ts';
 import { NoEarlyExpiry } from './s29-no-early-expiry.ts';
 
 interface RuleClass {

@@ -42,12 +42,12 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import { DiskFaults } from './disk-faults.ts';
-import { checkHandshakeFrames } from './greeting.ts';
+import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { throughOldWire, type Versions } from './versions.ts';
-import type { CheckedRows } from './watched-rows.ts';
-import type { CheckedStore } from './watched-store.ts';
+import type { CheckedRows } from './checked-rows.ts';
+import type { CheckedStore } from './checked-store.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */

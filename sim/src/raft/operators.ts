@@ -6,8 +6,8 @@
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
 import type { Capture, ClientReply, ClientRequest } from 'seedraft/replica';
-import { checkMalformedReply } from '../clients/careless.ts';
-import { requestThroughCodec } from '../clients/passage.ts';
+import { checkMalformedReply } from '../clients/malformed.ts';
+import { requestThroughCodec } from '../clients/frame-codec.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
 import { EventKind } from '../time/choices.ts';

@@ -22,8 +22,8 @@ import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import { Versions } from './versions.ts';
-import { CheckedRows } from './watched-rows.ts';
-import { CheckedStore } from './watched-store.ts';
+import { CheckedRows } from './checked-rows.ts';
+import { CheckedStore } from './checked-store.ts';
 import type { World } from './world.ts';
 
 /** Adds the lease promises of earlier boots to a recovered state. */

@@ -1,6 +1,6 @@
 /** What a member asks of its disk without need is a finding, and what it needs is not. */
 import { describe, it } from 'vitest';
-import { CheckedStore } from '../../../sim/src/raft/watched-store.ts';
+import { CheckedStore } from '../../../sim/src/raft/checked-store.ts';
 import { expectViolation } from '../properties/violates.ts';
 
 const RAFT = { electionTimeoutMax: 100, heartbeatInterval: 20 };

@@ -10,7 +10,7 @@ import type {
   KvType,
   KvValue,
 } from 'seedraft/kv';
-import { ringAfter } from './ring-twin.ts';
+import { ringAfter } from './ring-model.ts';
 import type { Change } from './watch-oracle.ts';
 
 interface Cell {

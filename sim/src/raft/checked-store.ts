@@ -10,7 +10,7 @@ import { BOUNDS } from '../violations/checks.ts';
 import type { Part } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import type { CheckedRows } from './watched-rows.ts';
+import type { CheckedRows } from './checked-rows.ts';
 
 /** An aborted transfer leaves one snapshot behind until the next one. */
 const MAX_LEFT_BEHIND = 1;

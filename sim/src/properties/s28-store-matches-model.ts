@@ -4,7 +4,7 @@ import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
 import { msg, ref } from '../violations/text.ts';
-import { KvModel, withoutReasons } from './kv-twin.ts';
+import { KvModel, withoutReasons } from './kv-model.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { isEqual } from './s18-exactly-once.ts';
