@@ -18,7 +18,7 @@ import {
   scan,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { show, KvModel, withoutReasons } from '../../sim/src/properties/kv-model.ts';
+import { KvModel, show, withoutReasons } from '../../sim/src/properties/kv-model.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
 import { countEntryVisits } from './entry-visits.ts';
 

@@ -6,7 +6,7 @@ import { fc, test as property } from '@fast-check/vitest';
 import { encodePeer, readPeerFrame } from 'seedraft/wire';
 import { describe, expect } from 'vitest';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
-import { roundTrip, isSame } from '../../sim/src/engine/frames.ts';
+import { isSame, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
 

@@ -20,9 +20,14 @@ export interface Client {
   /** Decides when watches begin and end. Null for a client that does not watch. */
   readonly watching: Stream | null;
   token: number;
-  /** Replaced after each `info`: as in Jepsen, a process with an unknown outcome must not continue. */
+  /**
+   * Replaced after each `info`: as in Jepsen, a process with an unknown outcome must not continue.
+   */
   process: number;
-  /** A client of the liveness phase asks only these members, and never gives up. Null for an ordinary client. */
+  /**
+   * A client of the liveness phase asks only these members, and never gives up. Null for an
+   * ordinary client.
+   */
   readonly core: readonly MemberId[] | null;
   /** The remaining operations of a liveness client. An ordinary client draws them instead. */
   readonly queue: Intent[];

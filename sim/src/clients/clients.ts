@@ -1,4 +1,9 @@
-/** Client processes. Each has one open operation at a time, which the production client's engine submits (driver.ts). An operation ends as ok, fail (certainly no effect) or info (unknown for ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own delay. */
+/**
+ * Client processes. Each has one open operation at a time, which the production client's engine
+ * submits (driver.ts). An operation ends as ok, fail (certainly no effect) or info (unknown for
+ * ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own
+ * delay.
+ */
 
 import { isFinal, type Outcome } from 'seedraft/client/engine';
 import { tryEncode } from 'seedraft/codec';
@@ -25,7 +30,10 @@ import { Invocations } from './invocations.ts';
 import { Pace } from './pace.ts';
 import { Watches } from './rules/watches.ts';
 
-/** The period of intermittent clients, in election timeouts. They are away for two thirds of it, which is eight of their session timeouts. */
+/**
+ * The period of intermittent clients, in election timeouts. They are away for two thirds of it,
+ * which is eight of their session timeouts.
+ */
 const ACTIVITY_PERIOD = 12;
 
 /** The idle timeout of connections in ms, as in the production client. */
@@ -141,7 +149,8 @@ export class Clients extends Invocations implements ClientHandlers {
       // Members outside the core do not answer.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
-      // The client notices a silent member after half of `silence`, and then asks all others at once.
+      // The client notices a silent member after half of `silence`, and then asks all others at
+      // once.
       search: 0.9 * longest,
       // A session that expires within a round trip would be opened again and again.
       sessionTimeout: Math.max(longest, ofSession),
@@ -278,7 +287,9 @@ export class Clients extends Invocations implements ClientHandlers {
     else this.#complete(client, outcome.outcome === 'unknown' ? 'info' : 'fail', 0, undefined);
   }
 
-  /** A small command must not be refused as too large because it shared a request with a large one. */
+  /**
+   * A small command must not be refused as too large because it shared a request with a large one.
+   */
   #checkSize({ id, input }: Invocation): void {
     const encoded = tryEncode(input);
     const bytes = encoded.ok ? encoded.bytes.length : Infinity;

@@ -84,7 +84,9 @@ interface ConnectedMember {
   readonly replica: Replica | null;
 }
 
-/** Credits of a connection, chosen by member id and epoch. Some are so few that clients must wait. */
+/**
+ * Credits of a connection, chosen by member id and epoch. Some are so few that clients must wait.
+ */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
 /** The watches that one connection may have. Some clients start more, and are refused. */

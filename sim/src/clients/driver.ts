@@ -1,4 +1,8 @@
-/** Runs the production client's engine over simulated connections, in simulated time, for one or more processes that share it. The engine decides which member to ask, when to retry, and whether the outcome is known. */
+/**
+ * Runs the production client's engine over simulated connections, in simulated time, for one or
+ * more processes that share it. The engine decides which member to ask, when to retry, and whether
+ * the outcome is known.
+ */
 
 import {
   type Ask,
@@ -28,7 +32,6 @@ import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
-import { checkMalformedReply, malformed } from './malformed.ts';
 import type { Mutable } from './client.ts';
 import {
   CLUSTER,
@@ -38,10 +41,13 @@ import {
   type Submitted,
 } from './connection.ts';
 import { throughCodec } from './frame-codec.ts';
+import { checkMalformedReply, malformed } from './malformed.ts';
 import { ClientLimitRules } from './rules/limits.ts';
 import { ClientProgressRules } from './rules/progress.ts';
 
-/** The token of the engine's timer. Other negative tokens are the ids of lost connections, negated. */
+/**
+ * The token of the engine's timer. Other negative tokens are the ids of lost connections, negated.
+ */
 const TURN = -0x7fff_ffff;
 /** Delay until a client learns that a connection was lost. */
 const LOSS_DELAY: Micros = 1_000;
@@ -66,7 +72,10 @@ export interface DriverOptions {
   readonly sessionTimeout: number | null;
   /** Share (ppm) of writes in a session that the network delivers twice. */
   readonly duplicates: number;
-  /** The time in ms within which it must find a member that answers, or Infinity if there may be none. */
+  /**
+   * The time in ms within which it must find a member that answers, or Infinity if there may be
+   * none.
+   */
   readonly search: number;
   /** The time in ms after which an unused connection is closed. */
   readonly idle: number;
@@ -383,7 +392,10 @@ export class ClientDriver implements Port {
     this.#progressRules.onLost(id);
   }
 
-  /** Records how the operations of a request are sent, and returns the first one. Returns null for a request of the engine's own. */
+  /**
+   * Records how the operations of a request are sent, and returns the first one. Returns null for a
+   * request of the engine's own.
+   */
   #note(
     { id, member }: Connection,
     requestId: number,
@@ -420,7 +432,10 @@ export class ClientDriver implements Port {
     return carried;
   }
 
-  /** Detaches abandoned writes from a request that is retried without them under its old sequence, so that its outcome is not taken for theirs. */
+  /**
+   * Detaches abandoned writes from a request that is retried without them under its old sequence,
+   * so that its outcome is not taken for theirs.
+   */
   #forgetLeftOut(unit: Call['unit']): void {
     for (const { call, operation } of this.#abandoned.get(unit) ?? []) {
       if (!unit!.calls.includes(call)) operation.sequence = 0;

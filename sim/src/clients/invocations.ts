@@ -1,4 +1,8 @@
-/** Tracks the operations of a Raft cluster's clients from invocation to completion. A write of unknown outcome counts at its position in the log, found by its session or its unique value; otherwise a lost write could not be told from a late one. */
+/**
+ * Tracks the operations of a Raft cluster's clients from invocation to completion. A write of
+ * unknown outcome counts at its position in the log, found by its session or its unique value;
+ * otherwise a lost write could not be told from a late one.
+ */
 
 import type { Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';

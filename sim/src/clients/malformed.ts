@@ -7,7 +7,10 @@ import type { Submission } from './connection.ts';
 
 type Request = Submission['request'];
 
-/** Returns a copy of `request` with one invalid field, chosen by `word`, or null if it has no such field. */
+/**
+ * Returns a copy of `request` with one invalid field, chosen by `word`, or null if it has no such
+ * field.
+ */
 export function malformed(request: Request, word: number): Request | null {
   const wrong = FIELDS[request.type as keyof typeof FIELDS];
   if (wrong === undefined || ('sequence' in request && request.sessionId === 0)) return null;

@@ -13,7 +13,10 @@ export interface PacedClient {
   readonly index: number;
   readonly arrival: Stream;
   nextArrival: Micros;
-  /** The period of an intermittent client, which is active only in the first third of it, at three times the rate. Absent or 0 for a client that is always active. */
+  /**
+   * The period of an intermittent client, which is active only in the first third of it, at three
+   * times the rate. Absent or 0 for a client that is always active.
+   */
   readonly activityPeriod?: Micros;
   token: number;
 }

@@ -1,9 +1,16 @@
 /**
- * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files. Faults change only bytes, and the production code must notice them. This file decides when things happen, and does not interpret the bytes.
+ * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files.
+ * Faults change only bytes, and the production code must notice them. This file decides when things
+ * happen, and does not interpret the bytes.
  *
- * Two combinations are left out, since no store on one disk can notice them. The first is a power loss together with damage to the last commits, under `durability: default` (half of the disks use `paranoid`). So after damage the tail marker survives the next crash, and after a crash that lost its last change nothing is damaged until recovery has run.
+ * Two combinations are left out, since no store on one disk can notice them. The first is a power
+ * loss together with damage to the last commits, under `durability: default` (half of the disks use
+ * `paranoid`). So after damage the tail marker survives the next crash, and after a crash that lost
+ * its last change nothing is damaged until recovery has run.
  *
- * The second is stale or misplaced sectors together with other damage: older bytes look valid, so the log and the tail marker could both return to the same older state. So between two recoveries there is either one fault of this kind, or any number of others.
+ * The second is stale or misplaced sectors together with other damage: older bytes look valid, so
+ * the log and the tail marker could both return to the same older state. So between two recoveries
+ * there is either one fault of this kind, or any number of others.
  */
 
 import type { Configuration, Persist, SnapshotMetadata } from 'seedraft/core';
@@ -304,7 +311,10 @@ export class ByteDisk implements Disk, Engine {
     return true;
   }
 
-  /** Damages a record and writes it with valid checksums, as a compaction would. No other write may be in progress, or this sync would make it durable too. */
+  /**
+   * Damages a record and writes it with valid checksums, as a compaction would. No other write may
+   * be in progress, or this sync would make it durable too.
+   */
   #rotRecord(): boolean {
     if (this.#level === null || this.pending) return false;
     const keys = [...this.#level.keys()];

@@ -45,7 +45,10 @@ export function describeDiskFault(
   return new Text(DISK_FAULT_MESSAGES[kind](name), { members: [name] });
 }
 
-/** The result of recovery. For damage, `sentence` names the file, the offset and the missing entries. */
+/**
+ * The result of recovery. For damage, `sentence` names the file, the offset and the missing
+ * entries.
+ */
 export type Recovery =
   | { readonly outcome: 'intact'; readonly member: RecoveredMember }
   /**
@@ -67,7 +70,10 @@ export interface Disk extends Store {
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /** Reads everything back with the production code. Called once before each boot. */
   recover(): Recovery;
-  /** Copies what is durable now. The returned function rolls the disk back to the copy, between `crash` and `recover`. Absent on a disk without bytes. */
+  /**
+   * Copies what is durable now. The returned function rolls the disk back to the copy, between
+   * `crash` and `recover`. Absent on a disk without bytes.
+   */
   copy?(): () => void;
   /** Injects a fault; false if there was nothing to apply it to. */
   inject(fault: DiskFault): boolean;

@@ -278,7 +278,10 @@ export class SimulatedFiles implements Directory {
     this.disarm();
   }
 
-  /** Copies what a power loss would now leave of the files that `isPart` selects. The returned function replaces all such files with the copy. */
+  /**
+   * Copies what a power loss would now leave of the files that `isPart` selects. The returned
+   * function replaces all such files with the copy.
+   */
   copy(isPart?: (name: string) => boolean): () => void {
     const files = [...this.#durableNames]
       .filter(([name]) => isPart?.(name) ?? true)

@@ -6,7 +6,8 @@
  * valid new ones, and values are read unverified.
  *
  * Background work is a list of steps that the owner executes one at a time, so that a crash can
- * occur between any two. Each level below 0 is a single table, since only LevelDB's handling of bytes matters here.
+ * occur between any two. Each level below 0 is a single table, since only LevelDB's handling of
+ * bytes matters here.
  */
 
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
@@ -178,7 +179,9 @@ export class SimulatedLevel {
     this.#files.failFsync(this.#logName);
   }
 
-  /** Reads a value without verifying it, like LevelDB. Returns `EIO` if the disk reports an error. */
+  /**
+   * Reads a value without verifying it, like LevelDB. Returns `EIO` if the disk reports an error.
+   */
   read(key: string): Uint8Array | null | 'EIO' {
     const held = this.#memtable.get(key) ?? this.#immutable.get(key);
     if (held !== undefined) return held.value;

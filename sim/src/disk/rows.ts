@@ -161,7 +161,9 @@ export class SimulatedRows implements RowEngine {
   #isDamaged = false;
   step: RowStep | null = null;
 
-  /** `writeBuffer` is the size of LevelDB's write buffer, or null for a disk that stores objects. */
+  /**
+   * `writeBuffer` is the size of LevelDB's write buffer, or null for a disk that stores objects.
+   */
   constructor(
     { host, incarnation }: DiskOptions,
     faults: TransientFault,
@@ -197,7 +199,11 @@ export class SimulatedRows implements RowEngine {
     };
   }
 
-  /** Copies a part of the state, or returns null if there is no state on disk. The returned function restores the copy. It returns false if the rows were cleared since, because new rows live in another folder. */
+  /**
+   * Copies a part of the state, or returns null if there is no state on disk. The returned function
+   * restores the copy. It returns false if the rows were cleared since, because new rows live in
+   * another folder.
+   */
   copyPart(part: StorePart): (() => boolean) | null {
     if (this.#table.get(HEAD_KEY) === null) return null;
     const contents = this.#contents;

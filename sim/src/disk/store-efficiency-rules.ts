@@ -1,4 +1,8 @@
-/** Checks what the production store asks of its storage engine in one boot. Waste loses no data, so no other rule notices it: the store must sync only for a reason (S25), and free the space of what it no longer needs (S22). */
+/**
+ * Checks what the production store asks of its storage engine in one boot. Waste loses no data, so
+ * no other rule notices it: the store must sync only for a reason (S25), and free the space of what
+ * it no longer needs (S22).
+ */
 
 import type { HardState, Index } from 'seedraft/core';
 import {
@@ -22,7 +26,10 @@ export class StoreEfficiencyRules {
   readonly #chunks = new Map<string, Set<string>>();
   readonly #dropped = new Set<string>();
   readonly #deletedChunks = new Set<string>();
-  /** Batches without deletions since groups were deleted and not yet compacted, or -1 if there are no such groups. */
+  /**
+   * Batches without deletions since groups were deleted and not yet compacted, or -1 if there are
+   * no such groups.
+   */
   #unreported = -1;
   #sealing: { readonly id: string; readonly compactTo: Index } | null = null;
   /** The groups before this one are compacted, and must be deleted. */
@@ -108,7 +115,10 @@ export class StoreEfficiencyRules {
     throw storeViolation('S22.store-space', `keeps ${left} chunks of snapshots that were dropped`);
   }
 
-  /** Checks a sync of the tail marker. `isAsked` is true if the durability setting or a timer demands it. */
+  /**
+   * Checks a sync of the tail marker. `isAsked` is true if the durability setting or a timer
+   * demands it.
+   */
   onTailMarkerSync(bytes: Uint8Array, isAsked: boolean): void {
     const opened = openTailMarker(bytes);
     if (opened.status !== 'intact')

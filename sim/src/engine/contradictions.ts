@@ -1,4 +1,7 @@
-/** Builds peer messages whose fields are well-typed but contradict each other. The production decoder must refuse them. */
+/**
+ * Builds peer messages whose fields are well-typed but contradict each other. The production
+ * decoder must refuse them.
+ */
 import { PEER_TYPES } from 'seedraft/wire';
 
 type Type = (typeof PEER_TYPES)[number];

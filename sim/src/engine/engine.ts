@@ -1,7 +1,11 @@
 /**
- * The engine of a simulation: virtual time, the event queue, processes, and the network between them. It knows no protocol. Subclasses define the processes, the state that is hashed, and the reaction to errors: raft/world.ts for a Raft cluster, protocol/world.ts for a user's protocol.
+ * The engine of a simulation: virtual time, the event queue, processes, and the network between
+ * them. It knows no protocol. Subclasses define the processes, the state that is hashed, and the
+ * reaction to errors: raft/world.ts for a Raft cluster, protocol/world.ts for a user's protocol.
  *
- * The engine is single-threaded and synchronous: an event ends before the next one begins. All random draws are keyed (time/random.ts), so a plan determines its run. An event is an input that a process, a client or a fault executes; cancelled ones do not count.
+ * The engine is single-threaded and synchronous: an event ends before the next one begins. All
+ * random draws are keyed (time/random.ts), so a plan determines its run. An event is an input that
+ * a process, a client or a fault executes; cancelled ones do not count.
  */
 
 import type { FaultFacts, Observer } from '../plan/observer.ts';
@@ -188,7 +192,11 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   // --- the loop
 
-  /** Runs events until the wait is over, and returns whether its condition was met. Returns null if one step's share of events is done first. Throws Violation, LimitReached, or errors of the simulator. */
+  /**
+   * Runs events until the wait is over, and returns whether its condition was met. Returns null if
+   * one step's share of events is done first. Throws Violation, LimitReached, or errors of the
+   * simulator.
+   */
   advance(wait: Wait): boolean | null {
     for (;;) {
       try {

@@ -1,4 +1,8 @@
-/** The interface of a fault. Each fault is a file in faults/ with a name, a schema for its parameters, a function that draws them from a seed, and one that injects it. faults/index.ts lists all faults. */
+/**
+ * The interface of a fault. Each fault is a file in faults/ with a name, a schema for its
+ * parameters, a function that draws them from a seed, and one that injects it. faults/index.ts
+ * lists all faults.
+ */
 
 import type { MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -58,7 +62,9 @@ export interface FaultWorld extends WorldView {
    * with a new id.
    */
   restart(id: MemberId): void;
-  /** Pauses the member. When it resumes, its timers fire in a burst and it handles waiting messages. */
+  /**
+   * Pauses the member. When it resumes, its timers fire in a burst and it handles waiting messages.
+   */
   pause(id: MemberId): () => void;
   /** Makes each step of the member take `delay` longer. */
   slow(id: MemberId, delay: Micros): () => void;
@@ -71,7 +77,10 @@ export interface FaultWorld extends WorldView {
   /** Sets the rate error in ppm. */
   clockDrift(id: MemberId, ppm: number): () => void;
   clockFreeze(id: MemberId): () => void;
-  /** Injects a disk fault. Returns false if too few intact copies would remain, or there was nothing to damage. */
+  /**
+   * Injects a disk fault. Returns false if too few intact copies would remain, or there was nothing
+   * to damage.
+   */
   disk(id: MemberId, fault: DiskFault): boolean;
   /** Runs an action later, also if members crash before. */
   after(delay: Micros, action: () => void): void;
@@ -109,7 +118,10 @@ export interface RaftFaultWorld extends FaultWorld {
    * member asks to join as a learner.
    */
   wipe(id: MemberId, rejoinAfter: Micros): void;
-  /** Copies the disk, rolls it back to the copy after `age`, and restarts the member. Returns false on a disk without bytes. */
+  /**
+   * Copies the disk, rolls it back to the copy after `age`, and restarts the member. Returns false
+   * on a disk without bytes.
+   */
   setBack(id: MemberId, age: Micros): boolean;
   /** Starts a new, empty member that is in no configuration, and returns its id. */
   spawn(): MemberId;
@@ -139,7 +151,10 @@ export interface Injected {
   /** True if nothing has happened yet, and `report` will follow when the fault takes effect. */
   readonly isPending?: boolean;
   readonly heal?: () => void;
-  /** The classes that this counts for. Default: the fault's name. If empty, it counts later, through `report`. */
+  /**
+   * The classes that this counts for. Default: the fault's name. If empty, it counts later, through
+   * `report`.
+   */
   readonly classes?: readonly string[];
 }
 
@@ -167,7 +182,10 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
    * faults counts them (index.ts, FAULT_CLASSES).
    */
   readonly variants?: readonly string[];
-  /** The shortest and longest random duration, in microseconds. Absent if the fault needs no healing. */
+  /**
+   * The shortest and longest random duration, in microseconds. Absent if the fault needs no
+   * healing.
+   */
   readonly window?: readonly [number, number];
   /** Draws random parameters in the plan's form, for one variant if there are any. */
   draw(draw: Draw, variant?: string): Given;

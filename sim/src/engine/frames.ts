@@ -1,4 +1,8 @@
-/** Passes frames through the production decoder, as a stream of bytes that arrives in pieces. In runs with bytes, members and clients receive only its output. Checks S22.frame: a frame arrives as it was sent, and an invalid one is refused. */
+/**
+ * Passes frames through the production decoder, as a stream of bytes that arrives in pieces. In
+ * runs with bytes, members and clients receive only its output. Checks S22.frame: a frame arrives
+ * as it was sent, and an invalid one is refused.
+ */
 
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
@@ -14,7 +18,11 @@ const CHECKSUM_AT = 8;
 /** Added to a frame kind, this gives a kind that does not exist. */
 const UNKNOWN = 64;
 
-/** Decodes a frame from a stream that is cut at a random point, with a size limit that it just meets. A small frame is sent twice, so that one piece has the end of the first and the start of the second. */
+/**
+ * Decodes a frame from a stream that is cut at a random point, with a size limit that it just
+ * meets. A small frame is sent twice, so that one piece has the end of the first and the start of
+ * the second.
+ */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
   const cut = bytes.length === 0 ? 0 : (bytes[CHECKSUM_AT] ?? 1) % bytes.length;
@@ -43,7 +51,10 @@ function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
 /** What a receiver reads from a frame. */
 export type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
-/** Returns a message as its receiver decodes it. Checks that it is unchanged, and sometimes that an invalid variant is refused. For `free` see `malformedFrame`. */
+/**
+ * Returns a message as its receiver decodes it. Checks that it is unchanged, and sometimes that an
+ * invalid variant is refused. For `free` see `malformedFrame`.
+ */
 export function roundTrip<M>(
   sent: M,
   bytes: Uint8Array,
@@ -76,7 +87,11 @@ export function frameViolation(message: Text): Violation {
   return violated('S22.frame', message);
 }
 
-/** Returns a frame with a valid checksum that no correct program sends: it has an unknown kind, one field too many, or an impossible value. `free` is the position of a field that accepts any value, or -1. */
+/**
+ * Returns a frame with a valid checksum that no correct program sends: it has an unknown kind, one
+ * field too many, or an impossible value. `free` is the position of a field that accepts any value,
+ * or -1.
+ */
 export function malformedFrame(frame: Uint8Array, word: number, free = -1): Uint8Array {
   const message = [...fieldsOf(frame)];
   if (word % 16 === 0) return framed(frame[2]! + UNKNOWN, message);
@@ -93,7 +108,9 @@ export const fieldsOf = (frame: Uint8Array) =>
 export const framed = (kind: number, fields: readonly unknown[]): Uint8Array =>
   sealFrame(kind, encodeAfter(HEADER_BYTES, fields));
 
-/** Returns a value of another type. In a list it changes one element, since each has its own type. */
+/**
+ * Returns a value of another type. In a list it changes one element, since each has its own type.
+ */
 function illTyped(value: unknown, word: number): unknown {
   if (Array.isArray(value) && value.length > 0 && word % 4 > 0) {
     const at = (word >>> 2) % value.length;

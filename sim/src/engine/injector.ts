@@ -1,4 +1,9 @@
-/** Runs planned faults, and implements their effects on the network, processes and clocks of any simulation. Subclasses add further effects, and resolve targets such as `leader`: raft/nemesis.ts for a Raft cluster, protocol/nemesis.ts for a user's protocol. Each undo function may be called repeatedly, and has no effect on members that have crashed, restarted or left since. */
+/**
+ * Runs planned faults, and implements their effects on the network, processes and clocks of any
+ * simulation. Subclasses add further effects, and resolve targets such as `leader`: raft/nemesis.ts
+ * for a Raft cluster, protocol/nemesis.ts for a user's protocol. Each undo function may be called
+ * repeatedly, and has no effect on members that have crashed, restarted or left since.
+ */
 
 import type { MemberId } from 'seedraft/core';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';

@@ -222,7 +222,10 @@ export class Network {
     this.#launch(copy, knobs, flight.link!.copyDelays, flight.key);
   }
 
-  /** Corrupts or truncates the frame at random. Returns true if the message is lost at once, since this run has no frames. */
+  /**
+   * Corrupts or truncates the frame at random. Returns true if the message is lost at once, since
+   * this run has no frames.
+   */
   #damaged(flight: Flight, knobs: NetworkKnobs): boolean {
     const link = flight.link!;
     const key = flight.key;
@@ -273,7 +276,11 @@ export class Network {
 
   // --- arriving
 
-  /** Called when a flight is due. Returns true if it arrives, with its `message` set, and false if it is held, lost or refused. After handling the message, the world returns the flight with `recycle`. */
+  /**
+   * Called when a flight is due. Returns true if it arrives, with its `message` set, and false if
+   * it is held, lost or refused. After handling the message, the world returns the flight with
+   * `recycle`.
+   */
   arrive(flight: Flight): boolean {
     const link = flight.link!;
     if (flight.evicted) {
@@ -372,7 +379,9 @@ export class Network {
     return once(() => change(-1));
   }
 
-  /** Overrides settings of links. Overrides can overlap; for each setting, the latest one counts. */
+  /**
+   * Overrides settings of links. Overrides can overlap; for each setting, the latest one counts.
+   */
   tune(from: number | null, to: number | null, knobs: Partial<NetworkKnobs>): () => void {
     const override: Override = { from, to, knobs };
     this.#overrides.push(override);
@@ -395,7 +404,10 @@ export class Network {
     });
   }
 
-  /** Heals the links between these endpoints for good (0 stands for the clients): no loss, no reordering, and a uniform latency in [latency / 2, latency]. */
+  /**
+   * Heals the links between these endpoints for good (0 stands for the clients): no loss, no
+   * reordering, and a uniform latency in [latency / 2, latency].
+   */
   heal(endpoints: readonly number[], latency: Micros): void {
     const calm = overridden(this.#planned, {
       latency: {
@@ -503,7 +515,10 @@ function clientKey(from: number, to: number): number {
   return from * 0x200000 + to;
 }
 
-/** Applies overrides field by field. A spread would give objects of different hidden classes, and every message reads eight of these fields. */
+/**
+ * Applies overrides field by field. A spread would give objects of different hidden classes, and
+ * every message reads eight of these fields.
+ */
 function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnobs {
   const { distribution, minimum, mean } = by.latency ?? knobs.latency;
   return {

@@ -1,7 +1,11 @@
 /**
- * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or collecting inputs for a turn). It decides when an input is handled, and subclasses handle it: raft/member.ts for a Raft replica, protocol/member.ts for a user's protocol.
+ * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or
+ * collecting inputs for a turn). It decides when an input is handled, and subclasses handle it:
+ * raft/member.ts for a Raft replica, protocol/member.ts for a user's protocol.
  *
- * Inputs are handled in the order of arrival, unless a turn orders them (turn.ts). Volatile state belongs to one epoch, from boot to crash, and everything that an older epoch scheduled is ignored.
+ * Inputs are handled in the order of arrival, unless a turn orders them (turn.ts). Volatile state
+ * belongs to one epoch, from boot to crash, and everything that an older epoch scheduled is
+ * ignored.
  */
 
 import { EventKind } from '../time/choices.ts';
@@ -53,7 +57,10 @@ export abstract class Process {
   #drainAt: Micros = Infinity;
   /** Random durations of turns, created when first needed. */
   #turns: Stream | null = null;
-  /** Inputs that wait because the process is paused, busy, or collecting for a turn. A handled input is replaced by null. */
+  /**
+   * Inputs that wait because the process is paused, busy, or collecting for a turn. A handled input
+   * is replaced by null.
+   */
   #inbox: (Waiting | null)[] = [];
 
   constructor(world: ProcessWorld, id: number, name: string, time: Clock) {
@@ -66,7 +73,10 @@ export abstract class Process {
 
   /** True from boot to crash. */
   abstract get isRunning(): boolean;
-  /** When the process needs its next tick, in ms of its own clock, or Infinity. Read only while it runs. */
+  /**
+   * When the process needs its next tick, in ms of its own clock, or Infinity. Read only while it
+   * runs.
+   */
   abstract get deadline(): number;
   /** Handles one input, including a due tick. Called only while the process runs. */
   protected abstract take(kind: number, a: number, ordinal: number, item: unknown): void;
@@ -235,7 +245,11 @@ export abstract class Process {
 
   // --- ticks
 
-  /** Schedules a tick for the deadline, after each step. Deadlines move with every heartbeat, and moving the event each time would be costly, so a pending tick stays and checks again when it fires. */
+  /**
+   * Schedules a tick for the deadline, after each step. Deadlines move with every heartbeat, and
+   * moving the event each time would be costly, so a pending tick stays and checks again when it
+   * fires.
+   */
   arm(): void {
     if (!this.isRunning) return;
     const { deadline } = this;

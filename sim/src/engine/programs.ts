@@ -1,4 +1,7 @@
-/** Whole programs as the system under test. They need the host's runtime, so packages/programs runs them. */
+/**
+ * Whole programs as the system under test. They need the host's runtime, so packages/programs runs
+ * them.
+ */
 import type { Plan } from '../plan/plan.ts';
 import type { PlayOptions, RunResult } from './result.ts';
 

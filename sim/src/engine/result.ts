@@ -65,7 +65,10 @@ export interface RunResult {
   readonly digests?: readonly string[];
 }
 
-/** How a run ended. `mistake` means that the user's workload or model broke its contract, so the run says nothing about the cluster. */
+/**
+ * How a run ended. `mistake` means that the user's workload or model broke its contract, so the run
+ * says nothing about the cluster.
+ */
 export type RunVerdict = 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
 
 /** Events [from, to) are traced. */

@@ -44,9 +44,15 @@ export interface System {
     finish(): void;
   };
   readonly trace: { readonly lines: readonly string[] } | null;
-  /** Boots the members, schedules the faults and starts the clients. Early observers see each event before the rules, and the others after them. */
+  /**
+   * Boots the members, schedules the faults and starts the clients. Early observers see each event
+   * before the rules, and the others after them.
+   */
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void;
-  /** Runs events until the wait is over, and returns whether its condition was met. Returns null if it is not over yet, so that the host can do other work. */
+  /**
+   * Runs events until the wait is over, and returns whether its condition was met. Returns null if
+   * it is not over yet, so that the host can do other work.
+   */
   advance(wait: Wait): boolean | null;
   /** Ends all faults, and checks that the system recovers as it promises. */
   heal(): Phase<RunOutcome>;

@@ -1,4 +1,10 @@
-/** A turn, as in the production node (`Driver.turn`): inputs that arrived since the last turn are handled together. Disk completions come first, then messages of peers, each as a separate step. Then all requests follow in one call (`Replica.requestAll`), so that their commands share one write and one message to each follower. The tick comes last, if it is due. Inputs of the same kind keep their order. */
+/**
+ * A turn, as in the production node (`Driver.turn`): inputs that arrived since the last turn are
+ * handled together. Disk completions come first, then messages of peers, each as a separate step.
+ * Then all requests follow in one call (`Replica.requestAll`), so that their commands share one
+ * write and one message to each follower. The tick comes last, if it is due. Inputs of the same
+ * kind keep their order.
+ */
 import { EventKind } from '../time/choices.ts';
 
 /** An input that waits for a member. */

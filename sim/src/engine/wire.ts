@@ -23,7 +23,10 @@ export interface Wire {
   encode(message: unknown): Uint8Array;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
-  /** Returns an invalid frame with a valid checksum; `word` is random. Without it, frames are only damaged. */
+  /**
+   * Returns an invalid frame with a valid checksum; `word` is random. Without it, frames are only
+   * damaged.
+   */
   malformed?(frame: Uint8Array, word: number): Uint8Array;
   /** Whether a message arrived as it was sent. Absent if the receiver checks that itself. */
   isSame?(sent: unknown, received: unknown): boolean;

@@ -4,7 +4,10 @@
  */
 
 export interface Bounds {
-  /** The number of voters, 1 to 5. They are interchangeable, so states that differ only in their names count once. */
+  /**
+   * The number of voters, 1 to 5. They are interchangeable, so states that differ only in their
+   * names count once.
+   */
   readonly voters: number;
   /** The highest term in which an election may begin. */
   readonly terms: number;

@@ -1,7 +1,11 @@
 /**
- * Converts the core's state to numbers, without the parts that do not matter. Every field of the state is listed here with its kind. An unknown field stops the exploration, because it could be a time, an id or a number.
+ * Converts the core's state to numbers, without the parts that do not matter. Every field of the
+ * state is listed here with its kind. An unknown field stops the exploration, because it could be a
+ * time, an id or a number.
  *
- * After every step, a member's clock is reset to zero and its timers are restarted, each with the shortest timeout. This loses nothing: messages contain no times, and without CheckQuorum and leases the core compares its clock only with its own deadlines.
+ * After every step, a member's clock is reset to zero and its timers are restarted, each with the
+ * shortest timeout. This loses nothing: messages contain no times, and without CheckQuorum and
+ * leases the core compares its clock only with its own deadlines.
  */
 import type { Configuration, MemberId, PeerMessage, Role } from 'seedraft/core';
 import type { Hashes } from './hash.ts';
@@ -11,7 +15,10 @@ import { type Renaming, rename } from './renaming.ts';
 
 type Fields = Record<string, unknown>;
 
-/** Timeouts in ms. The longest is never reached: no write is slow, and no leader steps down for lack of answers. */
+/**
+ * Timeouts in ms. The longest is never reached: no write is slow, and no leader steps down for lack
+ * of answers.
+ */
 export const TIMES = {
   electionTimeoutMin: 2,
   electionTimeoutMax: 1 << 30,

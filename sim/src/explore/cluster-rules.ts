@@ -6,7 +6,7 @@
 import type { Configuration, MemberId, PeerMessage } from 'seedraft/core';
 import { nonVotersCounted } from '../properties/promises.ts';
 import type { Holds } from '../properties/quorum.ts';
-import { isQuorum, allVoters } from '../properties/quorum.ts';
+import { allVoters, isQuorum } from '../properties/quorum.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
@@ -123,7 +123,10 @@ function electedOnce(step: ClusterStep, history: History): Finding {
   return msg`${who} with the durable votes of ${ref.members(granted)} only, which is no quorum of ${ref.configuration(configuration)}`;
 }
 
-/** Returns the members that voted for the new leader. A received vote was durable when it was sent (S10); its own counts if its disk holds it. */
+/**
+ * Returns the members that voted for the new leader. A received vote was durable when it was sent
+ * (S10); its own counts if its disk holds it.
+ */
 function grantedBy({ before, after, result }: ClusterStep): readonly MemberId[] {
   const { term, id, disk } = after;
   const granted = before.role === 'candidate' && before.term === term ? before.granted.slice() : [];
@@ -142,7 +145,10 @@ function leaderComplete({ before, after }: ClusterStep, history: History): Findi
   return msg`${ref.member(after.id)} became leader of term ${ref.term(after.term)} without entry ${lastEntry(asked)}, which was committed before; its log ended at ${lastEntry(before.log)}`;
 }
 
-/** Whether a leader commits new entries. One that commits its own removal steps down in the same step. */
+/**
+ * Whether a leader commits new entries. One that commits its own removal steps down in the same
+ * step.
+ */
 function isFirstCommit({ before, after }: ClusterStep, { committed }: History): boolean {
   const led = before.role === 'leader' && before.term === after.term;
   return (led || after.role === 'leader') && after.commit > committed.index;
@@ -161,7 +167,10 @@ function commitsWhatIsCommitted({ after }: ClusterStep, history: History, first:
   return msg`${ref.member(id)} takes index ${ref.index(known)} as committed with ${lastEntry(found)}, but the entry committed there is ${lastEntry(expected)}`;
 }
 
-/** Checks S6, or reports S15 as above. If the step also appends the next configuration, the previous one counts. */
+/**
+ * Checks S6, or reports S15 as above. If the step also appends the next configuration, the previous
+ * one counts.
+ */
 function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   const { after, members, result, bootstrap } = step;
   const holds: Holds = (id) => {

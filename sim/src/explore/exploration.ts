@@ -1,4 +1,8 @@
-/** Visits every state within the bounds, breadth first, so that the first violation found is one of the shortest. `advance` visits a number of states, so the caller can check time and memory between calls. */
+/**
+ * Visits every state within the bounds, breadth first, so that the first violation found is one of
+ * the shortest. `advance` visits a number of states, so the caller can check time and memory
+ * between calls.
+ */
 
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { Violation } from '../violations/violation.ts';
@@ -34,7 +38,10 @@ export interface ExplorationOptions {
    * a member throws.
    */
   readonly rules?: readonly string[];
-  /** Set to false to count states separately that differ only in the names of members (for comparisons). */
+  /**
+   * Set to false to count states separately that differ only in the names of members (for
+   * comparisons).
+   */
   readonly symmetry?: boolean;
   /** Receives each state when it is found (for comparisons). */
   readonly onState?: (

@@ -26,7 +26,10 @@ export class Frontier {
     this.rows += 1;
   }
 
-  /** Copies the next row and returns its length, or -1 if there is none. Releases the memory of rows that were read. */
+  /**
+   * Copies the next row and returns its length, or -1 if there is none. Releases the memory of rows
+   * that were read.
+   */
   shift(into: Int32Array): number {
     if (this.rows === 0) return -1;
     let chunk = this.#chunks[this.#reading]!;

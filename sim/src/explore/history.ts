@@ -15,7 +15,10 @@ export interface History {
   readonly leaders: readonly MemberId[];
   /** The longest committed log. */
   readonly committed: LogNode;
-  /** By index: the term of the leader that committed it first, or 0 if that is before every future election. */
+  /**
+   * By index: the term of the leader that committed it first, or 0 if that is before every future
+   * election.
+   */
   readonly commitTerms: readonly Term[];
   readonly hashes: Hashes;
   /** Cached results of `settle`, by its term. */

@@ -19,8 +19,8 @@ import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { commonPrefix, type LogNode, lastEntry, upTo } from './logs.ts';
 import {
-  configurationOf,
   type CoreStep,
+  configurationOf,
   type Finding,
   isAcknowledgement,
   type Report,

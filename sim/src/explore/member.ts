@@ -29,10 +29,10 @@ import { hashesOf } from './hash.ts';
 import { entriesOf, type LogNode, type Logs, upTo } from './logs.ts';
 import { checkStep } from './member-rules.ts';
 import {
+  type CoreStep,
   checkInto,
   configurationOf,
   type Disk,
-  type CoreStep,
   type Input,
   isAcknowledgement,
   type MemberState,
@@ -185,7 +185,10 @@ export class MemberStates {
     return { ...base, next: null, configurationBefore, violations };
   }
 
-  /** Crashes and restarts a member in one step, since others cannot tell a stopped member from a slow one. */
+  /**
+   * Crashes and restarts a member in one step, since others cannot tell a stopped member from a
+   * slow one.
+   */
   #crash(member: MemberState, kept: number): Result {
     const violations: Violation[] = [];
     const check = checkInto((violation) => violations.push(violation));

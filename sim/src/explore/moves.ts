@@ -1,7 +1,9 @@
 /**
- * The possible next events in a state. A state is a row of numbers: the members' states, the history, the numbers of events used, and the messages in transit in ascending order.
+ * The possible next events in a state. A state is a row of numbers: the members' states, the
+ * history, the numbers of events used, and the messages in transit in ascending order.
  *
- * A lost message needs no move, since it is one that never arrives. Messages that can no longer have an effect stay, because a core that wrongly obeys them is among the bugs to find.
+ * A lost message needs no move, since it is one that never arrives. Messages that can no longer
+ * have an effect stay, because a core that wrongly obeys them is among the bugs to find.
  */
 import type { MemberId, Term } from 'seedraft/core';
 import type { Bounds } from './bounds.ts';

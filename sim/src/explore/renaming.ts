@@ -1,7 +1,8 @@
 /**
  * Symmetry: the voters of the first configuration are interchangeable, so states that differ only
  * in their names count as one. A state is identified by the smallest hash over all renamings of
- * these voters. The id 0 (none) and members that join later keep their names. When a removed leader hands over, its choice among equal successors is explored for one naming only.
+ * these voters. The id 0 (none) and members that join later keep their names. When a removed leader
+ * hands over, its choice among equal successors is explored for one naming only.
  */
 import type { MemberId } from 'seedraft/core';
 

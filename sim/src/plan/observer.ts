@@ -44,7 +44,10 @@ export interface MemberView {
   readonly status: 'up' | 'down' | 'paused' | 'gone';
   /** Whether its disk was damaged between its previous and its latest boot. */
   readonly metDamage: boolean;
-  /** The state of its disk. `hindered` means that a write has failed and has not succeeded since. `damaged` means that stored bytes are wrong, until the next recovery. A slow disk is `none`. */
+  /**
+   * The state of its disk. `hindered` means that a write has failed and has not succeeded since.
+   * `damaged` means that stored bytes are wrong, until the next recovery. A slow disk is `none`.
+   */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
   /** The write to its state on disk that is not durable yet. */
   readonly rowStep?: RowStep | null;

@@ -9,7 +9,10 @@ import type { LatencyKnobs } from '../time/latency.ts';
 
 export interface NetworkKnobs {
   readonly latency: LatencyKnobs;
-  /** Each link's latency is multiplied by its own factor from [1/x, x]. x is in ppm, so 1_000_000 makes all links alike. */
+  /**
+   * Each link's latency is multiplied by its own factor from [1/x, x]. x is in ppm, so 1_000_000
+   * makes all links alike.
+   */
   readonly asymmetry: number;
   readonly drop: number;
   readonly duplicate: number;
@@ -44,7 +47,11 @@ export const WORKLOAD_KINDS = [
 ] as const;
 
 export interface WorkloadPlan {
-  /** `ring`, `expiry`, `sketches` and `locks` exercise parts of the built-in state machine, each with its own model (workloads/). `own` is a user's state machine, `protocol` a user's protocol in place of Raft, and `programs` whole programs with their clients. */
+  /**
+   * `ring`, `expiry`, `sketches` and `locks` exercise parts of the built-in state machine, each
+   * with its own model (workloads/). `own` is a user's state machine, `protocol` a user's protocol
+   * in place of Raft, and `programs` whole programs with their clients.
+   */
   readonly kind: (typeof WORKLOAD_KINDS)[number];
   readonly clients: number;
   /** Operations per second, over all clients. */
@@ -125,7 +132,10 @@ export interface MemberPlan {
   /** Members with a higher priority are preferred as leader. Default: 0. */
   readonly priority?: number;
   readonly clock: { readonly offset: number; readonly drift: number };
-  /** The terms of the entries in its initial log (for the paper's figures), or null for an empty log. */
+  /**
+   * The terms of the entries in its initial log (for the paper's figures), or null for an empty
+   * log.
+   */
   readonly log: readonly number[] | null;
   readonly term: number;
 }
@@ -163,9 +173,16 @@ export interface Plan {
   };
   /** What each member accepts from clients. Default: more than any run needs. */
   readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
-  /** The longest turn. Like the production node, members collect inputs for a random time up to this, and handle them together. With 0 each input is handled at once, which covers orders that a turn hides. */
+  /**
+   * The longest turn. Like the production node, members collect inputs for a random time up to
+   * this, and handle them together. With 0 each input is handled at once, which covers orders that
+   * a turn hides.
+   */
   readonly turn: number;
-  /** Keeps the members' state on disk; with `mixed` each boot draws whether it does. Default: in memory. */
+  /**
+   * Keeps the members' state on disk; with `mixed` each boot draws whether it does. Default: in
+   * memory.
+   */
   readonly state?: 'disk' | 'mixed';
   /** The first configuration binds no id to a disk, so the first leader has to. */
   readonly unbound?: boolean;

@@ -1,4 +1,8 @@
-/** A reference model of KvMachine, slow and obvious: one plain Map, linear scans, nothing incremental. It knows neither hashes nor sizes in bytes, so it accepts the machine's answer where that depends on them. Sketches have a workload with their own model. */
+/**
+ * A reference model of KvMachine, slow and obvious: one plain Map, linear scans, nothing
+ * incremental. It knows neither hashes nor sizes in bytes, so it accepts the machine's answer where
+ * that depends on them. Sketches have a workload with their own model.
+ */
 import { utf8Encode } from 'seedraft/codec';
 import type {
   KvChangeKind,
@@ -315,7 +319,10 @@ export class KvModel {
     return { status: 'scanned', items: items.slice(0, length), more: items.length > length };
   }
 
-  /** Accepts a page whose keys all exist, and that is full unless it is the last. A page that is both first and last must have all keys. */
+  /**
+   * Accepts a page whose keys all exist, and that is full unless it is the last. A page that is
+   * both first and last must have all keys.
+   */
   #keys([, , cursor, limit]: Named<'keys'>, { keyRef, actual }: Context): KvResult {
     const all = this.#in(keyRef).map(({ key }) => key);
     if (actual.status === 'keys') {

@@ -1,7 +1,12 @@
 /**
- * The ledger: the data that all rules use. It records what every member claims and what is really durable. This gives the history of the whole cluster: every entry ever appended, the committed entries, the leader of each term, the configurations along each log, and acknowledgements to clients in true time.
+ * The ledger: the data that all rules use. It records what every member claims and what is really
+ * durable. This gives the history of the whole cluster: every entry ever appended, the committed
+ * entries, the leader of each term, the configurations along each log, and acknowledgements to
+ * clients in true time.
  *
- * It is filled only from writes and their completions, and never asks a member, whose answer could be wrong. Entries lost to damaged disks stay on record, since the commits that relied on them were correct. Entries are immutable, so copies are compared by reference.
+ * It is filled only from writes and their completions, and never asks a member, whose answer could
+ * be wrong. Entries lost to damaged disks stay on record, since the commits that relied on them
+ * were correct. Entries are immutable, so copies are compared by reference.
  */
 
 import type {
@@ -345,7 +350,9 @@ export class Ledger {
     if (previous !== undefined && previous.leader !== leader) this.leaderChangedAt = this.now;
   }
 
-  /** Records an `ok` that a client received. Reads that are not linearizable create no obligation. */
+  /**
+   * Records an `ok` that a client received. Reads that are not linearizable create no obligation.
+   */
   acknowledge(operation: ClientOperation): void {
     if (operation.outcome !== 'ok' || !this.promises(operation.mode, operation.invokedAt)) return;
     if (operation.index > this.acknowledged) this.acknowledged = operation.index;
@@ -425,7 +432,12 @@ export class Ledger {
     loadLog(shadow.durable, recovered);
   }
 
-  /** Checks a later boot. The recovered state must equal the durable one, plus as many of the writes in progress as the crash kept. Entries may be missing only if recovery reports it (`repairUntil`), and only up to the durable end; the old log is then kept as `former`. Recovery cannot notice a disk that was rolled back as a whole. */
+  /**
+   * Checks a later boot. The recovered state must equal the durable one, plus as many of the writes
+   * in progress as the crash kept. Entries may be missing only if recovery reports it
+   * (`repairUntil`), and only up to the durable end; the old log is then kept as `former`. Recovery
+   * cannot notice a disk that was rolled back as a whole.
+   */
   #reconcile(shadow: MemberShadow, recovered: RecoveredMember): void {
     if (shadow.forgotten > 0) {
       this.#keepFormer(shadow);
@@ -474,7 +486,11 @@ export class Ledger {
     );
   }
 
-  /** Treats durable writes as in progress again if the member had not been notified of them. Damage may remove such writes: the tail marker does not name them yet, so the store sees a torn tail, and no message relied on them. */
+  /**
+   * Treats durable writes as in progress again if the member had not been notified of them. Damage
+   * may remove such writes: the tail marker does not name them yet, so the store sees a torn tail,
+   * and no message relied on them.
+   */
   #rewind(shadow: MemberShadow): void {
     const { unheard, told, toldTerm, votes } = shadow;
     if (unheard.length === 0) return;
@@ -514,7 +530,9 @@ export function put<T>(list: (T | undefined)[], index: number, value: T): void {
   list[index] = value;
 }
 
-/** Removes the first `count` elements. There is nearly always one, and `pop` is fastest for that. */
+/**
+ * Removes the first `count` elements. There is nearly always one, and `pop` is fastest for that.
+ */
 function dropFirst(list: unknown[], count: number): void {
   if (count < list.length) list.splice(0, count);
   else while (list.length > 0) list.pop();
@@ -552,7 +570,9 @@ function isRecovered(shadow: MemberShadow, recovered: RecoveredMember): boolean 
   return last.index === shadow.durable.lastIndex && last.term === shadow.durable.lastTerm;
 }
 
-/** Loads a recovered log. Entries that the snapshot covers, kept for slow followers, are skipped. */
+/**
+ * Loads a recovered log. Entries that the snapshot covers, kept for slow followers, are skipped.
+ */
 function loadLog(log: LogShadow, recovered: RecoveredMember): void {
   const { entries, snapshot } = recovered.core;
   log.reset(snapshot?.lastIncludedIndex ?? 0, snapshot?.lastIncludedTerm ?? 0);

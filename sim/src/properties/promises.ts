@@ -1,4 +1,7 @@
-/** The votes and acknowledgements that each candidate and leader received since it took its role. They explain a decision without a quorum: it counted a false promise, or non-voters. */
+/**
+ * The votes and acknowledgements that each candidate and leader received since it took its role.
+ * They explain a decision without a quorum: it counted a false promise, or non-voters.
+ */
 import type {
   AppendEntriesReply,
   Configuration,
@@ -7,7 +10,7 @@ import type {
   PeerMessage,
   RequestVoteReply,
 } from 'seedraft/core';
-import { type Holds, incomingVoters, isQuorum, allVoters } from './quorum.ts';
+import { allVoters, type Holds, incomingVoters, isQuorum } from './quorum.ts';
 
 type Promised = RequestVoteReply | AppendEntriesReply;
 

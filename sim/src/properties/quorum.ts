@@ -76,7 +76,10 @@ export function countVoters({ members, outgoing }: Configuration): number {
   return count;
 }
 
-/** Whether two configurations are equal. Copies of an entry share one object, except after a restart. */
+/**
+ * Whether two configurations are equal. Copies of an entry share one object, except after a
+ * restart.
+ */
 export function isSameConfiguration(
   one: Configuration | null,
   other: Configuration | null,

@@ -1,4 +1,8 @@
-/** Tracks the heartbeat rounds of each leader, and the reads that wait for one. A read without a lease needs a quorum's answers to a round that began after the read arrived. Older answers do not prove that no other member led by then. */
+/**
+ * Tracks the heartbeat rounds of each leader, and the reads that wait for one. A read without a
+ * lease needs a quorum's answers to a round that began after the read arrived. Older answers do not
+ * prove that no other member led by then.
+ */
 import type { MemberId, Term } from 'seedraft/core';
 import type { Holds } from './quorum.ts';
 
@@ -78,7 +82,10 @@ export class Rounds {
     ready.delete(read);
   }
 
-  /** Records a read, after the messages of its step, since it may have begun a round. A repeated request counts from its first copy. */
+  /**
+   * Records a read, after the messages of its step, since it may have begun a round. A repeated
+   * request counts from its first copy.
+   */
   asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
     const { round, began, reads, open, ready } = this.#leadership(leader, term);
     open.set(read, (open.get(read) ?? 0) + 1);
@@ -87,7 +94,10 @@ export class Rounds {
     if (hasCommitted) ready.add(read);
   }
 
-  /** Returns a test for the members that confirmed the leader since the read arrived, or null for an unknown read. */
+  /**
+   * Returns a test for the members that confirmed the leader since the read arrived, or null for an
+   * unknown read.
+   */
   confirming(leader: MemberId, term: Term, read: string): Holds | null {
     const { answered, reads } = this.#leadership(leader, term);
     const first = reads.get(read);

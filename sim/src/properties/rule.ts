@@ -84,7 +84,10 @@ export interface Hooks {
   onStep?(step: Step): void;
   /** A write became durable; `shadow.durable` does not contain it yet. */
   onDurable?(shadow: MemberShadow, persist: Persist): void;
-  /** The member's own snapshot is durable. The core learns of it in this step, which the ledger has not recorded yet. */
+  /**
+   * The member's own snapshot is durable. The core learns of it in this step, which the ledger has
+   * not recorded yet.
+   */
   onSealed?(shadow: MemberShadow, snapshot: SnapshotMetadata): void;
   /** Requests enter a member in one batch. */
   onRequests?(shadow: MemberShadow, requests: readonly ClientRequest[]): void;
@@ -138,7 +141,9 @@ export function seconds(micros: number): string {
   return `${(micros / 1e6).toFixed(3)} s`;
 }
 
-/** Whether the request of this step was answered at once, which for a slow request means refused. */
+/**
+ * Whether the request of this step was answered at once, which for a slow request means refused.
+ */
 export function isRefused({ message, effects }: Step): boolean {
   return effects.replies.some(({ id }) => 'id' in message && id === message.id);
 }

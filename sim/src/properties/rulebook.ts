@@ -263,7 +263,10 @@ export class Rulebook implements Observer {
     return step;
   }
 
-  /** Detects a new snapshot of the member's own from the Compact that the replica sends to the core. A later Compact may repeat it, or name a received snapshot. */
+  /**
+   * Detects a new snapshot of the member's own from the Compact that the replica sends to the core.
+   * A later Compact may repeat it, or name a received snapshot.
+   */
   #seal(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     if (snapshot.id === shadow.snapshotId) return;
     shadow.snapshotId = snapshot.id;

@@ -1,5 +1,5 @@
 import { msg, ref } from '../violations/text.ts';
-import { countVoters, allVoters } from './quorum.ts';
+import { allVoters, countVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
 export class CommitIsDurable extends Rule implements Hooks {

@@ -1,7 +1,11 @@
 /**
- * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically). Within one boot neither decreases, entries are applied one by one, purged <= snapshot <= commit <= last, and applied <= commit. A member's own snapshot covers only applied entries.
+ * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically). Within one
+ * boot neither decreases, entries are applied one by one, purged <= snapshot <= commit <= last, and
+ * applied <= commit. A member's own snapshot covers only applied entries.
  *
- * Entries that only left the memory are not purged, since the member can still send them from its disk. A member that cannot read them or its snapshot from a bad disk discards them and takes another snapshot; until then it must not purge more. Counted: steps in which commitIndex moved.
+ * Entries that only left the memory are not purged, since the member can still send them from its
+ * disk. A member that cannot read them or its snapshot from a bad disk discards them and takes
+ * another snapshot; until then it must not purge more. Counted: steps in which commitIndex moved.
  */
 
 import type { Compact, Entry, Index, SnapshotMetadata } from 'seedraft/core';

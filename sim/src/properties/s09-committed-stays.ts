@@ -1,7 +1,11 @@
 /**
- * S9, committed entries stay: no member drops or overwrites a committed entry, whether for a conflict (5.3) or for a snapshot (Figure 13), and snapshots contain only committed entries.
+ * S9, committed entries stay: no member drops or overwrites a committed entry, whether for a
+ * conflict (5.3) or for a snapshot (Figure 13), and snapshots contain only committed entries.
  *
- * Two cases are allowed. Rewriting an entry with itself loses nothing. And a member that has not reached the term in which an entry was committed was not counted for it, so it may still obey an older leader that lacks the entry. Counted: truncations and snapshot installations at members that hold committed entries.
+ * Two cases are allowed. Rewriting an entry with itself loses nothing. And a member that has not
+ * reached the term in which an entry was committed was not counted for it, so it may still obey an
+ * older leader that lacks the entry. Counted: truncations and snapshot installations at members
+ * that hold committed entries.
  */
 
 import type { Index, Persist } from 'seedraft/core';
@@ -45,7 +49,10 @@ export class CommittedStays extends Rule implements Hooks {
     );
   }
 
-  /** Returns the first index from `from` on that the member knows to be committed, or may have been counted for. */
+  /**
+   * Returns the first index from `from` on that the member knows to be committed, or may have been
+   * counted for.
+   */
   #firstProtected({ shadow, term }: Step, from: Index): Index {
     const { commitTerms, committed } = this.ledger;
     let index = from;

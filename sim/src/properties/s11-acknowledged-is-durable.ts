@@ -64,7 +64,11 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     );
   }
 
-  /** Whether damage has restored an entry that a later write had replaced. That entry was never acknowledged to this leader: the former durable log, or the committed log, has another one there. By log matching, the same holds for all later entries. */
+  /**
+   * Whether damage has restored an entry that a later write had replaced. That entry was never
+   * acknowledged to this leader: the former durable log, or the committed log, has another one
+   * there. By log matching, the same holds for all later entries.
+   */
   #isStale({ former, claimed }: MemberShadow, index: Index): boolean {
     if (former === null) return false;
     const before = former.termAt(index);

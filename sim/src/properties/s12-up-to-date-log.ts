@@ -1,7 +1,11 @@
 /**
- * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least as up to date as its own, going by the log at the time of the vote.
+ * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least
+ * as up to date as its own, going by the log at the time of the vote.
  *
- * Also, a candidate never overstates its log, and a member that lacks once-durable entries does not vote. A leader that transfers leadership (dissertation 3.10) sends TimeoutNow only to a member with its whole log, and appends nothing more; otherwise the successor would lose the election. Counted: RequestVotes from candidates whose log differs from the voter's, and transfers.
+ * Also, a candidate never overstates its log, and a member that lacks once-durable entries does not
+ * vote. A leader that transfers leadership (dissertation 3.10) sends TimeoutNow only to a member
+ * with its whole log, and appends nothing more; otherwise the successor would lose the election.
+ * Counted: RequestVotes from candidates whose log differs from the voter's, and transfers.
  */
 
 import type {

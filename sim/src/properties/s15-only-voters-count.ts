@@ -1,7 +1,13 @@
 /**
- * S15, only voters count (dissertation 4.2.1, 4.2.2): learners, removed members, and a leader outside its own configuration are never counted for a commit or an election. S1 and S6 leave a missing quorum to this rule if non-voters would complete it.
+ * S15, only voters count (dissertation 4.2.1, 4.2.2): learners, removed members, and a leader
+ * outside its own configuration are never counted for a commit or an election. S1 and S6 leave a
+ * missing quorum to this rule if non-voters would complete it.
  *
- * Also, an id never answers with another incarnation. The rule tracks the votes and acknowledgements that a member with a lost disk sends under its old id, and reports peers that accept them. Answers of removed members must be ignored too, since they may be false or depose a working leader. Counted: commits and elections beside non-voters, and messages of members with amnesia.
+ * Also, an id never answers with another incarnation. The rule tracks the votes and
+ * acknowledgements that a member with a lost disk sends under its old id, and reports peers that
+ * accept them. Answers of removed members must be ignored too, since they may be false or depose a
+ * working leader. Counted: commits and elections beside non-voters, and messages of members with
+ * amnesia.
  */
 
 import { memberOf, type PeerMessage } from 'seedraft/core';

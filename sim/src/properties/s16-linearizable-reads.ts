@@ -1,7 +1,13 @@
 /**
- * S16, linearizable reads in true time (dissertation 6.4): a read is served from a state that contains every commit acknowledged to any client before the read was invoked. Only a simulator knows this global order.
+ * S16, linearizable reads in true time (dissertation 6.4): a read is served from a state that
+ * contains every commit acknowledged to any client before the read was invoked. Only a simulator
+ * knows this global order.
  *
- * The rule also checks the means, even where no stale read resulted. A lease relies on followers' promises to vote for nobody else; without one, a quorum must have confirmed the leader since the read arrived. Lease reads are skipped while clocks exceed the drift bound (plan/drift.ts). Counted: reads served within two election timeouts of a leader change, after something was acknowledged.
+ * The rule also checks the means, even where no stale read resulted. A lease relies on followers'
+ * promises to vote for nobody else; without one, a quorum must have confirmed the leader since the
+ * read arrived. Lease reads are skipped while clocks exceed the drift bound (plan/drift.ts).
+ * Counted: reads served within two election timeouts of a leader change, after something was
+ * acknowledged.
  */
 
 import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from 'seedraft/core';
@@ -107,7 +113,10 @@ export class LinearizableReads extends Rule implements Hooks {
     }
   }
 
-  /** A follower may confirm only rounds of the current term: a restarted leader counts from the beginning, so an old number may still be in its future. */
+  /**
+   * A follower may confirm only rounds of the current term: a restarted leader counts from the
+   * beginning, so an old number may still be in its future.
+   */
   #checkRoundEcho({ id }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
     const received = this.#received[id];
     if (round === 0 || (received?.term === term && round <= received.round)) return;
@@ -156,7 +165,10 @@ export class LinearizableReads extends Rule implements Hooks {
     if (this.#hasNewAnswer && step.role === 'leader') this.#checkDelay(step);
   }
 
-  /** Whether a lease allows answering the read at once. In runs where leases cannot be checked, the member is trusted. */
+  /**
+   * Whether a lease allows answering the read at once. In runs where leases cannot be checked, the
+   * member is trusted.
+   */
   #isLeased({ message, shadow, term }: Step, read: number): boolean {
     if (message.type !== 'Read' || message.id !== read || message.mode !== 'lease') return false;
     if (this.#rounds.hasHandedOver(shadow.id, term)) return false;
@@ -238,7 +250,10 @@ function readOf(message: Message): string | null {
   return `${message.rpc.from}:${message.rpc.id}`;
 }
 
-/** Whether a vote is exempt from the promise: a transfer releases the followers, and a repair records a vote for the leader itself. */
+/**
+ * Whether a vote is exempt from the promise: a transfer releases the followers, and a repair
+ * records a vote for the leader itself.
+ */
 function isExempt(message: Message): boolean {
   if (message.type !== 'Receive') return false;
   const { rpc } = message;

@@ -53,7 +53,10 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     if (snapshot !== null) this.#checkConfiguration(shadow, snapshot);
   }
 
-  /** Compares with the committed entries, since the member may have its configuration from a wrong snapshot. */
+  /**
+   * Compares with the committed entries, since the member may have its configuration from a wrong
+   * snapshot.
+   */
   #checkConfiguration(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     const { lastIncludedIndex, configurationIndex, configuration } = snapshot;
     const inForce = this.ledger.configurationAt(lastIncludedIndex);

@@ -4,8 +4,9 @@
  *
  * The digest covers all replicated state, so any non-determinism (iteration order, a local clock, a
  * floating-point result) shows at the first entry where it matters, and so does a restart whose
- * replay gives another state. Half of the members have watchers, which must receive the same changes
- * and change nothing. Counted: entries applied whose resulting state is known from another member.
+ * replay gives another state. Half of the members have watchers, which must receive the same
+ * changes and change nothing. Counted: entries applied whose resulting state is known from another
+ * member.
  */
 
 import type { Entry, Index } from 'seedraft/core';

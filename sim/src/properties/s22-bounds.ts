@@ -62,7 +62,10 @@ export class Bounds extends Rule implements Hooks {
   /** By leader, then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
-  /** By member: bytes appended since its log last became shorter, or -Infinity once it has asked for a snapshot. */
+  /**
+   * By member: bytes appended since its log last became shorter, or -Infinity once it has asked for
+   * a snapshot.
+   */
   readonly #grown: number[] = [];
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {

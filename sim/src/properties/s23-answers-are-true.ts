@@ -107,7 +107,10 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  /** Checks a refusal to take over. The old leader accepts no writes until it receives one, and tries no other member. */
+  /**
+   * Checks a refusal to take over. The old leader accepts no writes until it receives one, and
+   * tries no other member.
+   */
   #checkRefusal({ shadow, raft, message, member, term }: Step, { to, reason }: TimeoutNowReply) {
     // A refusal that waited for a write was true when it was decided.
     if (message.type !== 'Receive' || message.rpc.type !== 'TimeoutNow') return;

@@ -1,9 +1,15 @@
 /**
- * S24, expired sessions are removed (dissertation 6.3). Cluster time advances only by entries, so an idle leader must write one when a session is due. Otherwise a dead client's lock would stay taken until another client writes.
+ * S24, expired sessions are removed (dissertation 6.3). Cluster time advances only by entries, so
+ * an idle leader must write one when a session is due. Otherwise a dead client's lock would stay
+ * taken until another client writes.
  *
- * Deadlines are computed from the entries. The rule waits until the leader has been idle, on its own clock, for the session's remaining time plus an election timeout. It starts again whenever the leader cannot write: its disk is faulty, its log is full, or it is handing over.
+ * Deadlines are computed from the entries. The rule waits until the leader has been idle, on its
+ * own clock, for the session's remaining time plus an election timeout. It starts again whenever
+ * the leader cannot write: its disk is faulty, its log is full, or it is handing over.
  *
- * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A leader change loses at most the second that the manual allows, plus the time without a leader. Counted: entries written only to advance the time.
+ * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A
+ * leader change loses at most the second that the manual allows, plus the time without a leader.
+ * Counted: entries written only to advance the time.
  */
 
 import type { Entry, Raft, Reply } from 'seedraft/core';

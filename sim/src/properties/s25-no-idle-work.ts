@@ -1,7 +1,10 @@
 /**
- * S25, work makes progress: the part that concerns replication. The other checks of S25 sit beside the code that they observe; violations/checks.ts lists them all.
+ * S25, work makes progress: the part that concerns replication. The other checks of S25 sit beside
+ * the code that they observe; violations/checks.ts lists them all.
  *
- * A leader repeats entries or parts of a snapshot only after a loss, which it notices at a heartbeat or an election timeout. Without this rule, two members could keep their disks and the network busy for ever and lose nothing. Counted: snapshot transfers that began.
+ * A leader repeats entries or parts of a snapshot only after a loss, which it notices at a
+ * heartbeat or an election timeout. Without this rule, two members could keep their disks and the
+ * network busy for ever and lose nothing. Counted: snapshot transfers that began.
  */
 
 import type { AppendEntriesReply, Index, MemberId, PeerMessage } from 'seedraft/core';

@@ -21,7 +21,7 @@ import { BOUNDS } from '../violations/checks.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
-import { isQuorum, allVoters } from './quorum.ts';
+import { allVoters, isQuorum } from './quorum.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -93,7 +93,10 @@ export class FairElections extends Rule implements Hooks {
     }
   }
 
-  /** Checks that the member may campaign. It may if it votes in any configuration that could be the committed one (dissertation 4.2.2). */
+  /**
+   * Checks that the member may campaign. It may if it votes in any configuration that could be the
+   * committed one (dissertation 4.2.2).
+   */
   #checkMayCampaign({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
       throw this.violation(msg`${shadow} starts an election, although its log must be repaired`);
@@ -225,7 +228,10 @@ function hasQuorum({ shadow, raft }: Step, { granted }: Elector): boolean {
   return isQuorum(raft.configuration, (id) => id === shadow.id || granted.includes(id));
 }
 
-/** Whether the request was granted. Returns null if the answer waits for a write, or the vote was given before. */
+/**
+ * Whether the request was granted. Returns null if the answer waits for a write, or the vote was
+ * given before.
+ */
 function answerTo(
   { shadow, effects, term, vote }: Step,
   rpc: RequestVote | PreVote,

@@ -1,4 +1,8 @@
-/** S27, reasons hold: a refusal of the core names a true cause, and its events report what happened. Clients use the cause to decide whether to wait or to ask elsewhere, and the events become logs, metrics and back-pressure. Counted: refusals. */
+/**
+ * S27, reasons hold: a refusal of the core names a true cause, and its events report what happened.
+ * Clients use the cause to decide whether to wait or to ask elsewhere, and the events become logs,
+ * metrics and back-pressure. Counted: refusals.
+ */
 
 import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
 import { msg, ref } from '../violations/text.ts';

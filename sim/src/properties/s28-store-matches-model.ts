@@ -1,4 +1,9 @@
-/** S28, the key-value store matches a reference model. Members with the same bug agree with each other, and the linearizability models know only a few commands. So where clients send arbitrary commands or watch, the log is also applied to the model (kv-model.ts). Counted: commands compared. */
+/**
+ * S28, the key-value store matches a reference model. Members with the same bug agree with each
+ * other, and the linearizability models know only a few commands. So where clients send arbitrary
+ * commands or watch, the log is also applied to the model (kv-model.ts). Counted: commands
+ * compared.
+ */
 
 import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';

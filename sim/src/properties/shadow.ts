@@ -1,4 +1,9 @@
-/** The shadow of a member, which the ledger keeps beside the real one. It has the state that the member claims (from its steps), and the state that is really durable (from completions of the disk, whether or not the member was notified). Damage never changes the durable shadow. After a wipe the old one is kept as `former`, because earlier acknowledgements were valid. */
+/**
+ * The shadow of a member, which the ledger keeps beside the real one. It has the state that the
+ * member claims (from its steps), and the state that is really durable (from completions of the
+ * disk, whether or not the member was notified). Damage never changes the durable shadow. After a
+ * wipe the old one is kept as `former`, because earlier acknowledgements were valid.
+ */
 import type {
   Configuration,
   Entry,
@@ -38,7 +43,10 @@ export class LogShadow {
     if (length < this.terms.length) this.terms.length = length;
   }
 
-  /** Writes an entry. An equal entry is kept, and a different one truncates the log from there. Returns false if the write would leave a gap. */
+  /**
+   * Writes an entry. An equal entry is kept, and a different one truncates the log from there.
+   * Returns false if the write would leave a gap.
+   */
   write(index: Index, term: Term): boolean {
     if (index === this.lastIndex + 1) {
       this.terms.push(term);
@@ -180,7 +188,10 @@ export class MemberShadow {
   readonly durable = new LogShadow();
   durableTerm: Term = 0;
   durableVote: MemberId = 0;
-  /** Durable writes that the member has not been notified of, oldest first. `told` is the durable state without them. Used only in runs with real bytes (`plan.bytes`). */
+  /**
+   * Durable writes that the member has not been notified of, oldest first. `told` is the durable
+   * state without them. Used only in runs with real bytes (`plan.bytes`).
+   */
   readonly unheard: Persist[] = [];
   readonly told = new LogShadow();
   toldTerm: Term = 0;
@@ -197,7 +208,10 @@ export class MemberShadow {
    * acknowledge entries before they are restored.
    */
   repairUntil: Index = 0;
-  /** After a rollback of the disk: the last lost index, until the member has recorded the loss. Otherwise 0. */
+  /**
+   * After a rollback of the disk: the last lost index, until the member has recorded the loss.
+   * Otherwise 0.
+   */
   forgotten: Index = 0;
   /** The snapshot that it took, received or started with last. */
   snapshotId = '';

@@ -1,4 +1,7 @@
-/** The `sometimes` points: rare situations that a campaign must reach to prove anything (see run/vacuity.ts). Each point counts how often its situation occurred, and never fails a run. */
+/**
+ * The `sometimes` points: rare situations that a campaign must reach to prove anything (see
+ * run/vacuity.ts). Each point counts how often its situation occurred, and never fails a run.
+ */
 
 import type { Entry, Index, MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
 import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';

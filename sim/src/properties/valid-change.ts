@@ -1,7 +1,13 @@
-/** Decides which membership changes are valid (dissertation 4.1, 4.3) and what they result in, without the code of the core. */
+/**
+ * Decides which membership changes are valid (dissertation 4.1, 4.3) and what they result in,
+ * without the code of the core.
+ */
 import type { ChangeMembership, Configuration, Member, MemberId } from 'seedraft/core';
 
-/** Returns the roles of the members that stay, or null if the change is invalid. The configuration must not be joint. */
+/**
+ * Returns the roles of the members that stay, or null if the change is invalid. The configuration
+ * must not be joint.
+ */
 export function rolesAfter(
   { members, highestId }: Configuration,
   { changes, mode }: ChangeMembership,

@@ -1,4 +1,7 @@
-/** An operator's backup: copies the state of a running member piece by piece. Restored elsewhere, the copy must have the digest that the member reported (S19). */
+/**
+ * An operator's backup: copies the state of a running member piece by piece. Restored elsewhere,
+ * the copy must have the digest that the member reported (S19).
+ */
 
 import { hexOf } from 'seedraft/codec';
 import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';

@@ -1,4 +1,8 @@
-/** Wraps a member's row store and checks its use in one boot. A state on disk may be very large, so it is read as a whole only for a follower or a backup (S25). Frozen views and dropped rows take space until they are released (S22). */
+/**
+ * Wraps a member's row store and checks its use in one boot. A state on disk may be very large, so
+ * it is read as a whole only for a follower or a backup (S25). Frozen views and dropped rows take
+ * space until they are released (S22).
+ */
 
 import type { RowBatch, RowStore } from 'seedraft/replica';
 import type { CheckId } from '../violations/checks.ts';

@@ -1,4 +1,9 @@
-/** Wraps a member's store and checks its use. Needless use breaks no promise, but wears out or fills the disk. So durable writes are not repeated, a full disk is retried only at intervals (S25), and a replaced snapshot is deleted once no follower reads it (S22). A member also must not rely on entries that it has let the disk delete (S8). */
+/**
+ * Wraps a member's store and checks its use. Needless use breaks no promise, but wears out or fills
+ * the disk. So durable writes are not repeated, a full disk is retried only at intervals (S25), and
+ * a replaced snapshot is deleted once no follower reads it (S22). A member also must not rely on
+ * entries that it has let the disk delete (S8).
+ */
 
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';

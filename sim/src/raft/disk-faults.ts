@@ -1,4 +1,7 @@
-/** Tracks what is wrong with a member's disk right now. Rules are suspended for a member only while the cause lasts (docs/faults-and-rules.md, Exceptions). */
+/**
+ * Tracks what is wrong with a member's disk right now. Rules are suspended for a member only while
+ * the cause lasts (docs/faults-and-rules.md, Exceptions).
+ */
 import type { MemberView } from '../plan/observer.ts';
 
 export class DiskFaults {

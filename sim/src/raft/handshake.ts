@@ -1,4 +1,7 @@
-/** Exercises the handshake frames. The simulated network knows who sends a message, so it needs none; in runs with bytes each member instead checks at boot that its own frames can be decoded. */
+/**
+ * Exercises the handshake frames. The simulated network knows who sends a message, so it needs
+ * none; in runs with bytes each member instead checks at boot that its own frames can be decoded.
+ */
 
 import type { MemberId } from 'seedraft/core';
 import { type About, HIGHEST_LEVEL } from 'seedraft/replica';
@@ -19,7 +22,7 @@ import {
   readProofFrame,
   readRefusalFrame,
 } from 'seedraft/wire';
-import { roundTrip, isSame } from '../engine/frames.ts';
+import { isSame, roundTrip } from '../engine/frames.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 

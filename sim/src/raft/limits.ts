@@ -1,4 +1,7 @@
-/** Checks a member's limits for clients: they hold (S22), and a request is refused for a limit only if that is reached (S27). */
+/**
+ * Checks a member's limits for clients: they hold (S22), and a request is refused for a limit only
+ * if that is reached (S27).
+ */
 
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';

@@ -1,10 +1,15 @@
-/** Selects the core of the liveness phase (liveness.ts): random members that have a quorum of every configuration that may be in force. Everything that was committed must be on a disk of the core. Liveness cannot be demanded in two cases: damage that the atlas knows of, and a bootstrap that a lost disk prevents. */
+/**
+ * Selects the core of the liveness phase (liveness.ts): random members that have a quorum of every
+ * configuration that may be in force. Everything that was committed must be on a disk of the core.
+ * Liveness cannot be demanded in two cases: damage that the atlas knows of, and a bootstrap that a
+ * lost disk prevents.
+ */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { Ledger } from '../properties/ledger.ts';
-import { isQuorum, allVoters } from '../properties/quorum.ts';
+import { allVoters, isQuorum } from '../properties/quorum.ts';
 import type { MemberShadow } from '../properties/shadow.ts';
 import type { Draw } from '../time/random.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -13,7 +18,10 @@ import { Violation } from '../violations/violation.ts';
 export interface CoreWorld extends RaftFaultWorld {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
   readonly draw: Draw;
-  /** Restarts a member of the core if it is down, or resumes it if it is paused. Returns false if its disk is wiped or beyond repair, so that it cannot return under this id. */
+  /**
+   * Restarts a member of the core if it is down, or resumes it if it is paused. Returns false if
+   * its disk is wiped or beyond repair, so that it cannot return under this id.
+   */
   revive(id: MemberId): boolean;
   /**
    * Messages between members that the receiver has not processed: on the links, or waiting for a
@@ -66,7 +74,8 @@ class CorePicker {
 
     const lacking = missing();
     if (lacking !== undefined) this.#giveUp(lacking);
-    // Add some more members to test catching up and larger cores, unless the core was chosen to be hard.
+    // Add some more members to test catching up and larger cores, unless the core was chosen to be
+    // hard.
     const latest = configurations[0]!;
     for (const shadow of order) {
       const known = latest.members.some(({ id }) => id === shadow.id);
@@ -80,7 +89,11 @@ class CorePicker {
     return this.#core;
   }
 
-  /** Adds all initial members if one has not bootstrapped yet, since it must hear from all of them. If one has lost its disk, the cluster must be created again; nothing was promised yet, so nothing is demanded. */
+  /**
+   * Adds all initial members if one has not bootstrapped yet, since it must hear from all of them.
+   * If one has lost its disk, the cluster must be created again; nothing was promised yet, so
+   * nothing is demanded.
+   */
   #addInitialMembers(): void {
     const world = this.#world;
     const pending = this.#core.filter((id) => world.member(id).replica?.founding != null);
@@ -96,7 +109,11 @@ class CorePicker {
     }
   }
 
-  /** Ends the phase because too many voters of a configuration have damaged or lost disks. The atlas prevents this for configurations in force, but another may take effect after the damage, as when a learner is promoted. If undamaged members would suffice, the simulator has a bug. */
+  /**
+   * Ends the phase because too many voters of a configuration have damaged or lost disks. The atlas
+   * prevents this for configurations in force, but another may take effect after the damage, as
+   * when a learner is promoted. If undamaged members would suffice, the simulator has a bug.
+   */
   #giveUp(lacking: Configuration): never {
     const { impaired } = this.#world;
     const left = allVoters(lacking).filter((id) => !impaired.includes(id));
@@ -108,7 +125,10 @@ class CorePicker {
     throw new Error(`liveness phase: ${ref.members(left)} are undamaged and were not revived`);
   }
 
-  /** Returns the latest committed configuration and every later one in a log or in a message. A leader may have sent one and crashed before writing it. */
+  /**
+   * Returns the latest committed configuration and every later one in a log or in a message. A
+   * leader may have sent one and crashed before writing it.
+   */
   #configurationsThatMatter(candidates: readonly MemberShadow[]): Configuration[] {
     const committed = this.#ledger.latestConfiguration;
     if (committed === undefined) throw new Error('liveness phase: no configuration was ever known');
@@ -135,7 +155,11 @@ class CorePicker {
     }
   }
 
-  /** Returns the configurations that autoPromote could create. A leader may promote any learner that was healthy until now, so all learners that can start join the core, and the others count as missing voters. */
+  /**
+   * Returns the configurations that autoPromote could create. A leader may promote any learner that
+   * was healthy until now, so all learners that can start join the core, and the others count as
+   * missing voters.
+   */
   #promotable(
     known: readonly Configuration[],
     candidates: readonly MemberShadow[],
@@ -174,7 +198,9 @@ class CorePicker {
     return this.#core.includes(id) && !this.#world.impaired.includes(id);
   }
 
-  /** Checks that the last committed entry is on a disk of the core, as quorum overlap guarantees. */
+  /**
+   * Checks that the last committed entry is on a disk of the core, as quorum overlap guarantees.
+   */
   #checkIntact(): void {
     const index = this.#ledger.committed;
     const last = this.#ledger.canonical[index];
@@ -193,7 +219,10 @@ class CorePicker {
   }
 }
 
-/** Sorts the candidates. Those in the latest term, or with the shortest log, come first, so that the core depends on them. */
+/**
+ * Sorts the candidates. Those in the latest term, or with the shortest log, come first, so that the
+ * core depends on them.
+ */
 function inOrder(
   candidates: readonly MemberShadow[],
   preferred: (typeof PREFERENCES)[number],

@@ -1,7 +1,14 @@
 /**
- * The liveness phase at the end of a run. A random core with a quorum of every possible configuration is healed (liveness-core.ts selects it), and all other members fail for good. Within a time limit the core must be a working cluster again (L1..L7). Inside the core the broadcast time is far below the election timeout (Raft paper, 5.6), so a failure cannot be bad luck.
+ * The liveness phase at the end of a run. A random core with a quorum of every possible
+ * configuration is healed (liveness-core.ts selects it), and all other members fail for good.
+ * Within a time limit the core must be a working cluster again (L1..L7). Inside the core the
+ * broadcast time is far below the election timeout (Raft paper, 5.6), so a failure cannot be bad
+ * luck.
  *
- * Members outside the core stay down, are disconnected, or can only receive or only send. Partial failures are left out, since Raft allows a standstill when some members hear a leader and others do not. One-way members are used only with PreVote and CheckQuorum, without which Raft guarantees nothing.
+ * Members outside the core stay down, are disconnected, or can only receive or only send. Partial
+ * failures are left out, since Raft allows a standstill when some members hear a leader and others
+ * do not. One-way members are used only with PreVote and CheckQuorum, without which Raft guarantees
+ * nothing.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
@@ -16,15 +23,27 @@ import type { Part, Text } from '../violations/text.ts';
 import { join, msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { type CoreWorld, LivenessImpossible, pickCore } from './liveness-core.ts';
-import { healedLimitsForAll, type HealedLimits } from './timing.ts';
+import { type HealedLimits, healedLimitsForAll } from './timing.ts';
 
 /** The operations of the engine for the liveness phase, except for running events. */
 export interface LivenessHost extends CoreWorld {
-  /** Ends the safety phase. No planned fault is injected or healed any more, and scheduled actions of faults and operators are dropped. Clients finish their open operations and start no new ones. Members and links keep their state: down, paused, slow or blocked. */
+  /**
+   * Ends the safety phase. No planned fault is injected or healed any more, and scheduled actions
+   * of faults and operators are dropped. Clients finish their open operations and start no new
+   * ones. Members and links keep their state: down, paused, slow or blocked.
+   */
   freezeFaults(): void;
-  /** Heals the core for good. Its links, also those to clients, lose and reorder nothing, and have a latency in [latency / 2, latency]. Its members are not slow, their clocks stay within `drift`, and their turns and disk operations take at most `latency`. Existing damage to data remains. Returns the time by which all messages in transit have arrived. */
+  /**
+   * Heals the core for good. Its links, also those to clients, lose and reorder nothing, and have a
+   * latency in [latency / 2, latency]. Its members are not slow, their clocks stay within `drift`,
+   * and their turns and disk operations take at most `latency`. Existing damage to data remains.
+   * Returns the time by which all messages in transit have arrived.
+   */
   healCore(core: readonly MemberId[], limits: HealedLimits): Micros;
-  /** Starts a write by a separate client, which knows all members, reaches only the core, and tries `first` first. The client never gives up, so `outcome` stays 'open' until it knows the result. */
+  /**
+   * Starts a write by a separate client, which knows all members, reaches only the core, and tries
+   * `first` first. The client never gives up, so `outcome` stays 'open' until it knows the result.
+   */
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
   /**
    * Linearizable reads of these keys, one after the other, by a client like that of `submitFresh`:
@@ -237,7 +256,10 @@ class LivenessPhase {
 
   // --- demands
 
-  /** Returns the time limit of a demand. It covers the elections and the slowest way of catching up: one entry or chunk per message, one message at a time, each taking eight latencies. */
+  /**
+   * Returns the time limit of a demand. It covers the elections and the slowest way of catching up:
+   * one entry or chunk per message, one message at a time, each taking eight latencies.
+   */
   #bound(): Micros {
     const { heartbeatInterval, snapshotChunkBytes } = this.#world.plan.raft;
     let last = this.#ledger.committed;
@@ -267,7 +289,10 @@ class LivenessPhase {
     return null;
   }
 
-  /** Returns the members of the core to which this leader replicates. One that stops because it only now detects damage is left out: it never counted as a voter, so the core must work without it. */
+  /**
+   * Returns the members of the core to which this leader replicates. One that stops because it only
+   * now detects damage is left out: it never counted as a voter, so the core must work without it.
+   */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members
       .filter(({ id }) => id !== leader.id && this.#core.includes(id))
@@ -275,7 +300,10 @@ class LivenessPhase {
       .filter(({ id, replica }) => replica !== null || !this.#world.impaired.includes(id));
   }
 
-  /** Reads the written keys, so that the rules can compare them with what was acknowledged. A read takes at most two round trips and its answer. */
+  /**
+   * Reads the written keys, so that the rules can compare them with what was acknowledged. A read
+   * takes at most two round trips and its answer.
+   */
   *#readBack(bound: Micros): Phase<void> {
     const { draw } = this.#world;
     const keys = draw.shuffle('keys', this.#world.writtenKeys()).slice(0, SAMPLE);
@@ -292,7 +320,10 @@ class LivenessPhase {
     );
   }
 
-  /** Demands an answer to every request. By now its entry must be applied or superseded, its read confirmed, or its member deposed. */
+  /**
+   * Demands an answer to every request. By now its entry must be applied or superseded, its read
+   * confirmed, or its member deposed.
+   */
   *#answerAll(bound: Micros, within: string): Phase<void> {
     const silent = (): MemberId[] => this.#core.filter((id) => this.#world.unanswered(id) > 0);
     yield* this.#demand(
@@ -319,7 +350,10 @@ class LivenessPhase {
     );
   }
 
-  /** Waits until no joint configuration is in force, and acts as the operator who ends an explicit one. Such a configuration may take effect late, from a delayed message or a retried request. */
+  /**
+   * Waits until no joint configuration is in force, and acts as the operator who ends an explicit
+   * one. Such a configuration may take effect late, from a delayed message or a retried request.
+   */
   *#leaves(bound: Micros, left: () => boolean): Phase<boolean> {
     const world = this.#world;
     let asked: Index = 0;
@@ -366,7 +400,10 @@ class LivenessPhase {
     throw this.#violation('L3', msg`does not keep its leader for ${TENURE} election timeouts`);
   }
 
-  /** Whether a leader lasts for the whole tenure. It may first hand over to members of higher priority, or because a late request of an operator removes it. */
+  /**
+   * Whether a leader lasts for the whole tenure. It may first hand over to members of higher
+   * priority, or because a late request of an operator removes it.
+   */
   *#keptFor(bound: Micros): Phase<boolean> {
     let former = -Infinity;
     while (yield* this.#runUntil(() => this.#leader() !== null, bound)) {
@@ -418,7 +455,10 @@ class LivenessPhase {
     return false;
   }
 
-  /** Stops members of the core that were removed from the configuration, as an operator would. Returns false if there are none. */
+  /**
+   * Stops members of the core that were removed from the configuration, as an operator would.
+   * Returns false if there are none.
+   */
   #stopRemoved(): boolean {
     const members = this.#ledger.latestConfiguration?.configuration.members ?? [];
     const removed = this.#core.filter((id) => !members.some((member) => member.id === id));
@@ -462,7 +502,10 @@ function follows({ raft }: MemberView, leader: Raft): boolean {
   return raft !== null && raft.leader === leader.id && raft.currentTerm === leader.currentTerm;
 }
 
-/** Whether a member lags. A repair beyond the leader's log does not count, since those entries do not exist yet. */
+/**
+ * Whether a member lags. A repair beyond the leader's log does not count, since those entries do
+ * not exist yet.
+ */
 function isBehind({ replica, raft }: MemberView, target: number, leader: Raft): boolean {
   if (replica === null || raft === null || replica.appliedIndex < target) return true;
   return raft.repairUntil > 0 && raft.repairUntil <= leader.log.lastIndex;

@@ -1,4 +1,7 @@
-/** Checks what a member must do unprompted, which the steps of its core do not show. It runs at the member's ticks, except while that waits for rows on its disk, which may take any time. */
+/**
+ * Checks what a member must do unprompted, which the steps of its core do not show. It runs at the
+ * member's ticks, except while that waits for rows on its disk, which may take any time.
+ */
 
 import type { Replica } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
@@ -11,7 +14,10 @@ import type { Order, SimMember } from './member.ts';
 export class MemberProgressRules {
   readonly #member: SimMember;
   readonly #plan: Plan;
-  /** Its newest snapshot, and its applied index at the first tick with it. A member decides on the next snapshot only when it applies an entry. */
+  /**
+   * Its newest snapshot, and its applied index at the first tick with it. A member decides on the
+   * next snapshot only when it applies an entry.
+   */
   #base = { id: '', applied: 0 };
   #failedAt = 0;
 
@@ -53,7 +59,8 @@ export class MemberProgressRules {
     const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
     const entries = appliedIndex - since;
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
-    // Without a snapshot, a member may wait for its first membership change, since only that gives it the configuration for certain.
+    // Without a snapshot, a member may wait for its first membership change, since only that gives
+    // it the configuration for certain.
     const isUnknown =
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;

@@ -41,13 +41,13 @@ import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
+import type { CheckedRows } from './checked-rows.ts';
+import type { CheckedStore } from './checked-store.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { throughOldWire, type Versions } from './versions.ts';
-import type { CheckedRows } from './checked-rows.ts';
-import type { CheckedStore } from './checked-store.ts';
 import type { World } from './world.ts';
 
 /** An operator's request to this member. */
@@ -103,7 +103,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   startedAt: Micros = 0;
   /** Null if all members always run the same version. */
   versions: Versions | null = null;
-  /** The lease promises of earlier boots and of this one, as durations in ms of its own clock, and the start of this boot. */
+  /**
+   * The lease promises of earlier boots and of this one, as durations in ms of its own clock, and
+   * the start of this boot.
+   */
   #promised = 0;
   #own = 0;
   #bootedAt = 0;
@@ -174,7 +177,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#connections.close();
   }
 
-  /** Returns the longest promise of earlier boots that has not expired. A real node keeps it in a file. */
+  /**
+   * Returns the longest promise of earlier boots that has not expired. A real node keeps it in a
+   * file.
+   */
   earlierPromise(raft: RaftConfig): number {
     const now = this.clock();
     const isOver = now - this.#bootedAt >= this.#promised;
@@ -308,7 +314,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     return submission;
   }
 
-  /** Registers a request for the replica. Returns null if the member answered it without the replica. */
+  /**
+   * Registers a request for the replica. Returns null if the member answered it without the
+   * replica.
+   */
   #open(asked: Submission | Order): ClientsRequest | null {
     if ('client' in asked && this.#connections.tryHandle(asked)) return null;
     const requestId = this.#world.nextRequestId();

@@ -1,4 +1,10 @@
-/** Members whose disk is rolled back to an older copy, as when a virtual machine is restored. Nothing on the disk shows it, so Raft survives it only if a leader remembers what the member acknowledged, and reaches it before any candidate does. So the member is cut off from all others until that leader's information is durable. If the leader is lost first, the disk counts as lost, and a new member replaces it. */
+/**
+ * Members whose disk is rolled back to an older copy, as when a virtual machine is restored.
+ * Nothing on the disk shows it, so Raft survives it only if a leader remembers what the member
+ * acknowledged, and reaches it before any candidate does. So the member is cut off from all others
+ * until that leader's information is durable. If the leader is lost first, the disk counts as lost,
+ * and a new member replaces it.
+ */
 
 import type { Index, MemberId, Term } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
@@ -29,7 +35,10 @@ export class OldCopies {
     this.#faults = faults;
   }
 
-  /** Copies the disk now, and rolls it back to that copy after `age`. Returns false on a disk without bytes, or beside members of an older version, which know nothing of missing entries. */
+  /**
+   * Copies the disk now, and rolls it back to that copy after `age`. Returns false on a disk
+   * without bytes, or beside members of an older version, which know nothing of missing entries.
+   */
   setBack(member: SimMember, age: Micros): boolean {
     const { disk, replica, versions } = member;
     if (versions !== null) return false;
@@ -44,13 +53,19 @@ export class OldCopies {
     return true;
   }
 
-  /** Declares all members lost that still wait for their leader. Called when the liveness phase begins. */
+  /**
+   * Declares all members lost that still wait for their leader. Called when the liveness phase
+   * begins.
+   */
   giveUp(): void {
     for (const member of this.#unaware) this.#faults.lose(member);
     this.#unaware.clear();
   }
 
-  /** Keeps the machine off until all its messages have arrived or are lost, then rolls it back. Without a leader that remembers, it restarts from its own disk. */
+  /**
+   * Keeps the machine off until all its messages have arrived or are lost, then rolls it back.
+   * Without a leader that remembers, it restarts from its own disk.
+   */
   #stop(member: SimMember, copy: () => void, copied: Index): void {
     const term = member.replica!.raft.currentTerm;
     this.#faults.crash(member.id, 'dropped');
@@ -105,7 +120,10 @@ export class OldCopies {
     this.#faults.when(() => isAware() || isForgotten(), TIMEOUT, end, end);
   }
 
-  /** Blocks all links of a member. Returns functions that restore them, by the member at the other end. */
+  /**
+   * Blocks all links of a member. Returns functions that restore them, by the member at the other
+   * end.
+   */
   #cutOff(id: MemberId): ReadonlyMap<MemberId, () => void> {
     const links = new Map<MemberId, () => void>();
     for (const other of this.#world.members) {
@@ -118,7 +136,10 @@ export class OldCopies {
     return links;
   }
 
-  /** Whether no message of the member is in transit. A late vote or acknowledgement would count, although the member no longer remembers it. */
+  /**
+   * Whether no message of the member is in transit. A late vote or acknowledgement would count,
+   * although the member no longer remembers it.
+   */
   #isQuiet(id: MemberId): boolean {
     for (const { from, to } of this.#faults.messagesUnderWay()) {
       if (from === id || to === id) return false;
@@ -126,7 +147,10 @@ export class OldCopies {
     return true;
   }
 
-  /** Returns what the leader remembers, or null if that is not enough. The acknowledged entries include all that the member helped to commit only if the last has the leader's own term. */
+  /**
+   * Returns what the leader remembers, or null if that is not enough. The acknowledged entries
+   * include all that the member helped to commit only if the last has the leader's own term.
+   */
   #memoryOf(id: MemberId, term: Term): Memory | null {
     const leader = this.#faults.leader();
     const raft = leader?.raft;

@@ -6,8 +6,8 @@
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
 import type { Capture, ClientReply, ClientRequest } from 'seedraft/replica';
-import { checkMalformedReply } from '../clients/malformed.ts';
 import { requestThroughCodec } from '../clients/frame-codec.ts';
+import { checkMalformedReply } from '../clients/malformed.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
 import { EventKind } from '../time/choices.ts';
@@ -50,7 +50,11 @@ export class Operators {
     this.#faults = faults;
   }
 
-  /** Requests a change, and checks before each attempt that it is still safe. Disks may have been lost meanwhile, or another change may have removed voters that this one relied on. The atlas knows only the configurations in force. */
+  /**
+   * Requests a change, and checks before each attempt that it is still safe. Disks may have been
+   * lost meanwhile, or another change may have removed voters that this one relied on. The atlas
+   * knows only the configurations in force.
+   */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void {
     const isSafe = () => keepsQuorum(this.#faults, changes);
     const request: ClientRequest = { type: 'ChangeMembership', changes, mode };

@@ -20,10 +20,10 @@ import { Clock, type Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
-import { type MemberWorld, SimMember } from './member.ts';
-import { Versions } from './versions.ts';
 import { CheckedRows } from './checked-rows.ts';
 import { CheckedStore } from './checked-store.ts';
+import { type MemberWorld, SimMember } from './member.ts';
+import { Versions } from './versions.ts';
 import type { World } from './world.ts';
 
 /** Adds the lease promises of earlier boots to a recovered state. */
@@ -139,7 +139,10 @@ export class Roster {
     return incarnationOf(this.#world.randomness, id, this.#byId[id]?.boots ?? 0);
   }
 
-  /** Returns the content of an empty disk under this old id, as the flags of its first start would create it. */
+  /**
+   * Returns the content of an empty disk under this old id, as the flags of its first start would
+   * create it.
+   */
   bootstrapFor(member: SimMember, incarnation: string): RecoveredMember {
     const isFirst = member.id <= this.#world.plan.members.length;
     return bootstrapMember(BLANK, isFirst ? this.bootstrap : EMPTY_CONFIGURATION, incarnation);
@@ -167,7 +170,10 @@ export class Roster {
     this.format(member, this.bootstrapFor(member, this.newIncarnation(member.id)));
   }
 
-  /** Injects a disk fault. Returns false if there was nothing that it could affect, or if recovery would become impossible. */
+  /**
+   * Injects a disk fault. Returns false if there was nothing that it could affect, or if recovery
+   * would become impossible.
+   */
   injectDiskFault(member: SimMember, fault: DiskFault): boolean {
     const { atlas, observers } = this.#world;
     if (member.disk === null || member.hasAmnesia) return false;
@@ -182,7 +188,10 @@ export class Roster {
     return true;
   }
 
-  /** Rolls the disk of a stopped member back to `copy`. The member had acknowledged entries up to `until`. */
+  /**
+   * Rolls the disk of a stopped member back to `copy`. The member had acknowledged entries up to
+   * `until`.
+   */
   setBack(member: SimMember, copy: () => void, until: Index): void {
     copy();
     this.#world.atlas.impair(member.id);
@@ -192,7 +201,9 @@ export class Roster {
     }
   }
 
-  /** Starts a member from its disk. Returns false if the disk is damaged, and the member stays down. */
+  /**
+   * Starts a member from its disk. Returns false if the disk is damaged, and the member stays down.
+   */
   boot(member: SimMember): boolean {
     if (member.replica !== null || member.disk === null) return member.replica !== null;
     this.#world.executed(EventKind.Boot, member.id, 0, member.boots);
@@ -279,7 +290,10 @@ export class Roster {
     return true;
   }
 
-  /** Handles a member that stopped by itself, perhaps during its boot. Its host keeps running, so no written data is lost. */
+  /**
+   * Handles a member that stopped by itself, perhaps during its boot. Its host keeps running, so no
+   * written data is lost.
+   */
   stoppedItself(member: SimMember): void {
     if (member.replica === null) this.#halt(member, 'kept');
     else this.crash(member, 'kept');
@@ -291,7 +305,10 @@ export class Roster {
     this.#versions?.disconnect(member);
   }
 
-  /** Checks that reported damage is real. An incomplete last write, or a disk that was repaired, is no reason to give up a member. */
+  /**
+   * Checks that reported damage is real. An incomplete last write, or a disk that was repaired, is
+   * no reason to give up a member.
+   */
   #assertDamaged(member: SimMember, message: string): void {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(

@@ -74,7 +74,10 @@ export class RaftSystem implements System {
     return PASS;
   }
 
-  /** Runs the user's `settled` check on the machine that has applied most. The others are equal, or another rule is broken. */
+  /**
+   * Runs the user's `settled` check on the machine that has applied most. The others are equal, or
+   * another rule is broken.
+   */
   *#settle(own: OwnSystem, core: readonly MemberId[]): Phase<void> {
     yield { until: this.world.now + (own.settles ?? 0) * 1_000, isMet: null };
     const appliedBy = (id: MemberId): number => this.world.member(id).replica?.appliedIndex ?? 0;

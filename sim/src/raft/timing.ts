@@ -1,4 +1,8 @@
-/** The timing requirement (Raft paper, 5.6) of a healed core. The jitter of a heartbeat must fit between the heartbeat interval and the shortest election timeout, or no leader could last. It comes from clock drift, the network, turns, and clocks that show whole milliseconds. */
+/**
+ * The timing requirement (Raft paper, 5.6) of a healed core. The jitter of a heartbeat must fit
+ * between the heartbeat interval and the shortest election timeout, or no leader could last. It
+ * comes from clock drift, the network, turns, and clocks that show whole milliseconds.
+ */
 
 import type { RaftConfig } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
@@ -19,7 +23,12 @@ const READING: Micros = 1_000;
  */
 const LATENCIES = 4;
 
-/** Returns the limits under which a leader can last, or null if the timeouts leave no slack. Half of the slack is for clocks, within the drift that leases assume. The other half is for the network, within a tenth of the shortest election timeout and a twentieth of the timeout range, since otherwise candidates would collide. */
+/**
+ * Returns the limits under which a leader can last, or null if the timeouts leave no slack. Half of
+ * the slack is for clocks, within the drift that leases assume. The other half is for the network,
+ * within a tenth of the shortest election timeout and a twentieth of the timeout range, since
+ * otherwise candidates would collide.
+ */
 export function healedLimits(raft: RaftConfig): HealedLimits | null {
   const { clockDriftBound, electionTimeoutMin, electionTimeoutMax, heartbeatInterval } = raft;
   const slack = (electionTimeoutMin - heartbeatInterval) * 1_000 - READING;

@@ -57,7 +57,10 @@ export class Versions {
     this.#world.note('level:raised');
   }
 
-  /** Whether this member has an older version and arrived after the level was raised. Had it been running before, it would have held the level back. */
+  /**
+   * Whether this member has an older version and arrived after the level was raised. Had it been
+   * running before, it would have held the level back.
+   */
   isOutdated(member: SimMember, { code }: MemberStopped): boolean {
     const isLate = member.startedAt >= this.#raisedAt || !this.#counted.includes(member.id);
     return member.level < HIGHEST_LEVEL && isLate && code === 'NEWER_FORMAT';

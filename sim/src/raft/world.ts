@@ -92,7 +92,9 @@ export class World extends Engine<SimMember> implements WorldView {
     this.onStopped(member);
   }
 
-  /** Returns a replica's digest. An error from a user's state machine is a violation by its member. */
+  /**
+   * Returns a replica's digest. An error from a user's state machine is a violation by its member.
+   */
   #stateOf(name: string, replica: Replica): { readonly hi: number; readonly lo: number } {
     try {
       return replica.digest();
@@ -115,7 +117,8 @@ export class World extends Engine<SimMember> implements WorldView {
       const state = this.#stateOf(name, replica);
       choices.mix(state.hi);
       choices.mix(state.lo);
-      // The core's complete digest reads the whole log, and would take a third of the run. These values distinguish most states, and the end of the run adds the rest.
+      // The core's complete digest reads the whole log, and would take a third of the run. These
+      // values distinguish most states, and the end of the run adds the rest.
       choices.mix(raft.currentTerm);
       choices.mix(raft.votedFor);
       choices.mix(raft.commitIndex);

@@ -1,4 +1,10 @@
-/** Checks that the simulator is deterministic: the same plan runs twice, and the hashes must be equal. If not, a bisection of the checkpoints finds the first block of 1,024 events that differs, and the choice logs show the first event. If the events are equal but the members' states are not, digests after each event locate the difference. Both runs are repeated to get the trace around it. */
+/**
+ * Checks that the simulator is deterministic: the same plan runs twice, and the hashes must be
+ * equal. If not, a bisection of the checkpoints finds the first block of 1,024 events that differs,
+ * and the choice logs show the first event. If the events are equal but the members' states are
+ * not, digests after each event locate the difference. Both runs are repeated to get the trace
+ * around it.
+ */
 
 import { endpointName } from '../engine/link.ts';
 import type { RunResult } from '../engine/result.ts';
@@ -80,7 +86,10 @@ function firstDifferentBlock(a: readonly Checkpoint[], b: readonly Checkpoint[])
   return low;
 }
 
-/** Returns the first event after which the members' states differ, or null if the events differ first. */
+/**
+ * Returns the first event after which the members' states differ, or null if the events differ
+ * first.
+ */
 function firstDifferentDigest(
   first: Runner,
   second: Runner,

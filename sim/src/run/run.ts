@@ -1,7 +1,10 @@
 /**
- * A run: executes a plan and returns a verdict, which depends on no clock, no randomness and no other run. The safety phase with its faults comes first. Then everything is healed, the rules make their final checks, and the clients' history is checked.
+ * A run: executes a plan and returns a verdict, which depends on no clock, no randomness and no
+ * other run. The safety phase with its faults comes first. Then everything is healed, the rules
+ * make their final checks, and the clients' history is checked.
  *
- * A verdict never claims more than was established. A run that reached a limit or has an undecided history is `inconclusive`, and a failure of the simulator itself is an `error`.
+ * A verdict never claims more than was established. A run that reached a limit or has an undecided
+ * history is `inconclusive`, and a failure of the simulator itself is an `error`.
  */
 
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
@@ -87,7 +90,10 @@ export class Run {
     return withoutAmbient(() => this.step(), this.#options.own !== undefined);
   }
 
-  /** Like `next` without the traps, which cost more than an event. For systems whose code cannot reach the host's time and randomness. */
+  /**
+   * Like `next` without the traps, which cost more than an event. For systems whose code cannot
+   * reach the host's time and randomness.
+   */
   step(): RunResult | null {
     const outcome = this.#attempt(() => this.#step());
     return outcome === null ? null : this.#conclude(outcome);

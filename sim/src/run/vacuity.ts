@@ -1,4 +1,7 @@
-/** The vacuity guard. A campaign has not tested a fault class, a rule, a message type or a `sometimes` point that never occurred. Over enough seeds, each such gap fails the campaign. */
+/**
+ * The vacuity guard. A campaign has not tested a fault class, a rule, a message type or a
+ * `sometimes` point that never occurred. Over enough seeds, each such gap fails the campaign.
+ */
 
 import type { SimulatedPrograms } from '../engine/programs.ts';
 import { FAULT_CLASSES } from '../faults/index.ts';

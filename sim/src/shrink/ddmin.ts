@@ -1,4 +1,8 @@
-/** Delta debugging (Zeller and Hildebrandt, 2002): finds a small sublist that still fails. It removes chunks, from halves down to single items, until no single item can go. The result is 1-minimal, unless `fails` returns false because its budget is spent. */
+/**
+ * Delta debugging (Zeller and Hildebrandt, 2002): finds a small sublist that still fails. It
+ * removes chunks, from halves down to single items, until no single item can go. The result is
+ * 1-minimal, unless `fails` returns false because its budget is spent.
+ */
 
 /** `items` must fail. `fails` is called only with sublists. */
 export function ddmin<T>(

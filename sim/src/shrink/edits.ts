@@ -94,7 +94,10 @@ export function memberEdits(plan: Plan): Edit[] {
   return edits;
 }
 
-/** Removes a member, or returns null if it is needed. The others are renumbered without gaps, as scenario files require. */
+/**
+ * Removes a member, or returns null if it is needed. The others are renumbered without gaps, as
+ * scenario files require.
+ */
 export function withoutMember(plan: Plan, position: number): Plan | null {
   const { members } = plan;
   if (position >= members.length || members.length === 1) return null;

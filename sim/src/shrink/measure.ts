@@ -1,4 +1,7 @@
-/** Measures a plan by how much its scenario file would have to say. A fault weighs more than a member, and a member more than a setting. */
+/**
+ * Measures a plan by how much its scenario file would have to say. A fault weighs more than a
+ * member, and a member more than a setting.
+ */
 import type { Plan } from '../plan/plan.ts';
 import {
   CALM_DISK,

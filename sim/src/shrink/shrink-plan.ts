@@ -1,7 +1,11 @@
 /**
- * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults, single faults (delta debugging), members, clients and settings, until nothing more can be removed. Draws are keyed, so what is left of a plan draws what it drew before.
+ * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults,
+ * single faults (delta debugging), members, clients and settings, until nothing more can be
+ * removed. Draws are keyed, so what is left of a plan draws what it drew before.
  *
- * An edit is accepted if the plan gets smaller and needs at most a tenth more events to fail, or is no larger and fails sooner. Going by events alone would keep faults that only hasten the failure. The result is deterministic for a budget in runs.
+ * An edit is accepted if the plan gets smaller and needs at most a tenth more events to fail, or is
+ * no larger and fails sooner. Going by events alone would keep faults that only hasten the failure.
+ * The result is deterministic for a budget in runs.
  */
 
 import type { Plan } from '../plan/plan.ts';
@@ -53,7 +57,10 @@ export interface PlanShrink {
 /** How many other seeds are tried at a time, and the number of events below which none are. */
 const SEEDS = 10;
 const FEW_EVENTS = 40;
-/** If nothing more can be removed and the run still has more events than this, `MORE_SEEDS` seeds are tried. */
+/**
+ * If nothing more can be removed and the run still has more events than this, `MORE_SEEDS` seeds
+ * are tried.
+ */
 const LONG_RUN = 400;
 const MORE_SEEDS = 60;
 

@@ -69,7 +69,8 @@ export function shrinkSchedule(
       const all = steps;
       const sends = sendsOf(best, all);
       runs += 1;
-      // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget is spent.
+      // Renumbering thousands of steps for each attempt takes minutes, so skip it once the budget
+      // is spent.
       const fails = (positions: readonly number[]): boolean =>
         !isSpent && take(best, onlySteps(all, positions, sends));
       ddmin([...all.keys()], fails);
@@ -131,7 +132,11 @@ export function shrinkSchedule(
   return { plan: withSteps(best, steps), before, steps: steps.length, runs, finished: !isSpent };
 }
 
-/** Returns candidates that may fail as the run did; the first that does is shrunk. A flipped bit is random, and disks hold slightly different bytes without time, so several seeds are tried for real bytes. */
+/**
+ * Returns candidates that may fail as the run did; the first that does is shrunk. A flipped bit is
+ * random, and disks hold slightly different bytes without time, so several seeds are tried for real
+ * bytes.
+ */
 function startsOf(
   plan: Plan,
   { steps, timed }: RecordedSchedule,

@@ -53,7 +53,9 @@ describe('a store', () => {
     rules.onReclaim(groupKey(1), groupKey(4));
     rules.onWritten(putting(groupKey(7)));
     deleteAndGoOn();
-    expectViolation('S22.store-space', 'does not free', () => rules.onWritten(putting(groupKey(7))));
+    expectViolation('S22.store-space', 'does not free', () =>
+      rules.onWritten(putting(groupKey(7))),
+    );
   });
 
   it('gives up the groups that a snapshot has replaced within ten writes', () => {

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { healedLimits, type HealedLimits } from '../../../sim/src/raft/timing.ts';
+import { type HealedLimits, healedLimits } from '../../../sim/src/raft/timing.ts';
 
 const timeouts = (heartbeatInterval: number, room: number, span: number): RaftConfig => ({
   ...defaultConfig,

@@ -1,4 +1,7 @@
-/** Checks the production client's engine under all faults: its limits hold (S22), it causes no needless work (S25), and it finds a member that answers (L2). */
+/**
+ * Checks the production client's engine under all faults: its limits hold (S22), it causes no
+ * needless work (S25), and it finds a member that answers (L2).
+ */
 
 import {
   type Ask,
@@ -111,7 +114,10 @@ export class ClientLimitRules {
     );
   }
 
-  /** Checks a failed call. Reads and writes in a session must be retried, except for reads at a named member. */
+  /**
+   * Checks a failed call. Reads and writes in a session must be retried, except for reads at a
+   * named member.
+   */
   onSettled({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
@@ -155,7 +161,10 @@ export class ClientLimitRules {
     this.#refused.set(operation, (this.#refused.get(operation) ?? 0) + 1);
   }
 
-  /** Checks a write in a session. An empty batch, which keeps the session alive, does not count against the window. */
+  /**
+   * Checks a write in a session. An empty batch, which keeps the session alive, does not count
+   * against the window.
+   */
   #checkWrite(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
     const { window, sessionTimeout } = this.#limits;
     const { sessionId, sequence, firstIncomplete } = request;

@@ -1,4 +1,8 @@
-/** Checks that the production client's engine does not wait without a reason (S25). Every operation ends, if only by a timeout, so no other rule would notice. All times are ms on the client's clock. */
+/**
+ * Checks that the production client's engine does not wait without a reason (S25). Every operation
+ * ends, if only by a timeout, so no other rule would notice. All times are ms on the client's
+ * clock.
+ */
 
 import type { Backoff, Call } from 'seedraft/client/engine';
 import type { MemberId } from 'seedraft/core';
@@ -109,7 +113,7 @@ export class ClientProgressRules {
   }
 
   onTurnStart(at: number): void {
-    const { backoff, silence: silence } = this.#options;
+    const { backoff, silence } = this.#options;
     if (at - this.#waitsSince > backoff.max) {
       throw this.#violation(
         msg`has asked nobody for ${at - this.#waitsSince} ms, although calls wait`,

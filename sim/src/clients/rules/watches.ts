@@ -1,4 +1,8 @@
-/** Checks the watches of clients (S23.watch). After its first event a watch receives every change that it selects, once and in log order, so a mirror built from them equals the store. Only a malformed watch is refused as malformed. */
+/**
+ * Checks the watches of clients (S23.watch). After its first event a watch receives every change
+ * that it selects, once and in log order, so a mirror built from them equals the store. Only a
+ * malformed watch is refused as malformed.
+ */
 
 import type { Ask, Outcome } from 'seedraft/client/engine';
 import type { Index } from 'seedraft/core';
@@ -59,7 +63,10 @@ export class Watches {
     return { ask: { type: 'watch', query, onEvent }, onSettled };
   }
 
-  /** Checks every watch. The events of an entry are several frames, so the last entry may be incomplete. */
+  /**
+   * Checks every watch. The events of an entry are several frames, so the last entry may be
+   * incomplete.
+   */
   check(changes: ChangesByIndex): void {
     for (const { client, query, first, last, events: heard } of this.#all) {
       for (let index = first + 1; index < last; index += 1) {

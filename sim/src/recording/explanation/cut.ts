@@ -12,7 +12,7 @@ import type {
   Recording,
   StateChange,
 } from '../format/recording.ts';
-import { changed, BEFORE_BOOT } from '../format/state-at.ts';
+import { BEFORE_BOOT, changed } from '../format/state-at.ts';
 import { thinned } from '../format/thinned.ts';
 import { relevantPast } from './relevant-past.ts';
 

@@ -1,4 +1,7 @@
-/** The base of `RaftReasons` and `ProtocolReasons`: the messages that events receive, and descriptions of clients' operations. */
+/**
+ * The base of `RaftReasons` and `ProtocolReasons`: the messages that events receive, and
+ * descriptions of clients' operations.
+ */
 import type {
   Action,
   EventNumber,
@@ -20,7 +23,9 @@ export abstract class EventReasons {
     this.taken = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
   }
 
-  /** Returns why an event is relevant, or null if it is not. Call it for events in ascending order. */
+  /**
+   * Returns why an event is relevant, or null if it is not. Call it for events in ascending order.
+   */
   abstract of(event: RecordedEvent): Weighed | null;
 
   /** Describes an operation in full the first time, and by its number from then on. */

@@ -1,4 +1,8 @@
-/** The client operations that a violation is about: those in its subject, and the write at each of its log indexes. If the latest index has no write, the first read answered from there is used. For a liveness failure they are the requests that were never answered. */
+/**
+ * The client operations that a violation is about: those in its subject, and the write at each of
+ * its log indexes. If the latest index has no write, the first read answered from there is used.
+ * For a liveness failure they are the requests that were never answered.
+ */
 import type { RecordedOperation, Recording } from '../format/recording.ts';
 import { unansweredRequests } from './waiting.ts';
 

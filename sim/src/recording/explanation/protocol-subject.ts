@@ -1,4 +1,10 @@
-/** The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages and operations about the same thing share marks such as `tx=2` or `who=guest 1` (format/shown.ts). The subject is the marks of the message or operation that broke the rule, preferably those that the rule mentions. Marks that occur together with the rarest of them are related, such as those of the request that became a transaction. */
+/**
+ * The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages
+ * and operations about the same thing share marks such as `tx=2` or `who=guest 1`
+ * (format/shown.ts). The subject is the marks of the message or operation that broke the rule,
+ * preferably those that the rule mentions. Marks that occur together with the rarest of them are
+ * related, such as those of the request that became a transaction.
+ */
 
 import { RECOVERS } from '../../protocol/protocol.ts';
 import type { EventNumber, RecordedOperation, Recording } from '../format/recording.ts';
@@ -13,7 +19,10 @@ export interface Subject {
   readonly operations: ReadonlyMap<number, RecordedOperation>;
   /** The same without the related ones. */
   readonly central: ReadonlySet<number>;
-  /** Events in which the violation's members learned of the subject. They need not be in its causal past. */
+  /**
+   * Events in which the violation's members learned of the subject. They need not be in its causal
+   * past.
+   */
   readonly events: readonly EventNumber[];
 }
 
@@ -64,7 +73,10 @@ function marksOfOperation({ input, output, id }: RecordedOperation): readonly st
   return [...marksOf({ operation: id }), ...marksOf(input), ...marksOf(output)];
 }
 
-/** Returns the marks of the message or operation that broke the rule, and of the operations that it names. */
+/**
+ * Returns the marks of the message or operation that broke the rule, and of the operations that it
+ * names.
+ */
 function seedsOf(
   recording: Recording,
   asked: ReadonlyMap<number, readonly string[]>,

@@ -291,7 +291,10 @@ export class RaftReasons extends EventReasons {
   }
 }
 
-/** Whether another action of the event implies this one. A candidate always votes for itself, and a vote in a new term moves the voter to it. */
+/**
+ * Whether another action of the event implies this one. A candidate always votes for itself, and a
+ * vote in a new term moves the voter to it.
+ */
 function isImplied(action: Action, { did }: RecordedEvent): boolean {
   const campaigns = did.some((one) => one.type === 'role' && one.role === 'candidate');
   const votes = did.some(({ type }) => type === 'vote');

@@ -1,7 +1,7 @@
 /** Finds the most frequent refusal during a failed liveness phase, which is its likely cause. */
 import { lastIn } from '../format/log-runs.ts';
 import type { MessageFacts, RecordedMessage, Recording } from '../format/recording.ts';
-import { stateAt, BEFORE_BOOT } from '../format/state-at.ts';
+import { BEFORE_BOOT, stateAt } from '../format/state-at.ts';
 
 /** Fewer repetitions than this occur in any run. */
 const MIN_REPEATS = 5;
@@ -24,7 +24,9 @@ export function repeatedRefusal(recording: Recording): string | null {
   return `Likely cause: ${what} ${count} times${reasonOf(recording, last)}.`;
 }
 
-/** Describes the refusal in a message, or returns null. A redirection to the leader does not count. */
+/**
+ * Describes the refusal in a message, or returns null. A redirection to the leader does not count.
+ */
 function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
   if (facts.granted === false) return `${from} refused ${to} its vote`;
   if (type === 'AppendEntriesReply' && facts.success === false) {
@@ -35,7 +37,10 @@ function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
   return `${from} refused requests with "${refused}"`;
 }
 
-/** Explains a refusal. A voter has the newer log, follows a leader, or has voted for another candidate. A follower lacks the entry before the new ones, or has another one there. */
+/**
+ * Explains a refusal. A voter has the newer log, follows a leader, or has voted for another
+ * candidate. A follower lacks the entry before the new ones, or has another one there.
+ */
 function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const { from, to, type, facts, sentBy } = refusal;
   if (facts.granted !== false && type !== 'AppendEntriesReply') return '';

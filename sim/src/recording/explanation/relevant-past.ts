@@ -1,7 +1,10 @@
 /**
- * The relevant part of a violation's causal past, with a reason for each step: the elections and votes in its terms, the life of its entries, its operations, and crashes and faults in between. All causes of a late event would be nearly the whole run.
+ * The relevant part of a violation's causal past, with a reason for each step: the elections and
+ * votes in its terms, the life of its entries, its operations, and crashes and faults in between.
+ * All causes of a late event would be nearly the whole run.
  *
- * The subject need not be a cause of the violation: a stale read misses a write that another leader committed. So the search starts from the subject as well as from the violation.
+ * The subject need not be a cause of the violation: a stale read misses a write that another leader
+ * committed. So the search starts from the subject as well as from the violation.
  */
 
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';

@@ -9,7 +9,7 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { stateAt, BEFORE_BOOT } from '../format/state-at.ts';
+import { BEFORE_BOOT, stateAt } from '../format/state-at.ts';
 
 export interface Waiting {
   /** A member or a client. */
@@ -26,7 +26,10 @@ interface Unanswered {
   readonly event: EventNumber;
 }
 
-/** Returns the final state of each member and its unanswered requests. Empty unless the run reached its liveness phase. */
+/**
+ * Returns the final state of each member and its unanswered requests. Empty unless the run reached
+ * its liveness phase.
+ */
 export function whoWaits(recording: Recording): readonly Waiting[] {
   const { liveness, members, protocol } = recording.header;
   if (protocol !== undefined) return whoWaitsOfOwn(recording);
@@ -79,7 +82,9 @@ function whoWaitsOfOwn({ header, states: changes, operations }: Recording): read
   return [...standing, ...unanswered];
 }
 
-/** Returns the requests that members of the core received since their last boot and never answered. */
+/**
+ * Returns the requests that members of the core received since their last boot and never answered.
+ */
 export function unansweredRequests({
   header,
   events,

@@ -1,7 +1,12 @@
 /**
- * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state at any event. An observer writes it while the plan is run again (recorder/record.ts), so other runs pay nothing.
+ * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state
+ * at any event. An observer writes it while the plan is run again (recorder/record.ts), so other
+ * runs pay nothing.
  *
- * Events are numbered from 0, as in traces and choice logs. Times are true simulated time in integer microseconds; in a schedule each step counts a millisecond. Endpoints are `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order of events.
+ * Events are numbered from 0, as in traces and choice logs. Times are true simulated time in
+ * integer microseconds; in a schedule each step counts a millisecond. Endpoints are `n1` for
+ * members, `c0` for clients, and `world` for faults and operators. Lists are in the order of
+ * events.
  */
 
 import type { Index, Role, Term } from 'seedraft/core';
@@ -57,7 +62,10 @@ export interface RecordingHeader {
   readonly clients: number;
   /** True for a run of `schedule:` steps, whose times only give the order. */
   readonly isSchedule: boolean;
-  /** The event that broke the rule, or the last one if the rule was checked at the end. Null if no rule was broken. */
+  /**
+   * The event that broke the rule, or the last one if the rule was checked at the end. Null if no
+   * rule was broken.
+   */
   readonly violation: EventNumber | null;
   /** True if the rule was checked after the last event: LIN, S21, or a liveness bound. */
   readonly isJudgedAtEnd: boolean;
@@ -111,7 +119,9 @@ export interface RecordedEvent {
 }
 
 interface AnyAction {
-  /** The member concerned, or null. It need not be the event's own, since a fault crashes others. */
+  /**
+   * The member concerned, or null. It need not be the event's own, since a fault crashes others.
+   */
   readonly member: string | null;
   /** The action as a trace prints it. */
   readonly line: string;
@@ -150,7 +160,10 @@ export type Action = AnyAction &
     | { readonly type: 'start' }
     | {
         readonly type: 'write';
-        /** What became of it. A crash gives `kept`, `torn` or `undone`; null means still pending at the end. */
+        /**
+         * What became of it. A crash gives `kept`, `torn` or `undone`; null means still pending at
+         * the end.
+         */
         readonly fate: 'durable' | 'kept' | 'torn' | 'undone' | null;
       }
     | { readonly type: 'answer'; readonly operation: number }
@@ -181,7 +194,10 @@ export interface RecordedMessage {
   readonly facts: MessageFacts;
   readonly sentBy: EventNumber;
   readonly sentAt: Micros;
-  /** The planned arrival; a held message arrives later. Null if it was lost at once, or a schedule never delivered it. */
+  /**
+   * The planned arrival; a held message arrives later. Null if it was lost at once, or a schedule
+   * never delivered it.
+   */
   readonly arrivesAt: Micros | null;
   /** The event that received it, or null if it was lost or still in transit at the end. */
   readonly deliveredAt: EventNumber | null;
@@ -243,7 +259,9 @@ export interface MemberState {
   readonly firstIndex: Index;
   /** The entries in its log, ascending and without gaps. */
   readonly log: readonly LogRun[];
-  /** The state of a member of a user's protocol. Only this, `status` and `role` have a meaning then. */
+  /**
+   * The state of a member of a user's protocol. Only this, `status` and `role` have a meaning then.
+   */
   readonly own?: OwnState;
 }
 
@@ -332,6 +350,9 @@ export interface About {
   readonly indexes: readonly Index[];
   /** Ids of client operations. */
   readonly operations: readonly number[];
-  /** In a protocol, the values in the rule's message that an operation wrote. Absent if there are none. */
+  /**
+   * In a protocol, the values in the rule's message that an operation wrote. Absent if there are
+   * none.
+   */
   readonly values?: readonly string[];
 }

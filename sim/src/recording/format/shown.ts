@@ -1,4 +1,7 @@
-/** Formats values of users' protocols and state machines. Also extracts marks such as `tx=2`, by which explanations match a Prepare with its Commit. */
+/**
+ * Formats values of users' protocols and state machines. Also extracts marks such as `tx=2`, by
+ * which explanations match a Prepare with its Commit.
+ */
 import type { Texts } from './recording.ts';
 
 /** The maximum length of a state's field, in characters. */
@@ -34,7 +37,9 @@ const KEPT_ITEMS = { first: 20, last: 40 } as const;
 
 const leftOut = (count: number): string => `… ${count} more …`;
 
-/** Keeps both ends of a long list. States grow and are formatted at every step, so this saves time. */
+/**
+ * Keeps both ends of a long list. States grow and are formatted at every step, so this saves time.
+ */
 function endsOf<T>(all: readonly T[], between: (count: number) => T): readonly T[] {
   const { first, last } = KEPT_ITEMS;
   const count = all.length - first - last;
@@ -67,7 +72,10 @@ export function fieldsOf(state: unknown): Texts {
   return Object.fromEntries(written.map(([field, value]) => [field, shown(value)]));
 }
 
-/** Returns the numbers and short strings in a value with their field names, as `tx=2`. A message's type is left out. */
+/**
+ * Returns the numbers and short strings in a value with their field names, as `tx=2`. A message's
+ * type is left out.
+ */
 export function marksOf(value: unknown): readonly string[] {
   const marks = new Set<string>();
   collect('', value, marks, 0);

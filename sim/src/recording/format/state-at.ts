@@ -18,7 +18,10 @@ export const BEFORE_BOOT: MemberState = {
   log: [],
 };
 
-/** Returns every member's state by name after `event`, which is -1 for the start. Members that have not booted by then are absent. The changes are applied to `before`. */
+/**
+ * Returns every member's state by name after `event`, which is -1 for the start. Members that have
+ * not booted by then are absent. The changes are applied to `before`.
+ */
 export function stateAt(
   recording: Pick<Recording, 'states'>,
   event: EventNumber,

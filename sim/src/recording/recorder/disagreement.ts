@@ -85,7 +85,10 @@ export function haveSameAnswer({ answer: one }: Side, { answer: other }: Side): 
 
 export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => readonly Observer[];
 
-/** Describes both answers or states, and the likely cause. `again` runs the plan once more, to read the machines' states at the disagreement. */
+/**
+ * Describes both answers or states, and the likely cause. `again` runs the plan once more, to read
+ * the machines' states at the disagreement.
+ */
 export function explained(
   { request, index, sides }: Disagreement,
   again: (watch: Watch) => void,
@@ -158,7 +161,10 @@ function answerOf({ answer }: Side): string {
   return shown(answer?.value, 80);
 }
 
-/** Describes a side as `on n2 before it went down` or `on n2 after it restored its snapshot of entry 171`. */
+/**
+ * Describes a side as `on n2 before it went down` or `on n2 after it restored its snapshot of entry
+ * 171`.
+ */
 function describeSide(side: Side, other: Side): string {
   const { member, restored, event } = side;
   if (restored > 0) return `on ${member} after it restored its snapshot of entry ${restored}`;

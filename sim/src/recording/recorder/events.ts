@@ -82,7 +82,9 @@ export function messageLine(message: RecordedMessage): string {
   return `${from}->${to} ${type}#${ordinal}${isCopy ? ' (copy)' : ''} ${detail}`;
 }
 
-/** Returns the event of a fault or an operator that booted a member or sent it a request, or null. */
+/**
+ * Returns the event of a fault or an operator that booted a member or sent it a request, or null.
+ */
 function enclosing(choices: readonly Choice[], number: EventNumber): EventNumber | null {
   const { kind, time } = choices[number]!;
   const isHanded =

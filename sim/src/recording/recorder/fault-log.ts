@@ -1,4 +1,6 @@
-/** Records faults from injection to end. A fault that took members down ends when all are up again. */
+/**
+ * Records faults from injection to end. A fault that took members down ends when all are up again.
+ */
 import type { FaultFacts, MemberView, Observer } from '../../plan/observer.ts';
 import type { FaultBar } from '../format/recording.ts';
 import type { Moment } from './message-log.ts';

@@ -69,7 +69,10 @@ export class MessageLog implements NetworkTrace, Mail {
     if (row !== undefined) row.lost = { reason: 'dropped', at: this.#moment.now };
   }
 
-  /** Marks a message as delivered; a second delivery is that of a copy. Returns null if its sending was not seen, as for the clients of a schedule. */
+  /**
+   * Marks a message as delivered; a second delivery is that of a copy. Returns null if its sending
+   * was not seen, as for the clients of a schedule.
+   */
   take(
     from: number,
     to: number,

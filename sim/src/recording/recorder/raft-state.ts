@@ -41,7 +41,10 @@ function fieldsOf(member: MemberView, raft: Raft): Omit<MemberState, 'log'> {
   };
 }
 
-/** Derives the change of the log from the write, which is cheaper than comparing logs. If the result does not end like the member's log, the whole log is recorded. */
+/**
+ * Derives the change of the log from the write, which is cheaper than comparing logs. If the result
+ * does not end like the member's log, the whole log is recorded.
+ */
 function patchOf(known: MemberState, { log }: Raft, persist: Persist | null): LogPatch | null {
   const whole = (): LogPatch => ({ from: 0, runs: runsFrom(log, log.firstIndex) });
   if (persist !== null && persist.snapshot !== null) return whole();

@@ -13,7 +13,10 @@ import { type Disagreement, haveSameAnswer, type Side, type Watch } from './disa
 
 type Asked = Pick<RecordedOperation, 'index' | 'input' | 'member' | 'readOnly'>;
 
-/** Returns the first of these operations that the reference answers differently, or null. `again` runs the plan once more. */
+/**
+ * Returns the first of these operations that the reference answers differently, or null. `again`
+ * runs the plan once more.
+ */
 export function comparedWithReference(
   operations: readonly Asked[],
   create: () => StateMachine,
@@ -77,7 +80,10 @@ class ReferenceLog implements Observer {
     this.disagreement = { index, request: `\`${shown(input, 80)}\``, sides: [this.#right, side] };
   }
 
-  /** Returns the answer of a machine, with the same time for every query. There is none if the machine rejects the model's input as a query. */
+  /**
+   * Returns the answer of a machine, with the same time for every query. There is none if the
+   * machine rejects the model's input as a query.
+   */
   #answer(machine: StateMachine, value: unknown): Pick<Side, 'answer'> {
     const { readOnly, input, index } = this.#asked;
     if (!readOnly) return { answer: { value } };

@@ -26,7 +26,10 @@ export function differencesOf(one: unknown, other: unknown, path = '', depth = 0
     .slice(0, MAX_DIFFERENCES);
 }
 
-/** Returns the fields of a value, or null for a scalar. Lists of pairs, such as the entries of a map, are compared by key. */
+/**
+ * Returns the fields of a value, or null for a scalar. Lists of pairs, such as the entries of a
+ * map, are compared by key.
+ */
 function fieldsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return null;
   if (value instanceof Map) return new Map([...value].map(([key, one]) => [String(key), one]));

@@ -1,7 +1,7 @@
 /** Changes in the visible state of members, event by event. */
 
 import type { MemberState, StateChange } from '../format/recording.ts';
-import { changed, BEFORE_BOOT } from '../format/state-at.ts';
+import { BEFORE_BOOT, changed } from '../format/state-at.ts';
 import type { Moment } from './message-log.ts';
 
 export type Change = { -readonly [K in keyof StateChange['set']]: StateChange['set'][K] };
