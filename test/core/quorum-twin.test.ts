@@ -55,7 +55,7 @@ describe('quorum', () => {
     );
   });
 
-  it('hasMajority agrees with counting, whoever else granted', () => {
+  it('hasMajority agrees with counting, and ignores grants of non-voters', () => {
     fc.assert(
       fc.property(ids, ids, (voters, granted) => {
         expect(hasMajority(voters, granted)).toBe(slowHasMajority(voters, granted));

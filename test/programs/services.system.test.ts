@@ -142,7 +142,7 @@ describe('files', () => {
 });
 
 describe('a program', () => {
-  test('computes without threads, and is told the line at which it uses something that is not simulated', async () => {
+  test('computes without threads, and a call that is not simulated is reported with its line', async () => {
     const { lines } = await twice({ server: 'computing.ts' });
     const lineStarting = (start: string) =>
       lines.find((line) => line.startsWith(`server: ${start}`));
@@ -186,7 +186,7 @@ describe('a program', () => {
     expect(lines).toEqual(['server: 1,2,3,4,5,6,7,8,9', 'server: done']);
   });
 
-  test('that starts real work is told the line', async () => {
+  test('that starts real work is reported with the line', async () => {
     await expect(play({ server: 'real-timer.ts' })).rejects.toThrow(
       /real work that no seed can repeat: Timeout at test\/programs\/services\/real-timer\.ts:5:\d+/,
     );

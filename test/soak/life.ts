@@ -165,7 +165,7 @@ class Span implements StoreEvents {
 
 export interface LifeOptions {
   readonly directory: string;
-  /** Starts, and entries in each; the last goes on to `until`. */
+  /** The number of starts, and of entries in each. The last start continues to `until`. */
   readonly starts: number;
   readonly entries: number;
   readonly until: Index;

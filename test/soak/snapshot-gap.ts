@@ -25,8 +25,8 @@ const rounds = Number(flags.rounds);
 const VALUE_BYTES = 64_000;
 const LOADERS = 8;
 /**
- * Disables automatic snapshots, which by default come every 32 MB and would run back to back during
- * the fill. Only requested ones are measured.
+ * Makes automatic snapshots rare. By default they come every 32 MB, and would run back to back
+ * during the fill. Only requested ones are measured.
  */
 const LARGE = {
   raft: { maxLogBytes: 512e6 },
