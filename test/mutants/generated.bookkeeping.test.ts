@@ -41,8 +41,7 @@ test('every harmless one exists, with its reason', async () => {
       ({ id, file }) => [id, file],
     ),
   );
-  for (const [one, why] of Object.entries(HARMLESS)) {
-    expect(known, `${one}: ${why}`).toContain(one);
-    expect(why.length).toBeGreaterThan(20);
-  }
+  const listed = Object.entries(HARMLESS);
+  expect(listed.filter(([id]) => !known.has(id))).toEqual([]);
+  expect(listed.filter(([, why]) => why.length <= 20)).toEqual([]);
 });

@@ -19,7 +19,7 @@ import {
   recoverRows,
   type StoreEvents,
 } from 'seedraft/store';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startAgain } from '../node/cluster.ts';
 import { freePort } from '../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
@@ -164,13 +164,16 @@ describe('three members, two of them with their state on disk', () => {
 
   afterAll(() => Promise.all(nodes.map((node) => node?.stop())));
 
-  it('agree, also after one was so far behind that it needs a snapshot', async () => {
+  beforeAll(async () => {
     first = [];
     for (const id of ids) {
       const peerAddress = `127.0.0.1:${await freePort()}`;
       first.push({ id, name: `n${id}`, peerAddress, clientAddress: '' });
     }
     await Promise.all(ids.map(boot));
+  });
+
+  it('agree, also after one was so far behind that it needs a snapshot', async () => {
     await add(60);
     await agree();
     for (const id of [3, 1]) {
