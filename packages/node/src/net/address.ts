@@ -50,3 +50,6 @@ export function isLoopbackHost(host: string): boolean {
 export function isReachableFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));
 }
+
+/** @deprecated Use `isReachableFrom`. */
+export const isTrueFrom = isReachableFrom;
