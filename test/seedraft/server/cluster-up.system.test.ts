@@ -187,7 +187,7 @@ test("another system's clients are served at the ports that were asked for, and 
 test('a second one is refused here, and a cluster that is not there is said so', async () => {
   const second = await command('cluster', 'up');
   expect(second.code).toBe(64);
-  expect(second.stderr).toMatch(/runs in this directory already/);
+  expect(second.stderr).toMatch(/already running in this directory/);
   const nowhere = await command('kv', 'get', 'x', '--endpoints', '127.0.0.1:1', '--timeout', '1s');
   expect(nowhere.code).toBe(69);
   expect(nowhere.stderr).toMatch(/127\.0\.0\.1:1/);
