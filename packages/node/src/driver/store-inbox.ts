@@ -24,7 +24,8 @@ export class StoreInbox implements Required<StoreEvents> {
   readonly snapshotSealed = this.#forward('snapshotSealed');
   readonly snapshotRead = this.#forward('snapshotRead');
   readonly snapshotFailed = this.#forward('snapshotFailed');
-  readonly entriesRead = this.#forward('entriesRead');
+  // The inferred type would import core's source in the published declarations.
+  readonly entriesRead: Required<StoreEvents>['entriesRead'] = this.#forward('entriesRead');
   readonly rowsRead = this.#forward('rowsRead');
   readonly rowsWritten = this.#forward('rowsWritten');
   readonly rowsFailed = this.#forward('rowsFailed');

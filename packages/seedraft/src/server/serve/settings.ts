@@ -4,6 +4,7 @@
  * An unknown name is an error with a suggestion, so that a misspelt setting never silently leaves
  * the default.
  */
+import type { Address } from 'seedraft/node';
 import { UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
@@ -69,7 +70,12 @@ const TABLE = {
     false,
     'with --join: stay a learner, which replicates the log and does not vote',
   ),
-  'peer-listen': setting(address, { host: '127.0.0.1', port: 7400 }, 'address for other members'),
+  // With `Address` inferred, the published declarations would import the node's source.
+  'peer-listen': setting<Address>(
+    address,
+    { host: '127.0.0.1', port: 7400 },
+    'address for other members',
+  ),
   'client-listen': setting(addressOrOff, { host: '127.0.0.1', port: 7401 }, 'address for clients'),
   'http-listen': setting(
     addressOrOff,
