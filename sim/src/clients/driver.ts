@@ -147,7 +147,7 @@ export class ClientDriver implements Port {
       name: `c${client}`,
       token: '',
       random: () => chance.uint32() / 0x1_0000_0000,
-      patience: { dial: 2 * options.silence, silence: options.silence },
+      timeouts: { dial: 2 * options.silence, silence: options.silence },
       backoff: BACKOFF,
       idle: options.idle,
       sessionTimeout: options.sessionTimeout,

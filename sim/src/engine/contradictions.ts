@@ -5,7 +5,7 @@
 import { PEER_TYPES } from 'seedraft/wire';
 
 type Type = (typeof PEER_TYPES)[number];
-/** The fields of a message, as docs/wire-protocol.md lists them. */
+/** The fields of a message, as packages/wire/PROTOCOL.md lists them. */
 type Fields = readonly unknown[];
 /** Returns contradictory fields, or null if this message offers no such change. */
 type Change = (fields: Fields) => Fields | null;

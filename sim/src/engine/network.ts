@@ -241,7 +241,7 @@ export class Network {
     const word = link.damage.at(key);
     if (truncate) flight.bytes = flight.bytes.slice(0, scale(word, flight.bytes.length));
     else if (word % 4 > 0) flight.bytes = flipped(flight.bytes, word);
-    else flight.bytes = (this.#wire.malformed ?? flipped)(flight.bytes, word >>> 2);
+    else flight.bytes = (this.#wire.misspoken ?? flipped)(flight.bytes, word >>> 2);
     return false;
   }
 

@@ -27,7 +27,7 @@ export interface Wire {
    * Returns an invalid frame with a valid checksum; `word` is random. Without it, frames are only
    * damaged.
    */
-  malformed?(frame: Uint8Array, word: number): Uint8Array;
+  misspoken?(frame: Uint8Array, word: number): Uint8Array;
   /** Whether a message arrived as it was sent. Absent if the receiver checks that itself. */
   isSame?(sent: unknown, received: unknown): boolean;
 }
@@ -43,7 +43,7 @@ export function raftWire(): Wire {
       const frame = fromStream(bytes);
       return frame.ok ? readPeerFrame(frame) : frame;
     },
-    malformed: (frame, word) => {
+    misspoken: (frame, word) => {
       const fields = word % 2 === 0 ? contradictory(fieldsOf(frame), word >>> 1) : null;
       return fields === null ? malformedFrame(frame, word >>> 1) : framed(frame[2]!, fields);
     },

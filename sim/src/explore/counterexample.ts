@@ -63,7 +63,7 @@ function inputOf(move: Move, proposed: { count: number }): Input {
   switch (move.kind) {
     case 'deliver':
     case 'duplicate':
-      return { type: 'deliver', message: move.argument };
+      return { type: 'deliver', letter: move.argument };
     case 'tick':
     case 'persisted':
       return { type: move.kind };

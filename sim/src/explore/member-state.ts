@@ -73,7 +73,8 @@ export interface Result {
 }
 
 export type Input =
-  | { readonly type: 'deliver'; readonly message: number }
+  /** `letter` is the number of the message in the MessageTable. */
+  | { readonly type: 'deliver'; readonly letter: number }
   | { readonly type: 'tick' }
   | { readonly type: 'persisted' }
   | { readonly type: 'crash'; readonly kept: number }

@@ -228,7 +228,7 @@ export class MemberStates {
   #messageOf(member: MemberState, input: Exclude<Input, { type: 'crash' }>): Message {
     switch (input.type) {
       case 'deliver': {
-        const { message } = this.#messageTable.all[input.message] as { message: PeerMessage };
+        const { message } = this.#messageTable.all[input.letter] as { message: PeerMessage };
         return { type: 'Receive', rpc: message, at: 0 };
       }
       case 'tick':
@@ -319,7 +319,7 @@ export class MemberStates {
 function codeOf(input: Input): number {
   switch (input.type) {
     case 'deliver':
-      return 256 + input.message;
+      return 256 + input.letter;
     case 'tick':
       return 0;
     case 'persisted':

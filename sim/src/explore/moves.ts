@@ -105,7 +105,7 @@ export class Moves {
     const member = members[to - 1]!;
     // An order to start an election begins a term, like an election timeout.
     if (message.type === 'TimeoutNow' && member.term >= this.#bounds.terms) return;
-    const input: Input = { type: 'deliver', message: inFlight };
+    const input: Input = { type: 'deliver', letter: inFlight };
     offer('deliver', member, inFlight, input, null);
     if (spent(spentBudgets, 'duplicates') < this.#bounds.duplicates) {
       offer('duplicate', member, inFlight, input, 'duplicates');

@@ -202,9 +202,9 @@ export class FairElections extends Rule implements Hooks {
     const isGranted = answerTo(step, rpc);
     if (isGranted === null) return;
     const { shadow, member } = step;
-    const { now, lastContactAt: heardAt, boundUntil, isAlarmed, config } = elector;
+    const { now, lastContactAt, boundUntil, isAlarmed, config } = elector;
     const isExempt = rpc.type === 'RequestVote' && rpc.transfer;
-    const hearsLeader = shadow.role === 'leader' || now < heardAt + config.electionTimeoutMin;
+    const hearsLeader = shadow.role === 'leader' || now < lastContactAt + config.electionTimeoutMin;
     const isBound = !isExempt && (now < boundUntil || (config.checkQuorum && hearsLeader));
     const what = (): Text =>
       msg`${ref.member(rpc.from)} its ${rpc.type === 'PreVote' ? 'pre-' : ''}vote for term ${ref.term(rpc.term)}`;

@@ -65,10 +65,10 @@ export class StoreMatchesModel extends Rule implements Hooks {
       put(changes, index, this.#model.changes.splice(0));
     }
 
-    for (const { query, index: first, events: heard } of this.#watches.get(shadow) ?? []) {
+    for (const { query, index: first, events } of this.#watches.get(shadow) ?? []) {
       const mismatch = describeMismatch(
         query,
-        heard.splice(0),
+        events.splice(0),
         index > first ? changes[index] : [],
       );
       if (mismatch === null) continue;

@@ -14,8 +14,14 @@ describe('S26 elections are neither forced nor held up', () => {
   const preVoted = (from: number) =>
     ({ type: 'PreVoteReply', from, to: 1, term: 1, voteGranted: true }) as PeerMessage;
 
-  function hearing(wait: number): FakeMember {
+  function hearing(wait: number, isOutranked = false): FakeMember {
     const n1 = member();
+    if (isOutranked) {
+      n1.reads = (known) => ({
+        ...known,
+        members: known.members.map((one) => ({ ...one, priority: one.id })),
+      });
+    }
     n1.at = 1000;
     n1.raft.leader = 2;
     n1.raft.electionDeadline = 1000 + wait;
@@ -28,6 +34,11 @@ describe('S26 elections are neither forced nor held up', () => {
     hearing(300);
     expectViolation('S26', 'will wait 149 ms for it, not 150 to 300', () => hearing(149));
     expectViolation('S26.delay', 'will wait 301 ms', () => hearing(301));
+  });
+
+  it('lets a follower wait up to ten election timeouts if others have priority', () => {
+    hearing(3000, true);
+    expectViolation('S26.delay', 'will wait 3001 ms', () => hearing(3001, true));
   });
 
   it('wants no vote while the leader is heard, and every vote after that', () => {

@@ -68,9 +68,9 @@ export class Watches {
    * incomplete.
    */
   check(changes: ChangesByIndex): void {
-    for (const { client, query, first, last, events: heard } of this.#all) {
+    for (const { client, query, first, last, events } of this.#all) {
       for (let index = first + 1; index < last; index += 1) {
-        const mismatch = describeMismatch(query, heard.get(index) ?? [], changes[index]);
+        const mismatch = describeMismatch(query, events.get(index) ?? [], changes[index]);
         if (mismatch === null) continue;
         throw violation(
           client,
