@@ -5,58 +5,58 @@
  */
 export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',
-  'packages/replica/src/clients/invalid-change.ts': 'Its outcomes are for people.',
+  'packages/replica/src/clients/invalid-change.ts': 'Its messages are for people.',
   a48289d560: 'Only a sentence of the status changes, which is for people.',
   '5c280405a3': 'Only a sentence of the status changes, which is for people.',
   bdf03eb30c: 'Members compare no digests of the core.',
-  '2a69cc808e': 'Nothing is copied from a piece that ends before the part.',
-  '4e7736a538':
+  '109744a67d': 'Nothing is copied from a piece that ends before the part.',
+  'f2bb691d40':
     'A member that is heard for the first time, and each change of the configuration, have the same effect.',
   fd85de0e84: 'Of successors that are equal, any will do.',
   '6ea9c23400': 'Answered proposals leave the list earlier.',
   '16a6693ae0': 'Members send chunks with their bytes, and transports drop damaged frames.',
   cf2f731832: 'No clock shows 0 when leadership is handed over.',
-  '17739cffcd':
+  '70333adac1':
     'LevelDB is told of one deleted record less, and frees its space whenever it merges the records beside it.',
-  '47b579eb83': 'A sentence for people names another place.',
+  'e14d184039': 'A sentence for people names another place.',
   c9752f891f: 'Frames are the same, whether they are encoded once or for each follower.',
-  dcabb16477: 'Stores return no more bytes than asked for.',
+  '0990cf30c5': 'Stores return no more bytes than asked for.',
   ed726833be: 'A quorum is counted over the voters, so a vote that is listed twice counts once.',
   '703eafa1a8':
     'Reads get an index only after the first commit of the term, so at that commit none has one.',
   '48ab5b56f6': 'Members compare no digests of the core.',
-  ca80395c2e: 'A joint configuration always has outgoing voters, so the default is never used.',
+  'f4c3b631e5': 'A joint configuration always has outgoing voters, so the default is never used.',
   '5e7ff0a9aa':
     'A first term that begins at the base is that of the base, so all lookups give the same answers, also when a truncation leaves it empty.',
   'f996495bd4-3': 'The only caller sends chunks at once, which sets the same flag.',
   '97f6f7dcfd': 'An equal round is replaced by itself.',
   baa7119876: 'The function tests again whether the removal is committed.',
-  '931e7cf796': 'The only caller has returned before if a snapshot is being taken.',
-  '29dd337333': 'Only a tracer is told.',
-  '72bba8c861': 'A sentence for people has another beginning.',
-  '3ac414a51b': 'A deadline that is never reached lies behind all others.',
-  b88fda6b57: 'An estimate of memory differs for values of one length.',
-  '9e099e43cc': 'Encoded values say their own length, so none is the beginning of another.',
-  '1f4d0a4c8f':
+  '73b24d8640': 'The only caller has returned before if a snapshot is being taken.',
+  'bbf1dfa11c': 'Only a tracer is told.',
+  'c76658bae4': 'A sentence for people has another beginning.',
+  '72ea4bf83d': 'A deadline that is never reached lies behind all others.',
+  '3d8c93ca2b': 'An estimate of memory differs for values of one length.',
+  'd92f54ef76': 'Encoded values say their own length, so none is the beginning of another.',
+  'da2a5e8273':
     'Any start that differs from the share begins the loop, and a share of 1 has returned before.',
-  '5ecece9cc2': 'An array grows when its places are set.',
-  '9dfa7873ab': 'Only a hash with 32 leading zeros gets here: one element in four billion.',
-  '5350503a2c': 'No register reaches either rank before 10^14 elements.',
-  '2632937677':
+  '4c24177449': 'An array grows when its places are set.',
+  '33b22b8b1a': 'Only a hash with 32 leading zeros gets here: one element in four billion.',
+  'babd627ce3': 'No register reaches either rank before 10^14 elements.',
+  '85f0d6b679':
     'An own snapshot contains only entries that were appended or installed before, which have ended the repair.',
-  c2305b07a2: 'A sentence for people names an empty range too.',
+  '9b45ced00f': 'A sentence for people names an empty range too.',
   '2ad36a5990': 'The queue is copied more often, with the same contents.',
   b06502ff49: 'Aborted calls are swept sooner.',
   e81b7e35f4: 'Every client begins with the first address instead of a random one.',
   '91376aa097': 'A client without calls wakes up once for nothing.',
-  '44f2632b17': 'A sentence for people leaves out that a member is silent.',
+  'cdddfc238d': 'A sentence for people leaves out that a member is silent.',
   fb4fbb5716: 'Members never step a copy of their core: `explore` does.',
   '9b16166bda': 'The wire refuses negative offsets.',
-  d6507e7a91:
+  '3222e2c236':
     'The correction is 0 unless a register has the highest rank (2^-50 for each element), and even then changes only counts from about 10^10 on.',
-  '436d5aafda':
+  '3c9d1be6c2':
     'Sessions with one deadline end with the same entry; their order shows only to a tracer and among the deletions of one atomic batch.',
-  '109ed508f1': 'A record with another length fails its checksum, and is damaged too.',
+  '0350ae7801': 'A record with another length fails its checksum, and is damaged too.',
   '25ab07ac61':
     'Followers that get one array of entries get them at one index, and messages without entries are not shared.',
 };
