@@ -118,7 +118,7 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const known: readonly string[] =
     'protocol' in config
       ? ['protocol', 'scenarios']
-      : ['machine', 'workload', 'model', 'settles', 'settled', 'scenarios', 'protocol'];
+      : ['machine', 'workload', 'model', 'timed', 'settles', 'settled', 'scenarios', 'protocol'];
   const unknownKey = Object.keys(config).find((key) => !known.includes(key));
   return unknownKey === undefined
     ? null
