@@ -6,7 +6,7 @@
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
-import { Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
+import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
 import {
   type BackupPlan,
   BackupSchedule,
@@ -50,7 +50,7 @@ async function scheduled(size: number, plan: BackupPlan): Promise<void> {
 async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
   const say = (_: unknown, text: string): unknown => said.push(`n${node.id} ${text}`);
   const logger = { info: say, warn: say, error: say } as unknown as Logger;
-  const backups = new S3Backups(await Bucket.open('backups', ''), 'team/');
+  const backups = new S3Backups(await S3Bucket.open('backups', ''), 'team/');
   const made = new BackupSchedule(backups, plan, logger);
   for (const event of cluster.events) if (event.node === node.id) made.onEvent(event);
   schedules.set(node.id, made);

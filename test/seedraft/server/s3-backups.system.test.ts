@@ -12,7 +12,7 @@ import { readBackup } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { openLocation, selectBackup } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
 import { lineageOf, S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
-import { Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
+import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
 import {
   folderOf,
   nameOf,
@@ -32,7 +32,7 @@ beforeEach(async () => {
   server = new S3Server('backups');
   await server.start();
   for (const [name, value] of Object.entries(server.environment)) vi.stubEnv(name, value);
-  backups = new S3Backups(await Bucket.open('backups', ''), 'team/');
+  backups = new S3Backups(await S3Bucket.open('backups', ''), 'team/');
 });
 afterEach(async () => {
   backups.bucket.close();
@@ -277,17 +277,17 @@ test('which backup is meant: the one that is named, or the newest of one cluster
 });
 
 test('sentences for a missing bucket, wrong credentials, a store that is not there', async () => {
-  const nowhere = new S3Backups(await Bucket.open('nope', ''), '');
+  const nowhere = new S3Backups(await S3Bucket.open('nope', ''), '');
   await expect(nowhere.list()).rejects.toMatchObject({ code: 'S3_NO_BUCKET' });
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'wrong-secret');
-  const stranger = new S3Backups(await Bucket.open('backups', ''), '');
+  const stranger = new S3Backups(await S3Bucket.open('backups', ''), '');
   const denied = await stranger.list().catch((error: Error) => error);
   expect(denied).toMatchObject({ code: 'S3_DENIED' });
   expect(String(denied)).not.toMatch(/secret|AKIA/);
   await server.stop();
   await expect(backups.list()).rejects.toMatchObject({ code: 'S3_UNREACHABLE' });
   for (const endpoint of ['nonsense', 'ftp://x', 'http://user:word@127.0.0.1:9000']) {
-    const opening = Bucket.open('backups', endpoint);
+    const opening = S3Bucket.open('backups', endpoint);
     await expect(opening).rejects.toThrow(/--s3-endpoint/);
     await expect(opening).rejects.not.toThrow(/word/);
   }

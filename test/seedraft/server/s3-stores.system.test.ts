@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
+import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
 import { parseEncryption } from '../../../packages/seedraft/src/server/s3/encryption.ts';
 import { CREDENTIALS, S3Server } from './s3-server.ts';
 
@@ -30,7 +30,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** All keys, or the sentence that refuses; the list is closed either way. */
 async function listed(endpoint = ''): Promise<readonly string[] | string> {
-  const bucket = await Bucket.open('backups', endpoint);
+  const bucket = await S3Bucket.open('backups', endpoint);
   const keys: string[] = [];
   try {
     for await (const { key } of bucket.list('')) keys.push(key);
@@ -89,7 +89,7 @@ test('region and endpoint of a profile are used; --s3-endpoint replaces only the
 
 test('messages name the endpoint that is really asked', async () => {
   const where = async (endpoint: string) => {
-    const bucket = await Bucket.open('backups', endpoint);
+    const bucket = await S3Bucket.open('backups', endpoint);
     bucket.close();
     return bucket.where;
   };
@@ -114,7 +114,7 @@ test.each([
   async (kind, headers) => {
     server.wantedHeaders = headers;
     const write = async (encryption: string, bytes: number) => {
-      const bucket = await Bucket.open('backups', '', parseEncryption(encryption)!);
+      const bucket = await S3Bucket.open('backups', '', parseEncryption(encryption)!);
       const chunks = (async function* () {
         yield Buffer.alloc(bytes);
       })();

@@ -4,7 +4,7 @@
  */
 
 import { S3Backups } from '../../server/s3/backups.ts';
-import { Bucket } from '../../server/s3/bucket.ts';
+import { S3Bucket } from '../../server/s3/bucket.ts';
 import { ENCRYPTION_FORM, parseEncryption } from '../../server/s3/encryption.ts';
 import { parseLocation, type S3Location, urlOf } from '../../server/s3/location.ts';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -48,7 +48,7 @@ export async function openLocation(
   const prefix = isObject ? key.slice(0, key.lastIndexOf('/') + 1) : key;
   const encryption = parseEncryption(s3Encryption);
   if (encryption === null) throw new UsageError(`--s3-encryption: give ${ENCRYPTION_FORM}.`);
-  const opened = await Bucket.open(bucket, s3Endpoint, encryption);
+  const opened = await S3Bucket.open(bucket, s3Endpoint, encryption);
   return { ...location, backups: new S3Backups(opened, prefix) };
 }
 

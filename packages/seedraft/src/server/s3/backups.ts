@@ -13,7 +13,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from 'seedraft/core';
 import { type BackupAbout, BackupCheck, type CheckedBackup } from 'seedraft/store';
 import { encodeBackup } from 'seedraft/store/level';
-import type { Bucket, ListedObject } from './bucket.ts';
+import type { ListedObject, S3Bucket } from './bucket.ts';
 import { S3Failure } from './failure.ts';
 import { type BackupName, folderOf, nameOf, readName, urlOf } from './location.ts';
 
@@ -42,12 +42,12 @@ export function lineageOf(configuration: Configuration, own = ''): readonly stri
 }
 
 export class S3Backups {
-  readonly bucket: Bucket;
+  readonly bucket: S3Bucket;
   readonly #prefix: string;
   /** The ETags of verified objects by key, so that they are not read again after every backup. */
   readonly #whole = new Map<string, string>();
 
-  constructor(bucket: Bucket, prefix: string) {
+  constructor(bucket: S3Bucket, prefix: string) {
     this.bucket = bucket;
     this.#prefix = prefix;
   }

@@ -30,7 +30,9 @@ export interface ListedObject {
 /** After this many pages without an entry, a listing is considered endless. */
 const MAX_EMPTY_PAGES = 50;
 
-export class Bucket {
+// Not named `Bucket`: TypeScript 7.1 then also rewrites the `Bucket:` keys below to its alias of
+// the class.
+export class S3Bucket {
   readonly name: string;
   /** The endpoint, as messages name it. */
   readonly where: string;
@@ -55,9 +57,13 @@ export class Bucket {
    * Creates a client without sending a request. An empty `endpoint` means the one in the AWS
    * settings. Throws UsageError if the endpoint is invalid or the SDK is not installed.
    */
-  static async open(name: string, endpoint: string, encryption: Encryption = {}): Promise<Bucket> {
+  static async open(
+    name: string,
+    endpoint: string,
+    encryption: Encryption = {},
+  ): Promise<S3Bucket> {
     const sdk = await loadSdk();
-    return new Bucket(name, await openClient(sdk, endpoint), sdk, encryption);
+    return new S3Bucket(name, await openClient(sdk, endpoint), sdk, encryption);
   }
 
   close(): void {

@@ -57,7 +57,7 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
     ...(region !== undefined && { region }),
     // Only AWS supports bucket names in host names everywhere.
     forcePathStyle: !isAws,
-    // Other stores do not support trailing checksums; Bucket sends one as a header.
+    // Other stores do not support trailing checksums; S3Bucket sends one as a header.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: { connectionTimeout: 5000, socketTimeout: SOCKET_TIMEOUT_MS },

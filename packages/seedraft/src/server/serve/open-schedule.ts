@@ -3,7 +3,7 @@
 import { isLoopbackHost } from 'seedraft/node/address';
 import { UsageError } from '../../support/exit-codes.ts';
 import { S3Backups } from '../s3/backups.ts';
-import { Bucket } from '../s3/bucket.ts';
+import { S3Bucket } from '../s3/bucket.ts';
 import { parseEncryption } from '../s3/encryption.ts';
 import { parseLocation } from '../s3/location.ts';
 import { BackupSchedule } from './backup-schedule.ts';
@@ -32,7 +32,7 @@ export async function openSchedule(
   }
 
   const { bucket, key } = parseLocation(backup);
-  const opened = await Bucket.open(bucket, endpoint, parseEncryption(encryption) ?? {});
+  const opened = await S3Bucket.open(bucket, endpoint, parseEncryption(encryption) ?? {});
   const backups = new S3Backups(opened, key);
   const { where } = backups.bucket;
   if (/^http:/.test(where) && !isLoopbackHost(new URL(where).hostname)) {
