@@ -50,14 +50,12 @@ const efficiency = (definition: string) => ({ kind: 'efficiency', definition }) 
 
 const DEFINITIONS = {
   'S16.round': efficiency(
-    'A leader starts a heartbeat round for a waiting read and for no other request, and serves the read once a quorum has answered.',
+    'A leader starts an extra heartbeat round exactly when a read waits, and serves it once a quorum has answered.',
   ),
 
   'S22.error': safety('No error escapes from a member or from its state machine.'),
   'S22.contract': safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
-  'S22.livelock': safety(
-    'Simulated time advances: no instant has more events than the plan allows.',
-  ),
+  'S22.livelock': safety('No instant has more events than the plan allows.'),
   'S22.frame': safety(
     'An intact frame arrives as it was sent, and a damaged or malformed one is refused.',
   ),
@@ -69,9 +67,7 @@ const DEFINITIONS = {
   'S22.state-size': safety(
     'A member accepts no put while its state is above the configured limit.',
   ),
-  'S22.answer-size': safety(
-    'An answer with several items stays within the size limit of the key-value store.',
-  ),
+  'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(
     'A client stays within its credits, its session window and its batch size.',
   ),
@@ -88,9 +84,7 @@ const DEFINITIONS = {
   'S22.snapshot-due': efficiency(
     'A member takes a snapshot after the configured number of entries.',
   ),
-  'S22.catch-up': efficiency(
-    'A leader sends entries as soon as a follower reports that it has the snapshot.',
-  ),
+  'S22.catch-up': efficiency('A follower that has installed a snapshot gets entries at once.'),
   'S22.store-space': efficiency(
     `The store deletes dropped snapshots, and compacted entries within ${BOUNDS.writesUntilDeleted} writes.`,
   ),
@@ -109,14 +103,12 @@ const DEFINITIONS = {
     'A forwarded command is appended at most once, and never if it was rejected.',
   ),
   'S23.change': safety(
-    'A membership change is refused as invalid exactly if it is invalid. It does what was asked, and is answered once its last configuration is committed.',
+    'Exactly the invalid membership changes are refused as invalid. A change does what was asked, and is answered once fully committed.',
   ),
   'S23.transfer': safety(
     'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
   ),
-  'S23.level': safety(
-    'A request to raise the feature level does not succeed while a member holds the level back.',
-  ),
+  'S23.level': safety('Raising the feature level fails while a member holds it back.'),
   'S23.malformed': safety('A malformed request is refused.'),
   'S23.outcome': safety(
     'A client is served only by its own cluster, no read ends with an unknown outcome, and no small command is refused as too large.',
@@ -130,7 +122,7 @@ const DEFINITIONS = {
   'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
 
   'S25.resend': efficiency(
-    `A leader sends a follower the same entries at most ${BOUNDS.resends} times per heartbeat, and the same part of a snapshot at most ${BOUNDS.resends} times per election timeout.`,
+    `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (per election timeout for a snapshot).`,
   ),
   'S25.reply': efficiency(
     'A follower answers before entries are durable only to confirm a new round.',

@@ -21,10 +21,14 @@ it('lists every rule and every sub-id with its definition', () => {
     '| id | name | definition |',
     '| --- | --- | --- |',
     ...definitions.map(({ id, name, definition }) => `| ${id} | ${name} | ${definition} |`),
-    '',
-    '| sub-id | kind | definition |',
-    '| --- | --- | --- |',
-    ...CHECKS.map(({ id, kind, definition }) => `| ${id} | ${kind} | ${definition} |`),
+    ...['safety', 'efficiency'].flatMap((wanted) => [
+      '',
+      `| sub-id | check of ${wanted} |`,
+      '| --- | --- |',
+      ...CHECKS.filter(({ kind }) => kind === wanted).map(
+        ({ id, definition }) => `| ${id} | ${definition} |`,
+      ),
+    ]),
   ].join('\n');
   if (process.env.WRITE_README === '1') fs.writeFileSync(file, text.replace(MARKED, `${table}\n`));
   else expect(words(MARKED.exec(text)![0])).toBe(words(`${table}\n`));
