@@ -21,20 +21,22 @@ export type {
   /** @deprecated Use `GatewayRequest`. */
   GatewayRequest as DoorRequest,
 } from './gateway.ts';
-export { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
+export { type ApiLimits, defaultApiLimits } from './limits.ts';
 export type { ApiAddress, Dialect, OpenGate } from './listener.ts';
 export {
   MemberGateway,
   /** @deprecated Use `MemberGateway`. */
   MemberGateway as MemberDoor,
 } from './member-gateway.ts';
-export {
-  type ApiOptions,
-  type OpenedApi,
-  openApi,
-  openNativePort,
-} from './open-api.ts';
+export { type ApiOptions, type OpenedApi, openApi } from './open-api.ts';
 export type { Access, ApiContext, Membership, Protocol, TestingControls } from './protocol.ts';
 export { PROTOCOLS, type ProtocolName } from './protocols.ts';
 export type { Reason } from './reason.ts';
 export type { NativeAccept } from './sniff.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { RateGate } from './limits.ts';
+/** @internal */
+export { openNativePort } from './open-api.ts';

@@ -15,13 +15,7 @@ export type {
   Phase,
   Verdict,
 } from './history.ts';
-export { hasKeys, joinKeys, mayHaveKeys, splitKeys } from './keys.ts';
-export {
-  type CheckOptions,
-  checkHistory,
-  checkLinearizability,
-  partitionOf,
-} from './linearizability.ts';
+export { type CheckOptions, checkHistory, checkLinearizability } from './linearizability.ts';
 export type {
   /** @deprecated Use `ClaimedOrderVerdict`. */
   ClaimedOrderVerdict as WitnessVerdict,
@@ -42,25 +36,17 @@ export {
   type Outcome,
 } from './models/define.ts';
 export { expiringKv } from './models/expiry.ts';
-export { beginningBy } from './models/initial-states.ts';
 export { kv, namespacedKv } from './models/kv.ts';
 export { locks } from './models/locks.ts';
 export { multiRegister } from './models/multi-register.ts';
 export { mutex } from './models/mutex.ts';
 export { queue } from './models/queue.ts';
 export { casRegister, register } from './models/register.ts';
-export {
-  placeAnew,
-  type RingMoves,
-  type RingNodes,
-  type RingState,
-  ring,
-} from './models/ring.ts';
+export { type RingMoves, type RingNodes, type RingState, ring } from './models/ring.ts';
 export { set } from './models/set.ts';
 export { sketches } from './models/sketches.ts';
 export { type HistoryError, type HistoryErrorCode, type Paired, pairHistory } from './pairing.ts';
 export type { StrategyName } from './search/search.ts';
-export { readEdn } from './text/edn.ts';
 export {
   guessFormat,
   type HistoryFormat,
@@ -71,5 +57,21 @@ export {
   printHistory,
 } from './text/history.ts';
 export type { Node as TextNode, Place, ReadResult } from './text/node.ts';
+export { describe, explain } from './verdict.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { hasKeys, joinKeys, mayHaveKeys, splitKeys } from './keys.ts';
+/** @internal */
+export { partitionOf } from './linearizability.ts';
+/** @internal */
+export { beginningBy } from './models/initial-states.ts';
+/** @internal */
+export { placeAnew } from './models/ring.ts';
+/** @internal */
+export { readEdn } from './text/edn.ts';
+/** @internal */
 export { plain } from './text/plain.ts';
-export { describe, explain, isPass, settle } from './verdict.ts';
+/** @internal */
+export { isPass, settle } from './verdict.ts';

@@ -24,16 +24,17 @@ export type {
 } from './kv-answers.ts';
 export type { Lock } from './lock.ts';
 export type { TlsOptions } from './socket.ts';
+export type { JoinOptions, NewMember, ReserveOptions, Ticket } from './tickets.ts';
+export type { WatchEvent, Watcher } from './watch.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
 export {
   Deadline,
   /** @deprecated Use `Deadline`. */
   Deadline as Patience,
-  type JoinOptions,
   join,
-  type NewMember,
-  type ReserveOptions,
   requestId,
-  type Ticket,
   type TicketDesk,
 } from './tickets.ts';
-export type { WatchEvent, Watcher } from './watch.ts';

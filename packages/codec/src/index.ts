@@ -1,16 +1,30 @@
+export { crc32c } from './crc32c.ts';
+export { type Decoded, decode, decodeOrThrow } from './decode.ts';
+export { encode, MAX_DEPTH, tryEncode } from './encode.ts';
+export { type CodecCode, CodecError, type Refused } from './error.ts';
+export { type Digest, Hash64, hash64 } from './hash64.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
 export { allocate, allocateOffHeap, copyBytes, copyInto, offHeap } from './bytes.ts';
+/** @internal */
 export { Heap } from './collections/heap.ts';
+/** @internal */
 export { PackedMap } from './collections/packed-map.ts';
+/** @internal */
 export { firstFrom } from './collections/sorted.ts';
+/** @internal */
 export { Recent, SizedMap } from './collections/two-generation-cache.ts';
-export { crc32c, crc32cChange } from './crc32c.ts';
-export { type Decoded, decode, decodeOrThrow, decodeShared } from './decode.ts';
+/** @internal */
+export { crc32cChange } from './crc32c.ts';
+/** @internal */
+export { decodeShared } from './decode.ts';
+/** @internal */
 export {
   compareKeys,
-  encode,
   encodeAfter,
   encodeBy,
-  MAX_DEPTH,
   putBytes,
   putFlag,
   putList,
@@ -18,9 +32,10 @@ export {
   putNumber,
   putText,
   putValue,
-  tryEncode,
 } from './encode.ts';
-export { type CodecCode, CodecError, type Refused } from './error.ts';
-export { type Digest, Hash64, hash64, hexOf } from './hash64.ts';
+/** @internal */
+export { hexOf } from './hash64.ts';
+/** @internal */
 export { asciiDecode, isWellFormed, utf8Decode, utf8Encode, utf8Length } from './text.ts';
+/** @internal */
 export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

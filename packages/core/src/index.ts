@@ -1,15 +1,14 @@
 export type { Configuration, Member, MemberChange, MemberId } from './configuration.ts';
 export {
-  changedMember,
   EMPTY_CONFIGURATION,
   firstConfiguration,
   incomingVoters,
   isVoterIn,
   memberOf,
 } from './configuration.ts';
-export { type Digest, digestOf } from './digest.ts';
+export type { Digest } from './digest.ts';
 export { InvariantError } from './invariants.ts';
-export { entrySize, type LogView } from './log.ts';
+export type { LogView } from './log.ts';
 export type * from './message.ts';
 export {
   defaultConfig,
@@ -27,3 +26,12 @@ export {
   refusalMessage as refusalSentence,
 } from './refusal.ts';
 export type { FollowerStatus, Status } from './status.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { changedMember } from './configuration.ts';
+/** @internal */
+export { digestOf } from './digest.ts';
+/** @internal */
+export { entrySize } from './log.ts';

@@ -4,9 +4,13 @@
  * @module seedraft/kv
  */
 
-export { smallWriteBytes } from './commands/small-write.ts';
 export * from './contract/builders.ts';
 export * from './contract/command.ts';
 export type * from './contract/result.ts';
 export * from './lock.ts';
 export { KvMachine, type KvOptions } from './machine.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { smallWriteBytes } from './commands/small-write.ts';

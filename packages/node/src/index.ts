@@ -8,37 +8,18 @@
 
 export type { NodeMetrics } from './health/status.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
-export {
-  connectionLimit,
-  /** @deprecated Use `connectionLimit`. */
-  connectionLimit as places,
-} from './net/connection-limit.ts';
-export { type ListenRefusal, listeningFailed, turnAway } from './net/frame-socket.ts';
-export {
-  expiryOf,
-  type TlsMaterial,
-  validateTls,
-  /** @deprecated Use `validateTls`. */
-  validateTls as flawOfTls,
-} from './net/secure-context.ts';
-export {
-  TlsAcceptor,
-  /** @deprecated Use `TlsAcceptor`. */
-  TlsAcceptor as TlsDoor,
-} from './net/tls-acceptor.ts';
+export type { ListenRefusal } from './net/frame-socket.ts';
+export type { TlsMaterial } from './net/secure-context.ts';
 export type { RunningNode } from './running-node.ts';
 export type { NodeEvent } from './runtime/events.ts';
 export type {
   /** @deprecated Use `StopReason`. */
   StopReason as Ending,
+  StopReason,
 } from './runtime/fatal-error.ts';
-export { REPORT_FILE, type StopReason } from './runtime/fatal-error.ts';
-export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { PROBLEMS, type ProblemCode } from './runtime/problems.ts';
 export { VERSION } from './runtime/version.ts';
-export { Tokens } from './settings/client-roles.ts';
 export { Credentials, type Renewal, type Security } from './settings/credentials.ts';
-export { stateLimits } from './settings/memory-limits.ts';
 export type {
   /** @deprecated Use `JoinRequest`. */
   JoinRequest as JoinWish,
@@ -65,3 +46,35 @@ export type {
   Storage,
   StorageRefusal,
 } from './storage/storage.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export {
+  connectionLimit,
+  /** @deprecated Use `connectionLimit`. */
+  connectionLimit as places,
+} from './net/connection-limit.ts';
+/** @internal */
+export { listeningFailed, turnAway } from './net/frame-socket.ts';
+/** @internal */
+export {
+  expiryOf,
+  validateTls,
+  /** @deprecated Use `validateTls`. */
+  validateTls as flawOfTls,
+} from './net/secure-context.ts';
+/** @internal */
+export {
+  TlsAcceptor,
+  /** @deprecated Use `TlsAcceptor`. */
+  TlsAcceptor as TlsDoor,
+} from './net/tls-acceptor.ts';
+/** @internal */
+export { REPORT_FILE } from './runtime/fatal-error.ts';
+/** @internal */
+export type { HistogramSnapshot } from './runtime/histogram.ts';
+/** @internal */
+export { Tokens } from './settings/client-roles.ts';
+/** @internal */
+export { stateLimits } from './settings/memory-limits.ts';

@@ -5,18 +5,7 @@
  * @module seedraft/replica
  */
 
-export { ClientWatches } from './client-watches.ts';
 export type { ReplicaOptions } from './components.ts';
-export {
-  BATCH,
-  CLOSE_SESSION,
-  COMMAND,
-  decodeEnvelope,
-  isJump,
-  OPEN_SESSION,
-  TICK,
-} from './contract/envelope.ts';
-export { HIGHEST_LEVEL } from './contract/levels.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {
@@ -31,19 +20,46 @@ export {
   refusalMessage as sentence,
 } from './contract/request.ts';
 export type * from './contract/rows.ts';
-export { levelOfSnapshot } from './contract/snapshot-stream.ts';
 export { MachineError, MemberStopped } from './contract/stopped.ts';
 export type {
   BootstrapStatus,
   /** @deprecated Use `BootstrapStatus`. */
   BootstrapStatus as FoundingStatus,
 } from './membership/bootstrap.ts';
-export { MIN_JUMP } from './membership/index-jump.ts';
-export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
 export { Replica } from './replica.ts';
+export type { BackupHeader, CapturedState } from './state/capture.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { ClientWatches } from './client-watches.ts';
+/** @internal */
+export {
+  BATCH,
+  CLOSE_SESSION,
+  COMMAND,
+  decodeEnvelope,
+  isJump,
+  OPEN_SESSION,
+  TICK,
+} from './contract/envelope.ts';
+/** @internal */
+export { HIGHEST_LEVEL } from './contract/levels.ts';
+/** @internal */
+export { levelOfSnapshot } from './contract/snapshot-stream.ts';
+/** @internal */
+export { MIN_JUMP } from './membership/index-jump.ts';
+/** @internal */
+export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
+/** @internal */
 export { snapshotFits } from './rows/capacity.ts';
+/** @internal */
 export { ClusterTime } from './sessions/cluster-time.ts';
+/** @internal */
 export { MAX_REMEMBERED } from './sessions/sessions.ts';
-export { type BackupHeader, Capture, type CapturedState } from './state/capture.ts';
+/** @internal */
+export { Capture } from './state/capture.ts';
+/** @internal */
 export { describeCommand } from './state/describe.ts';
+/** @internal */
 export { OWN_ROWS, ReplicatedState } from './state/state.ts';

@@ -1,18 +1,47 @@
 export type { BackupAbout } from './backup/backup.ts';
-export type {
-  /** @deprecated Use `BackupError`. */
-  BackupError as BackupFlaw,
-} from './backup/backup-check.ts';
-export { BackupCheck, type BackupError, type CheckedBackup } from './backup/backup-check.ts';
-export { encodeChunk, MAX_CHUNK_BYTES } from './format/chunk.ts';
-export type * from './format/engine.ts';
-export { describeDefect } from './format/engine.ts';
-export { isIntact } from './format/integrity.ts';
-export { assertStore, StoreInvariantError } from './format/invariant.ts';
-export { bytesOfKey, parseKey } from './format/keys.ts';
-export { encodeRecord, FORMAT_VERSION } from './format/record.ts';
-export { relay } from './format/relay.ts';
+export type { Put } from './format/engine.ts';
 export type { StoreEvents } from './format/store-events.ts';
+export type { Slot } from './format/tail-marker.ts';
+export type { FreshDirectory } from './log/fresh.ts';
+export type { Resumption } from './log/resumption.ts';
+export type { IndexRange } from './recovery/log-segment.ts';
+export type { Forcing } from './recovery/new-cluster.ts';
+export type { Verdict } from './recovery/recovery.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export {
+  BackupCheck,
+  /** @deprecated Use `BackupError`. */
+  type BackupError as BackupFlaw,
+  type BackupError,
+  type CheckedBackup,
+} from './backup/backup-check.ts';
+/** @internal */
+export { encodeChunk, MAX_CHUNK_BYTES } from './format/chunk.ts';
+/** @internal */
+export {
+  type Batch,
+  type Defect,
+  describeDefect,
+  type Engine,
+  type FoundRecord,
+  type Scan,
+  type SlotCopies,
+  type WriteFailure,
+} from './format/engine.ts';
+/** @internal */
+export { isIntact } from './format/integrity.ts';
+/** @internal */
+export { assertStore, StoreInvariantError } from './format/invariant.ts';
+/** @internal */
+export { bytesOfKey, parseKey } from './format/keys.ts';
+/** @internal */
+export { encodeRecord, FORMAT_VERSION } from './format/record.ts';
+/** @internal */
+export { relay } from './format/relay.ts';
+/** @internal */
 export {
   encodeTailMarker,
   /** @deprecated Use `encodeTailMarker`. */
@@ -22,7 +51,6 @@ export {
   openTailMarker as openWitness,
   SLOT_BYTES,
   SLOT_OFFSETS,
-  type Slot,
   TAIL_MARKER_BYTES,
   /** @deprecated Use `TAIL_MARKER_BYTES`. */
   TAIL_MARKER_BYTES as WITNESS_BYTES,
@@ -30,10 +58,24 @@ export {
   /** @deprecated Use `TAIL_MARKER_FILE`. */
   TAIL_MARKER_FILE as WITNESS_FILE,
 } from './format/tail-marker.ts';
+/** @internal */
 export { rowsInForce, withRows } from './format/without-bytes.ts';
+/** @internal */
 export { type Directory, readWhole } from './leveldb-reader/directory.ts';
-export * from './leveldb-reader/log-format.ts';
+/** @internal */
+export {
+  FIRST,
+  FULL,
+  fragmentChecksum,
+  LAST,
+  LOG_BLOCK_BYTES,
+  LOG_HEADER_BYTES,
+  MIDDLE,
+  maskChecksum,
+} from './leveldb-reader/log-format.ts';
+/** @internal */
 export { readLog } from './leveldb-reader/log-reader.ts';
+/** @internal */
 export {
   CURRENT_FILE,
   isTableWhole,
@@ -43,6 +85,7 @@ export {
   tableName,
   tablesOf,
 } from './leveldb-reader/scan.ts';
+/** @internal */
 export {
   BLOCK_TRAILER_BYTES,
   FOOTER_BYTES,
@@ -50,20 +93,37 @@ export {
   TABLE_MAGIC,
   type TableChange,
 } from './leveldb-reader/table-reader.ts';
-export * from './leveldb-reader/version.ts';
+/** @internal */
+export {
+  TAG_COMPACT_POINTER,
+  TAG_COMPARATOR,
+  TAG_DELETED_FILE,
+  TAG_LAST_SEQUENCE,
+  TAG_LOG_NUMBER,
+  TAG_NEW_FILE,
+  TAG_NEXT_FILE_NUMBER,
+  TAG_PREVIOUS_LOG_NUMBER,
+  type TableFile,
+  Version,
+} from './leveldb-reader/version.ts';
+/** @internal */
 export {
   type Change,
   decodeWriteBatch,
   TYPE_DELETION,
   TYPE_VALUE,
 } from './leveldb-reader/write-batch.ts';
-export { createDirectory, type FreshDirectory } from './log/fresh.ts';
+/** @internal */
+export { createDirectory } from './log/fresh.ts';
+/** @internal */
 export { type BatchPolicy, MemberStore, type MemberStoreOptions } from './log/member-store.ts';
+/** @internal */
 export { MemoryEngine } from './log/memory-engine.ts';
-export type { Resumption } from './log/resumption.ts';
-export { describeRanges, type IndexRange } from './recovery/log-segment.ts';
-export type { Forcing } from './recovery/new-cluster.ts';
-export { recover, type Verdict } from './recovery/recovery.ts';
+/** @internal */
+export { describeRanges } from './recovery/log-segment.ts';
+/** @internal */
+export { recover } from './recovery/recovery.ts';
+/** @internal */
 export {
   type FoundRows,
   HEAD_KEY,
@@ -72,5 +132,7 @@ export {
   type RowEngine,
   recoverRows,
 } from './rows/rows.ts';
+/** @internal */
 export { lengthOfWhole, type Place } from './rows/sealed-row.ts';
+/** @internal */
 export { type Space, spaceIn } from './rows/value-log.ts';

@@ -1,21 +1,52 @@
+export type { PeerRefusalCode } from './handshake.ts';
+
+export type { MemberProgress, MemberStatus, Problem } from './status.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
 export {
   /** @deprecated Import it from `seedraft/codec`. */
   timerDelay,
 } from 'seedraft/codec';
-export type {
-  /** @deprecated Use `AddressUpdate`. */
-  AddressUpdate as Whereabouts,
-} from './address-update.ts';
-export * from './address-update.ts';
+/** @internal */
 export {
+  /** @deprecated Use `AddressUpdate`. */
+  type AddressUpdate as Whereabouts,
+  type AddressUpdate,
+  encodeAddressUpdate,
   /** @deprecated Use `encodeAddressUpdate`. */
   encodeAddressUpdate as encodeWhereabouts,
+  readAddressUpdateFrame,
   /** @deprecated Use `readAddressUpdateFrame`. */
   readAddressUpdateFrame as readWhereaboutsFrame,
 } from './address-update.ts';
-export * from './backup.ts';
-export * from './client.ts';
+/** @internal */
+export {
+  type BackupEnd,
+  backupHeaderTuple,
+  readBackupEnd,
+  readBackupHeader,
+} from './backup.ts';
+/** @internal */
+export {
+  type Cancel,
+  type ClientFrame,
+  type ClusterNews,
+  type Credit,
+  type EventFrame,
+  encodeClient,
+  type Goodbye,
+  type Hello,
+  type NodeRequest,
+  type ReplyFrame,
+  type RequestFrame,
+  readClientFrame,
+  type Welcome,
+} from './client.ts';
+/** @internal */
 export * as field from './field.ts';
+/** @internal */
 export {
   decodeFrame,
   encodeFrame,
@@ -28,16 +59,33 @@ export {
   sealFrame,
   WIRE_VERSION,
 } from './frame.ts';
-export * from './handshake.ts';
-export { decodePeer, encodePeer, PEER_TYPES, type PeerDecoded, readPeerFrame } from './peer.ts';
-export { PeerEncoder } from './peer-encoder.ts';
-export * as shape from './shapes.ts';
+/** @internal */
 export {
-  isConfigurationCommitted,
-  type MemberProgress,
-  type MemberStatus,
-  type Problem,
-} from './status.ts';
+  AUTHENTICATIONS,
+  type Authentication,
+  encodeHandshake,
+  encodeProof,
+  encodeRefusal,
+  type Handshake,
+  NEWEST_PEER_VERSION,
+  NONCE_BYTES,
+  OLDEST_PEER_VERSION,
+  PEER_REFUSALS,
+  type PeerRefusal,
+  proofInput,
+  readHandshakeFrame,
+  readProofFrame,
+  readRefusalFrame,
+} from './handshake.ts';
+/** @internal */
+export { decodePeer, encodePeer, PEER_TYPES, type PeerDecoded, readPeerFrame } from './peer.ts';
+/** @internal */
+export { PeerEncoder } from './peer-encoder.ts';
+/** @internal */
+export * as shape from './shapes.ts';
+/** @internal */
+export { isConfigurationCommitted } from './status.ts';
+/** @internal */
 export type {
   FrameError,
   /** @deprecated Use `FrameError`. */

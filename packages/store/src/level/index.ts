@@ -3,18 +3,23 @@
  *
  * @module seedraft/store/level
  */
-export {
-  type BackupFile,
-  encodeBackup,
-  readBackup,
-  type WrittenBackup,
-  writeBackup,
-} from './backup-file.ts';
-export { beginJoin, type Created, createDirectory } from './create.ts';
-export { DurableFiles } from './files.ts';
+export { type BackupFile, readBackup, type WrittenBackup, writeBackup } from './backup-file.ts';
+export type { Created } from './create.ts';
 export { type Forceable, type Forced, forceConfiguration } from './force.ts';
 export type { Identity } from './identity.ts';
 export { type Inspection, inspectDirectory } from './inspect.ts';
+export type { RefusalCode, Refused } from './refusal.ts';
+export { restoreDirectory } from './restore.ts';
+
+// Other packages of seedraft use the exports below. They are not part of its interface.
+
+/** @internal */
+export { encodeBackup } from './backup-file.ts';
+/** @internal */
+export { beginJoin, createDirectory } from './create.ts';
+/** @internal */
+export { DurableFiles } from './files.ts';
+/** @internal */
 export {
   type LevelOptions,
   latestConfiguration,
@@ -22,6 +27,5 @@ export {
   type Opening,
   openDirectory,
 } from './open.ts';
-export type { RefusalCode, Refused } from './refusal.ts';
-export { restoreDirectory } from './restore.ts';
+/** @internal */
 export { freeBytesOf, RESERVE_BYTES } from './volume.ts';
