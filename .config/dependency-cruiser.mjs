@@ -12,6 +12,7 @@ const ALLOWED = {
   api: ['replica', 'kv', 'wire', 'client'],
   sim: ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'client'],
   viewer: ['core', 'replica', 'kv', 'check', 'sim'],
+  machine: ['codec', 'replica'],
   programs: ['core', 'codec', 'check', 'replica', 'kv', 'store', 'node', 'api', 'sim'],
   seedraft: [
     'core',
@@ -27,6 +28,7 @@ const ALLOWED = {
     'api',
     'viewer',
     'programs',
+    'machine',
   ],
 };
 /** The npm packages that each package may import. */
@@ -38,6 +40,7 @@ const PACKAGES = {
   api: ['@types/node', 'wasmoon-lua5.1', 'ws'],
   client: ['@types/node'],
   node: ['@types/node'],
+  machine: ['cbor-x'],
   programs: ['@types/node', 'abstract-level', 'esbuild'],
   seedraft: [
     '@aws-sdk/client-s3',

@@ -20,6 +20,7 @@ export {
   type ProtocolRule,
   violation,
 } from 'seedraft/sim';
+export { defineMachine, type MachineDefinition, RejectedError, reject } from '#machine';
 export {
   type RaftifyConfig,
   type RaftifyOptions,

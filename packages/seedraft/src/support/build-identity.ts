@@ -18,7 +18,18 @@ export interface BuildIdentity {
 }
 
 /** The packages whose code determines the result of a seed. */
-const PACKAGES = ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'sim', 'programs'];
+const PACKAGES = [
+  'core',
+  'codec',
+  'replica',
+  'kv',
+  'check',
+  'wire',
+  'store',
+  'sim',
+  'programs',
+  'machine',
+];
 
 /** The sorted compiled files, without leftovers of earlier builds whose source no longer exists. */
 function compiledFiles(dist: string): string[] {

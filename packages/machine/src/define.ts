@@ -1,0 +1,96 @@
+/** `defineMachine`: one definition for members, clients and the simulator. */
+import { DefinedMachine } from './machine.ts';
+import { encodeRequest, type Request, resultOf } from './protocol.ts';
+import { RejectedError, reject } from './rejection.ts';
+import { parseInput } from './schema.ts';
+import { type Operation, type Spec, specOf } from './spec.ts';
+import type {
+  CallOptions,
+  Errors,
+  Handlers,
+  MachineOptions,
+  Methods,
+  QueryOptions,
+} from './types.ts';
+
+/** Sends requests to a cluster, and resolves with the machine's answers. */
+export interface Transport {
+  command(request: Request, options?: CallOptions): Promise<unknown>;
+  query(request: Request, options?: QueryOptions): Promise<unknown>;
+}
+
+/** A method for each operation of a machine. They throw RejectedError if it is rejected. */
+export interface Calls<Commands, Queries> {
+  readonly commands: Methods<Commands, CallOptions>;
+  readonly queries: Methods<Queries, QueryOptions>;
+}
+
+/** A function that creates the StateMachine, so it serves wherever `machine` is asked for. */
+export interface MachineDefinition<
+  State extends object = object,
+  Commands = unknown,
+  Queries = unknown,
+> {
+  (): DefinedMachine<State>;
+  /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
+  isRejection(error: unknown): error is Errors<Commands> | Errors<Queries>;
+  /** @internal */
+  readonly spec: Spec;
+  /** @internal */
+  calls(transport: Transport): Calls<Commands, Queries>;
+}
+
+/**
+ * Defines a replicated state machine. Snapshots, restores and digests follow from its state.
+ *
+ * @example
+ * ```ts
+ * export default defineMachine({
+ *   state: () => ({ total: 0 }),
+ *   commands: { add: { input: z.int(), run: (state, n) => (state.total += n) } },
+ *   queries: { total: ({ total }) => total },
+ * });
+ * ```
+ */
+export function defineMachine<
+  State extends object,
+  CommandSchemas,
+  Commands,
+  QuerySchemas,
+  Queries = Record<never, never>,
+>(
+  definition: MachineOptions<State> & {
+    readonly commands: Handlers<NoInfer<State>, CommandSchemas> & Commands;
+    readonly queries?: Handlers<NoInfer<State>, QuerySchemas> & Queries;
+  },
+): MachineDefinition<State, Commands, Queries> {
+  const spec = specOf(definition);
+  const isOperation = (name: string): boolean => spec.commands.has(name) || spec.queries.has(name);
+  return Object.assign(() => new DefinedMachine<State>(spec), {
+    spec,
+    isRejection: (error: unknown): error is never =>
+      error instanceof RejectedError && isOperation(error.operation),
+    calls: ({ command, query }: Transport) =>
+      ({
+        commands: methodsOf(spec.commands, command),
+        queries: methodsOf(spec.queries, query),
+      }) as Calls<Commands, Queries>,
+  });
+}
+
+export function isMachineDefinition(value: unknown): value is MachineDefinition {
+  return typeof value === 'function' && 'spec' in value && 'calls' in value;
+}
+
+/** Inputs are validated here too, so that an invalid one costs no entry of the log. */
+function methodsOf(operations: ReadonlyMap<string, Operation>, send: Transport['query']): object {
+  const methods = [...operations].map(([name, { input: schema }]) => {
+    const call = async (input: unknown, options?: QueryOptions): Promise<unknown> => {
+      const parsed = parseInput(schema, input);
+      if (!parsed.ok) throw new RejectedError(name, reject('INVALID_INPUT', parsed.message));
+      return resultOf(name, await send(encodeRequest(name, input), options));
+    };
+    return [name, call];
+  });
+  return Object.fromEntries(methods);
+}

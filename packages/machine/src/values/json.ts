@@ -1,0 +1,122 @@
+/**
+ * JSON forms of storable values, for the command line, HTTP and histories. A value that JSON lacks
+ * is an object with one key that begins with `$`: `{"$date": "2030-01-01T00:00:00.000Z"}`.
+ */
+import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './storable.ts';
+
+export type Json = null | boolean | number | string | readonly Json[] | { [key: string]: Json };
+
+/** The value must be storable. */
+export function toJson(value: unknown): Json {
+  if (value === undefined) return { $undefined: true };
+  if (typeof value === 'bigint') return { $bigint: String(value) };
+  if (Object.is(value, -0)) return { $number: '-0' };
+  if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
+  if (typeof value !== 'object' || value === null) return value as Json;
+
+  if (Array.isArray(value)) return value.map(toJson);
+  if (value instanceof Date) return { $date: value.toISOString() };
+  if (value instanceof Map) return { $map: Array.from(value, toJson) };
+  if (value instanceof Set) return { $set: Array.from(value, toJson) };
+  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') };
+  if (ArrayBuffer.isView(value)) {
+    return { [`$${value.constructor.name}`]: Array.from(value as Int8Array, toJson) };
+  }
+
+  const record = Object.fromEntries(Object.entries(value).map(([key, one]) => [key, toJson(one)]));
+  return tagOf(record) === null ? record : { $object: record };
+}
+
+/** Throws TypeError, with the path from `root`, if a form is malformed. */
+export function fromJson(json: unknown, root: string, depth = 0): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  // An entry of a Map takes three levels.
+  if (depth > 3 * MAX_DEPTH) throw new TypeError(`the JSON is nested too deeply`);
+  if (Array.isArray(json)) return json.map((one, at) => fromJson(one, `${root}[${at}]`, depth + 1));
+
+  const tag = tagOf(json);
+  if (tag === null) return recordFrom(json, root, depth);
+  const content: unknown = Object.values(json)[0];
+  if (tag === '$object' && isRecord(content)) return recordFrom(content, root, depth);
+
+  const form = FORMS.get(tag);
+  if (form === undefined) {
+    throw new TypeError(`${root}: ${tag} is no JSON form. For a key, write {"$object": {...}}`);
+  }
+  const value = form.read(fromJson(content, `${root}.${tag}`, depth + 1));
+  if (value === MALFORMED) throw new TypeError(`${root}: write {"${tag}": ${form.example}}`);
+  return value;
+}
+
+function recordFrom(json: object, root: string, depth: number): object {
+  const entries = Object.entries(json);
+  return Object.fromEntries(
+    entries.map(([key, one]) => [key, fromJson(one, root + propertyStep(key), depth + 1)]),
+  );
+}
+
+function tagOf(record: object): string | null {
+  const keys = Object.keys(record);
+  return keys.length === 1 && keys[0]!.startsWith('$') ? keys[0]! : null;
+}
+
+function isRecord(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+const MALFORMED = Symbol('malformed');
+
+interface Form {
+  readonly example: string;
+  readonly read: (content: unknown) => unknown;
+}
+
+function fromText(example: string, pattern: RegExp, read: (text: string) => unknown): Form {
+  return {
+    example: `"${example}"`,
+    read: (text) => (typeof text === 'string' && pattern.test(text) ? read(text) : MALFORMED),
+  };
+}
+
+function fromList(example: string, read: (list: unknown[]) => unknown): Form {
+  return { example, read: (list) => (Array.isArray(list) ? read(list) : MALFORMED) };
+}
+
+function readDate(text: string): unknown {
+  const date = new Date(text);
+  return Number.isNaN(date.getTime()) ? MALFORMED : date;
+}
+
+function readMap(entries: unknown[]): unknown {
+  const arePairs = entries.every((entry) => Array.isArray(entry) && entry.length === 2);
+  return arePairs ? new Map(entries as [unknown, unknown][]) : MALFORMED;
+}
+
+function typedArrayForm([name, type]: [string, unknown]): [string, Form] {
+  const elementType = name.startsWith('Big') ? 'bigint' : 'number';
+  const example = elementType === 'bigint' ? '[{"$bigint": "1"}]' : '[1, 2]';
+  const read = (list: unknown[]): unknown => {
+    if (!list.every((element) => typeof element === elementType)) return MALFORMED;
+    const array = (type as Int8ArrayConstructor).from(list as number[]);
+    const isInRange = name.startsWith('Float') || array.every((one, at) => one === list[at]);
+    return isInRange ? array : MALFORMED;
+  };
+  return [`$${name}`, fromList(example, read)];
+}
+
+/** Without a time zone, the date would depend on the host. */
+const DATE = /^[+-]?\d{4,6}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d))?$/;
+const BIGINT = new RegExp(`^-?\\d{1,${3 * MAX_BIGINT_BYTES}}$`);
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+
+const FORMS: ReadonlyMap<string, Form> = new Map([
+  ['$undefined', { example: 'true', read: (is) => (is === true ? undefined : MALFORMED) }],
+  ['$number', fromText('NaN', /^(NaN|-?Infinity|-0)$/, Number)],
+  ['$bigint', fromText('123', BIGINT, BigInt)],
+  ['$date', fromText('2030-01-01T00:00:00.000Z', DATE, readDate)],
+  ['$bytes', fromText('AQID', BASE64, (text) => new Uint8Array(Buffer.from(text, 'base64')))],
+  ['$map', fromList('[["key", "value"]]', readMap)],
+  ['$set', fromList('[1, 2]', (list) => new Set(list))],
+  ['$object', { example: '{"$key": 1}', read: () => MALFORMED }],
+  ...Object.entries(TYPED_ARRAYS).map(typedArrayForm),
+]);
