@@ -8,8 +8,8 @@ import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
 import { mergeSettings } from '../../../packages/seedraft/src/server/serve/settings.ts';
+import { bundleConfig } from '../../../packages/seedraft/src/support/bundle.ts';
 import { readText } from '../../../packages/seedraft/src/support/read-text.ts';
-import { bundleConfig } from '../../../packages/seedraft/src/testbed/config/bundle.ts';
 import { findScenarios, loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-text-'));

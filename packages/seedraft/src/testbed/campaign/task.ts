@@ -1,5 +1,5 @@
 /** The data that workers receive: the campaign once, then one task after another. */
-import type { Bundle } from '../config/bundle.ts';
+import type { Bundle } from '../../support/bundle.ts';
 
 export interface ScenarioSource {
   /** A path, or the name of a shipped scenario, as `seedraft run` accepts it. */

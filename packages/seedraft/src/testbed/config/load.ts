@@ -4,11 +4,12 @@
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { setTraps } from 'seedraft/sim';
+import { type Bundle, bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import { type Bundle, bundleConfig } from './bundle.ts';
+import { importDefault } from '../../support/import-bundle.ts';
 import { type Config, validateConfig } from './define.ts';
 import { projectFolders } from './project.ts';
 
@@ -91,18 +92,10 @@ export async function runBundle({
   file,
   module,
 }: Pick<Bundle, 'file' | 'module'>): Promise<Config> {
-  process.setSourceMapsEnabled(true);
   // The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
 
-  let loaded: { readonly default?: unknown };
-  try {
-    loaded = await import(pathToFileURL(module).href);
-  } catch (error) {
-    throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
-  }
-
-  const config = defaultOf(loaded);
+  const config = await importDefault({ file, module });
   const problem = await validateConfig(config);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
   if ('programs' in (config as Config)) {
@@ -111,20 +104,4 @@ export async function runBundle({
     return { ...programs, system: new RemotePrograms(programs, { file, module }) } as Config;
   }
   return config as Config;
-}
-
-/** In a module compiled to CommonJS, the default export is a property of the exports. */
-function defaultOf({ default: given }: { readonly default?: unknown }): unknown {
-  const isCompiled = typeof given === 'object' && given !== null && '__esModule' in given;
-  return isCompiled ? (given as { readonly default?: unknown }).default : given;
-}
-
-/** Formats an error with the first source position in its stack. */
-function describeWithLocation(error: unknown, file: string): string {
-  if (!(error instanceof Error)) return String(error);
-  const folder = path.dirname(path.resolve(file));
-  const [, location] =
-    /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/m.exec(error.stack ?? '') ?? [];
-  const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
-  return `${error.name}: ${error.message}${at}`;
 }

@@ -14,8 +14,8 @@ import {
   ring,
   set,
 } from 'seedraft/check';
+import { bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import { bundleConfig } from '../config/bundle.ts';
 
 export interface ModelChoice {
   /** Creates the model, optionally with an initial state. */

@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { bundleService, type Copies, machinesOf } from '#programs';
+import type { Bundle } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Bundle } from '../config/bundle.ts';
 import { sha256 } from '../run-folder/record.ts';
 import { bundleEarlierMember, bundleMember } from './member-bundle.ts';
 

@@ -1,6 +1,6 @@
 /** Messages to and from the thread in which programs run. */
 import type { Observer, Plan, PlayOptions, Recording, RunResult } from 'seedraft/sim';
-import type { Bundle } from '../config/bundle.ts';
+import type { Bundle } from '../../support/bundle.ts';
 
 export interface Work {
   readonly bundle: Pick<Bundle, 'file' | 'module'>;

@@ -6,11 +6,11 @@ import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
 import { type BuildIdentity, buildIdentity } from '../../support/build-identity.ts';
+import type { Bundle } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readInput } from '../../support/read-input.ts';
 import { markedEncoding } from '../../support/read-text.ts';
 import { commandLine, shellWord } from '../../support/shell.ts';
-import type { Bundle } from '../config/bundle.ts';
 import { readPlan } from './plan-file.ts';
 import {
   CHOICE_BYTES,

@@ -13,10 +13,10 @@ import path from 'node:path';
 import { printHistory } from 'seedraft/check';
 import { isUsersSystem, type Plan, type RunResult } from 'seedraft/sim';
 import { buildIdentity } from '../../support/build-identity.ts';
+import type { Bundle } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { safeName } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
-import type { Bundle } from '../config/bundle.ts';
 import { historyEvents } from '../history-file.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import {

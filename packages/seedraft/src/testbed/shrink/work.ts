@@ -1,6 +1,6 @@
 /** Messages to and from the thread that shrinks. */
 import type { Plan, RunResult, ShrinkProgress } from 'seedraft/sim';
-import type { Bundle } from '../config/bundle.ts';
+import type { Bundle } from '../../support/bundle.ts';
 import type { Origin } from './artifacts.ts';
 import type { ShrunkRun } from './shrink-run.ts';
 

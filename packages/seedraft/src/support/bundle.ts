@@ -6,15 +6,15 @@
  * A bundle in a run folder can be used as a config too. It keeps its hash, and is never bundled
  * again.
  */
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildOptions, Message, Plugin } from 'esbuild';
-import { readText } from '../../support/read-text.ts';
-import { shownPath } from '../../support/shell.ts';
-import { sha256 } from '../run-folder/record.ts';
 import { buildError } from './build-error.ts';
+import { readText } from './read-text.ts';
+import { shownPath } from './shell.ts';
 
 export interface Bundle {
   /** The config's path, as shown to the user. */
@@ -53,7 +53,8 @@ export async function bundleConfig(file: string, flag = '--config'): Promise<Bun
     outfile: module,
     write: true,
   });
-  return { file: shownPath(file), text, hash: sha256(text).slice(0, 16), module };
+  const hash = createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return { file: shownPath(file), text, hash, module };
 }
 
 /** Removed when the process ends. */

@@ -1,8 +1,8 @@
 /** Errors of esbuild in a user's code, with file, position, cause and remedy. */
 import path from 'node:path';
 import type { Location, Message } from 'esbuild';
-import { UsageError } from '../../support/exit-codes.ts';
-import { shownPath } from '../../support/shell.ts';
+import { UsageError } from './exit-codes.ts';
+import { shownPath } from './shell.ts';
 
 /**
  * Converts esbuild's errors for the config `file`, whose folder their positions are relative to.

@@ -1,0 +1,34 @@
+/** Imports a user's bundled code, and describes errors in it with file and position. */
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Bundle } from './bundle.ts';
+import { UsageError } from './exit-codes.ts';
+
+/** Returns the default export of a bundle. Throws UsageError if its code throws. */
+export async function importDefault({
+  file,
+  module,
+}: Pick<Bundle, 'file' | 'module'>): Promise<unknown> {
+  process.setSourceMapsEnabled(true);
+  try {
+    return defaultOf(await import(pathToFileURL(module).href));
+  } catch (error) {
+    throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
+  }
+}
+
+/** In a module compiled to CommonJS, the default export is a property of the exports. */
+function defaultOf({ default: given }: { readonly default?: unknown }): unknown {
+  const isCompiled = typeof given === 'object' && given !== null && '__esModule' in given;
+  return isCompiled ? (given as { readonly default?: unknown }).default : given;
+}
+
+/** Formats an error with the first source position in its stack. */
+export function describeWithLocation(error: unknown, file: string): string {
+  if (!(error instanceof Error)) return String(error);
+  const folder = path.dirname(path.resolve(file));
+  const [, location] =
+    /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/m.exec(error.stack ?? '') ?? [];
+  const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
+  return `${error.name}: ${error.message}${at}`;
+}
