@@ -62,6 +62,19 @@ export const EMPTY_CONFIGURATION: Configuration = Object.freeze({
   highestId: 0,
 });
 
+/** A member without addresses, for drivers whose transport needs only ids. */
+export function newMember(id: MemberId, role: 'voter' | 'learner'): Member {
+  return {
+    id,
+    incarnation: '',
+    name: `n${id}`,
+    peerAddress: '',
+    clientAddress: '',
+    role,
+    priority: 0,
+  };
+}
+
 /** The configuration that a cluster is bootstrapped with. */
 export function firstConfiguration(members: readonly Member[]): Configuration {
   const sorted = members.slice().sort((a, b) => a.id - b.id);

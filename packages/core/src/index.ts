@@ -5,7 +5,9 @@ export {
   incomingVoters,
   isVoterIn,
   memberOf,
+  newMember,
 } from './configuration.ts';
+export type { CreateOptions, Stored } from './create.ts';
 export type { Digest } from './digest.ts';
 export { InvariantError } from './invariants.ts';
 export type { LogView } from './log.ts';

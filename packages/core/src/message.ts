@@ -247,7 +247,8 @@ export interface Tick extends Local {
 export interface Proposal {
   readonly id: number;
   readonly data: Uint8Array;
-  readonly checksum: number;
+  /** Copied into the entry, for the driver to verify. Default 0. */
+  readonly checksum?: number;
 }
 /** Commands to replicate, appended in order in one step. Each has its own result. */
 export interface Propose extends Local {

@@ -175,3 +175,14 @@ export function validateConfig(config: RaftConfig): string[] {
   }
   return errors;
 }
+
+/**
+ * Throws TypeError for settings that are incomplete or leave no election timeout to draw. Others
+ * that `validateConfig` names are left to the driver: tests and single members can use them.
+ */
+export function assertUsable(config: RaftConfig): void {
+  const isComplete = POSITIVE_INTEGERS.every((knob) => typeof config?.[knob] === 'number');
+  if (isComplete && config.electionTimeoutMin <= config.electionTimeoutMax) return;
+  const errors = validateConfig(config ?? ({} as RaftConfig)).join(' ');
+  throw new TypeError(isComplete ? errors : `${errors} Raft.create has defaults for all settings.`);
+}

@@ -35,7 +35,7 @@ const EMPTY_ENTRY_SIZE = entrySize({
 /** F2 RS.L.2: a command from a client: append it to the log, respond after it is committed. */
 export function handlePropose(raft: RaftState, proposals: readonly Proposal[]): void {
   for (let i = 0; i < proposals.length; i += 1) {
-    const { id, data, checksum } = proposals[i]!;
+    const { id, data, checksum = 0 } = proposals[i]!;
     if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);
     else proposeElsewhere(raft, id, data, checksum);
   }

@@ -3,8 +3,10 @@
  * handles which message, and in which order a step is completed. The state is in state.ts, each
  * rule in the file named after it. Invariants: invariants.ts, asserted after every step.
  */
+
 import { commitByCounting, deliverCommitted } from './commit.ts';
 import type { Configuration, MemberId } from './configuration.ts';
+import { type CreateOptions, completeOptions } from './create.ts';
 import type { Digest } from './digest.ts';
 import { issuePersist, notePersisted, notePersistFailed, slowDiskDeadline } from './durability.ts';
 import * as election from './election.ts';
@@ -50,6 +52,14 @@ export class Raft {
 
   constructor(options: RaftOptions | RaftState) {
     this.#raft = options instanceof RaftState ? options : recover(options);
+  }
+
+  /**
+   * Creates a member with defaults for everything but `id` and `voters`.
+   * @throws TypeError if an option is invalid.
+   */
+  static create(options: CreateOptions): Raft {
+    return new Raft(completeOptions(options));
   }
 
   /** Restores a member from the result of `state()`. */
@@ -142,6 +152,11 @@ export class Raft {
     return tracker.configurationAt(this.#raft, index);
   }
 
+  /** The metadata for `Compact` of a snapshot with `size` bytes, taken at `lastApplied`. */
+  snapshotMetadata(size: number): SnapshotMetadata {
+    return snapshot.metadataOfApplied(this.#raft, size);
+  }
+
   /** The time at which it needs the next Tick, on its own clock in ms, or Infinity. */
   get deadline(): number {
     return deadlineOf(this.#raft);
@@ -197,6 +212,8 @@ function dispatch(raft: RaftState, message: Message): void {
       noteApplied(raft, message.index);
       break;
     case 'Tick':
+      if (message.at === undefined)
+        throw new TypeError("Tick needs the time: { type: 'Tick', at }");
       tick(raft);
       break;
     case 'Read':
@@ -231,7 +248,15 @@ function dispatch(raft: RaftState, message: Message): void {
     case 'Resize':
       resize(raft, message.limits);
       break;
+    default:
+      throw notAnInput(message);
   }
+}
+
+function notAnInput({ type }: { readonly type: string }): TypeError {
+  return new TypeError(
+    `${type} is not an input of step. Wrap a message from a peer: { type: 'Receive', at, rpc }`,
+  );
 }
 
 function resize(raft: RaftState, limits: Partial<Limits>): void {

@@ -7,13 +7,14 @@ import { isVoterIn } from './configuration.ts';
 import { assert } from './invariants.ts';
 import { Log } from './log.ts';
 import type { Entry } from './message.ts';
-import type { RaftOptions, Recovered } from './options.ts';
+import { assertUsable, type RaftOptions, type Recovered } from './options.ts';
 import { resetElectionTimer } from './role.ts';
 import { RaftState } from './state.ts';
 import { adoptConfiguration } from './tracker.ts';
 
 export function recover(options: RaftOptions): RaftState {
   const { id, config, seed, at, recovered } = options;
+  assertUsable(config);
   const raft = new RaftState(id, config, seed, at);
   raft.currentTerm = recovered.hardState.term;
   raft.votedFor = recovered.hardState.votedFor;

@@ -20,7 +20,12 @@ import type { Progress } from './progress.ts';
 import { beginRepair, withLoss } from './repair.ts';
 import { hearLeader } from './role.ts';
 import type { RaftState } from './state.ts';
-import { foldConfigurations, refreshElectable, resetConfigurations } from './tracker.ts';
+import {
+  configurationAt,
+  foldConfigurations,
+  refreshElectable,
+  resetConfigurations,
+} from './tracker.ts';
 
 // --- leader
 
@@ -314,6 +319,24 @@ function sendSnapshotReply(
 }
 
 // --- compaction
+
+/** Its id names the member and the start, since only those make the same bytes again. */
+export function metadataOfApplied(raft: RaftState, size: number): SnapshotMetadata {
+  const { id, seed, lastApplied } = raft;
+  const term = raft.log.termAt(lastApplied) ?? 0;
+  assert(term > 0, 'local', 'a snapshot needs applied entries: step Applied first');
+
+  const { index, configuration } = configurationAt(raft, lastApplied);
+  return {
+    id: `${lastApplied}-n${id}-${seed[0] >>> 0}`,
+    lastIncludedIndex: lastApplied,
+    lastIncludedTerm: term,
+    configuration,
+    configurationIndex: index,
+    size,
+    checksum: 0,
+  };
+}
 
 /**
  * Section 7: a durable snapshot of applied state allows dropping the log before it, except for

@@ -1,0 +1,57 @@
+/**
+ * Proves: a driver's mistakes are refused with their cause, instead of leaving it without a leader.
+ */
+import { defaultConfig, firstConfiguration, newMember, Raft } from 'seedraft/core';
+import { expect, test } from 'vitest';
+
+const voters = [1, 2, 3];
+
+test.each([
+  [{ config: { electionTimeoutMax: 100 } }, /electionTimeoutMax must not be less/],
+  [{ config: { heartbeatInterval: 5000, maxLogBytes: 0 } }, /maxLogBytes .* heartbeatInterval/],
+  [{ config: { electionTimeout: 150 } }, /config\.electionTimeout is not an option/],
+  [{ entries: [] }, /^entries is not an option; use .*stored/],
+  [{ id: '1' }, /id must be an integer/],
+  [{ voters: undefined }, /voters must be a list/],
+  [{ voters: [1, 1] }, /voters must be a list of different ids/],
+  [{ at: 0.5 }, /at must be whole milliseconds/],
+  [{ seed: [1, 2, 3, 4] }, /seed must be an integer/],
+])('Raft.create refuses %j', (options, message) => {
+  expect(() => Raft.create({ id: 1, voters, ...options })).toThrow(message);
+});
+
+test('the seed decides the election timeout, and members draw different ones from it', () => {
+  const deadline = (id, seed) => Raft.create({ id, voters, seed }).deadline;
+  expect(deadline(1, 7)).toBe(deadline(1, 7));
+  expect(new Set([deadline(1, 7), deadline(1, 8), deadline(2, 7)]).size).toBe(3);
+});
+
+test('the constructor refuses settings that cannot work, and accepts unusual ones', () => {
+  const configuration = firstConfiguration([newMember(1, 'voter')]);
+  const hardState = { term: 0, votedFor: 0 };
+  const recovered = {
+    hardState,
+    entries: [],
+    snapshot: null,
+    configuration,
+    applied: 0,
+    repairUntil: 0,
+  };
+  const construct = (config) => new Raft({ id: 1, config, recovered, seed: [1, 2, 3, 4], at: 0 });
+
+  expect(() => construct({ ...defaultConfig, electionTimeoutMax: 100 })).toThrow(/not be less/);
+  expect(() => construct({ electionTimeoutMin: 150 })).toThrow(/Raft\.create has defaults/);
+  expect(() => construct(undefined)).toThrow(/Raft\.create has defaults/);
+  expect(construct({ ...defaultConfig, maxLogBytes: Infinity }).role).toBe('follower');
+});
+
+test('step refuses a message from a peer without its wrapper, and a Tick without the time', () => {
+  const [rpc] = Raft.create({ id: 1, voters }).step({ type: 'Tick', at: 5000 }).messages;
+  const raft = Raft.create({ id: rpc.to, voters });
+
+  expect(() => raft.step(rpc)).toThrow(/PreVote is not an input of step.*'Receive'/);
+  expect(() => raft.step({ type: 'Tick' })).toThrow(/needs the time/);
+  expect(raft.step({ type: 'Receive', at: 1, rpc }).messages).toMatchObject([
+    { voteGranted: true },
+  ]);
+});
