@@ -9,7 +9,7 @@ const ALLOWED = {
   store: ['core', 'replica', 'wire', 'codec'],
   node: ['core', 'replica', 'store', 'wire', 'codec'],
   client: ['core', 'codec', 'replica', 'kv', 'wire'],
-  api: ['replica', 'kv', 'wire', 'client'],
+  api: ['replica', 'kv', 'wire', 'client', 'machine'],
   sim: ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'client'],
   viewer: ['core', 'replica', 'kv', 'check', 'sim'],
   machine: ['codec', 'replica'],

@@ -7,11 +7,11 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pageOf } from '../../packages/seedraft/src/server/serve/cluster-report.ts';
+import { eventWriter } from '../../packages/seedraft/src/server/serve/event-log.ts';
 import {
   type HttpListener,
   openHttpListener,
 } from '../../packages/seedraft/src/server/serve/http.ts';
-import { eventWriter } from '../../packages/seedraft/src/server/serve/log.ts';
 import { MonitoredMember } from '../../packages/seedraft/src/server/serve/monitored-member.ts';
 import { ROOT } from '../mutants/root.ts';
 import { NodeCluster } from '../node/cluster.ts';

@@ -34,7 +34,7 @@ export interface Gateway {
     onLost: () => void,
   ): (() => void) | null;
   /** The current state of this member: members, leader, term, indexes. */
-  status(): MemberStatus;
+  status(options?: { readonly digest?: boolean }): MemberStatus;
   /**
    * Calls `notify` with each role that this member takes, and again with its role when the members
    * change, until the returned function is called. `notify` runs in the middle of a Raft step, and

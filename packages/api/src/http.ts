@@ -26,6 +26,8 @@ export interface HttpRequest {
   readonly access: Access;
 }
 
+export type HttpContext = Pick<ProtocolContext, 'limits' | 'gate' | 'origins' | 'access'>;
+
 export interface HttpAnswer {
   readonly status: number;
   readonly type?: string;
@@ -65,7 +67,7 @@ const CHECK_EVERY_MS = 1000;
 const LINGER_MS = 1000;
 
 export class HttpDialect implements Dialect {
-  readonly #context: ProtocolContext;
+  readonly #context: HttpContext;
   readonly #service: HttpService;
   readonly #server: Server;
   readonly #queue = new HttpRequestQueue();
@@ -75,7 +77,7 @@ export class HttpDialect implements Dialect {
   #isDraining = false;
   #onEmpty: () => void = () => {};
 
-  constructor(context: ProtocolContext, service: HttpService) {
+  constructor(context: HttpContext, service: HttpService) {
     this.#context = context;
     this.#service = service;
     const { idle, stall } = context.limits;

@@ -37,6 +37,8 @@ export type { NativeAccept } from './sniff.ts';
 // Other packages of seedraft use the exports below. They are not part of its interface.
 
 /** @internal */
+export { parseJson } from './json-value.ts';
+/** @internal */
 export { RateGate } from './limits.ts';
 /** @internal */
-export { openNativePort } from './open-api.ts';
+export { openMachineApi, openNativePort } from './open-api.ts';

@@ -39,6 +39,8 @@ function isTransient(code: ClientRefusalCode): boolean {
   return verdict === 'elsewhere' || verdict === 'later';
 }
 
+const BRIEF = { digest: false } as const;
+
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 100;
 
@@ -84,8 +86,8 @@ export class MemberGateway implements Gateway {
     this.#limits = { ...defaultGatewayLimits, ...limits };
   }
 
-  status(): MemberStatus {
-    return this.#host.status();
+  status(options?: { readonly digest?: boolean }): MemberStatus {
+    return this.#host.status(options);
   }
 
   watch(
@@ -100,16 +102,21 @@ export class MemberGateway implements Gateway {
     return this.#host.onChange(notify);
   }
 
-  async ask(request: GatewayRequest): Promise<ClientReply> {
+  /** `within` replaces the timeout, in ms. Such a write shares no entry with others. */
+  async ask(request: GatewayRequest, within?: number): Promise<ClientReply> {
     if (this.#open >= this.#limits.maxOpen) return this.#refused('OVERLOADED');
 
     this.#open += 1;
     try {
-      const deadline = new Deadline(this.#limits);
+      const deadline = new Deadline(
+        within === undefined ? this.#limits : { ...this.#limits, within },
+      );
       switch (request.type) {
         case 'Command':
         case 'Batch':
-          return await this.#batcher.ask(request);
+          return await (within === undefined
+            ? this.#batcher.ask(request)
+            : this.#write(request, deadline));
         case 'Query':
         case 'Snapshot':
           return await this.#retry(request, deadline, (attempt) => this.#host.request(attempt));
@@ -215,7 +222,7 @@ export class MemberGateway implements Gateway {
   }
 
   #askLeader(request: ClientRequest, deadline: Deadline): Promise<ClientReply> {
-    const { id, leader } = this.#host.status();
+    const { id, leader } = this.#host.status(BRIEF);
     if (leader === id || leader === 0 || this.#sendToLeader === undefined) {
       return this.#host.request(request);
     }
@@ -247,10 +254,10 @@ export class MemberGateway implements Gateway {
   }
 
   #knowsLeader(): boolean {
-    return this.#host.status().leader !== 0;
+    return this.#host.status(BRIEF).leader !== 0;
   }
 
   #refused(code: ClientRefusalCode): Refused {
-    return { type: 'Refused', code, leader: this.#host.status().leader };
+    return { type: 'Refused', code, leader: this.#host.status(BRIEF).leader };
   }
 }

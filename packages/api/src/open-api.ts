@@ -4,6 +4,7 @@
  */
 
 import type { Socket } from 'node:net';
+import type { StateMachine } from 'seedraft/replica';
 import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
@@ -95,6 +96,29 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
       directory.stop();
       return listener.stop(within);
     },
+  };
+}
+
+/** Opens a port for the HTTP API of a user's machine. Rejects if the port is in use. */
+export async function openMachineApi(
+  machine: StateMachine,
+  gateway: Gateway,
+  options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins'>,
+): Promise<Omit<OpenedApi, 'protocol'>> {
+  const { machineHttp } = await import('./machine-http.ts');
+  const limits = defaultApiLimits;
+  const dialect = machineHttp(machine, {
+    gateway,
+    limits,
+    gate: new RateGate(limits.requestsPerSecond),
+    access: options.access ?? (() => 'admin'),
+    origins: options.origins ?? [],
+  });
+
+  const listener = await listen(options.listen, dialect, limits, options.gate);
+  return {
+    address: formatAddress(listener),
+    stop: (within = STOP_TIMEOUT_MS) => listener.stop(within),
   };
 }
 

@@ -30,7 +30,7 @@ export function router<C>(
   const all = (['read', 'write', 'admin'] as const).flatMap((needs) =>
     Object.entries(routes[needs]).map(([name, handler]) => {
       const [method = '', path = ''] = name.split(' /');
-      return { method, parts: path.split('/'), needs, handler };
+      return { method, parts: path === '' ? [] : path.split('/'), needs, handler };
     }),
   );
 

@@ -5,7 +5,7 @@
  */
 import type { Configuration, Entry, Member, MemberChange, MemberId } from 'seedraft/core';
 import type { KvValue } from 'seedraft/kv';
-import type { ReadMode } from 'seedraft/replica';
+import type { ReadMode, Received, Sent, StateMachine } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
@@ -164,6 +164,23 @@ export class Client {
   close(options: { readonly within?: number } = {}): Promise<void> {
     return this.#driver.close(options.within ?? this.#driver.timeout);
   }
+}
+
+/** A client with the types of a state machine's `apply` and `query`: `connect<Machine>()`. */
+export interface TypedClient<Machine extends StateMachine> extends Client {
+  command(
+    value: Sent<Machine['apply']>,
+    options?: Parameters<Client['command']>[1],
+  ): Promise<Received<Machine['apply']>>;
+  batch(
+    commands: readonly Sent<Machine['apply']>[],
+    options?: CallOptions,
+  ): Promise<Received<Machine['apply']>[]>;
+  query(
+    value: Sent<Machine['query']>,
+    mode?: ReadMode,
+    options?: CallOptions,
+  ): Promise<Received<Machine['query']>>;
 }
 
 /** Cluster membership. Each change resolves once it is committed; only one can be in progress. */

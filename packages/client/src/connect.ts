@@ -1,6 +1,7 @@
 /** Creates a client from its options. All default values are defined here. */
-import { Client } from './client.ts';
-import { Driver } from './driver.ts';
+import type { ReadMode, StateMachine } from 'seedraft/replica';
+import { Client, type TypedClient } from './client.ts';
+import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
 import { Sockets, type TlsOptions } from './socket.ts';
 
@@ -59,14 +60,41 @@ export interface ConnectOptions {
   readonly maxRequestBytes?: number;
 }
 
+/** The part of a `defineMachine` that a client uses. */
+interface Definition<Calls> {
+  calls(transport: {
+    command(request: unknown, options?: CallOptions): Promise<unknown>;
+    query(request: unknown, options?: CallOptions & { readonly mode?: ReadMode }): Promise<unknown>;
+  }): Calls;
+}
+
 const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
  * Connects to a cluster. Resolves once a member has accepted the client; rejects with a
  * SeedraftError: UNAUTHORIZED, WRONG_CLUSTER or VERSION if no member accepts it, TIMEOUT if none
  * answered.
+ *
+ * With a `machine` of `defineMachine`, the client has a typed method for each of its operations.
+ *
+ * @example
+ * ```ts
+ * const client = await connect({ endpoints: ['127.0.0.1:7401'], machine: seats });
+ * await client.commands.book({ seat: 7, guest: 'Ada' });
+ * ```
  */
-export async function connect(options: ConnectOptions): Promise<Client> {
+export function connect<Calls>(
+  options: ConnectOptions & { readonly machine: Definition<Calls> },
+): Promise<Client & Calls>;
+/** Connects to a cluster that runs any state machine. */
+export function connect(options: ConnectOptions): Promise<Client>;
+/** Connects to a cluster that runs this class: `connect<Scheduler>({ endpoints })`. */
+export function connect<Machine extends StateMachine>(
+  options: ConnectOptions,
+): Promise<TypedClient<Machine>>;
+export async function connect(
+  options: ConnectOptions & { readonly machine?: Partial<Definition<unknown>> },
+): Promise<Client> {
   const { endpoints, tls, timeouts = {}, backoff = {} } = options;
   if (endpoints.length === 0) throw new TypeError('endpoints: name at least one member');
   endpoints.forEach(assertAddress);
@@ -96,5 +124,11 @@ export async function connect(options: ConnectOptions): Promise<Client> {
     await driver.close(0);
     throw error;
   }
-  return new Client(driver);
+
+  const client = new Client(driver);
+  const calls = options.machine?.calls?.({
+    command: (request, given) => client.command(request, given),
+    query: (request, given) => client.query(request, given?.mode, given),
+  });
+  return Object.assign(client, calls);
 }

@@ -7,7 +7,7 @@
 
 export type { LockOptions } from './acquire.ts';
 export { type Backup, type BackupOptions, openBackup } from './backup.ts';
-export { type AddressOptions, Client, type Members } from './client.ts';
+export { type AddressOptions, Client, type Members, type TypedClient } from './client.ts';
 export { type ConnectOptions, connect, type Timeouts } from './connect.ts';
 export type { CallOptions } from './driver.ts';
 export { SeedraftError, type SeedraftErrorCode } from './error.ts';

@@ -55,13 +55,18 @@ export function unlessMissing<S extends Status>(...wanted: readonly S[]) {
 
 /** The results of a batch, including refusals. */
 export function resultsOf({ value }: Answered): KvResult[] {
-  return value as KvResult[];
+  return (value as unknown[]).map(asKvResult);
 }
 
 function resultOf({ value }: Answered): KvResult {
-  const result = value as KvResult;
+  const result = asKvResult(value);
   if (result.status !== 'refused') return result;
   throw failure(result.code, result.reason);
+}
+
+function asKvResult(value: unknown): KvResult {
+  if (typeof (value as KvResult | null)?.status === 'string') return value as KvResult;
+  throw failure('BAD_REPLY', 'this cluster runs another machine than the key-value store');
 }
 
 function badReply({ status }: KvResult): SeedraftError {

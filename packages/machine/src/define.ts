@@ -70,11 +70,7 @@ export function defineMachine<
     spec,
     isRejection: (error: unknown): error is never =>
       error instanceof RejectedError && isOperation(error.operation),
-    calls: ({ command, query }: Transport) =>
-      ({
-        commands: methodsOf(spec.commands, command),
-        queries: methodsOf(spec.queries, query),
-      }) as Calls<Commands, Queries>,
+    calls: (transport: Transport) => callsOf(spec, transport) as Calls<Commands, Queries>,
   });
 }
 
@@ -82,8 +78,20 @@ export function isMachineDefinition(value: unknown): value is MachineDefinition 
   return typeof value === 'function' && 'spec' in value && 'calls' in value;
 }
 
+type UntypedMethods = Record<string, (input: unknown, options?: QueryOptions) => Promise<unknown>>;
+
+export function callsOf(
+  spec: Spec,
+  { command, query }: Transport,
+): Record<'commands' | 'queries', UntypedMethods> {
+  return { commands: methodsOf(spec.commands, command), queries: methodsOf(spec.queries, query) };
+}
+
 /** Inputs are validated here too, so that an invalid one costs no entry of the log. */
-function methodsOf(operations: ReadonlyMap<string, Operation>, send: Transport['query']): object {
+function methodsOf(
+  operations: ReadonlyMap<string, Operation>,
+  send: Transport['query'],
+): UntypedMethods {
   const methods = [...operations].map(([name, { input: schema }]) => {
     const call = async (input: unknown, options?: QueryOptions): Promise<unknown> => {
       const parsed = parseInput(schema, input);

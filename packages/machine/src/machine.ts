@@ -1,6 +1,6 @@
 /** The StateMachine of a definition. */
 import type { Digest } from 'seedraft/codec';
-import type { StateMachine } from 'seedraft/replica';
+import type { MachineInfo, StateMachine } from 'seedraft/replica';
 import { type Answer, encodeAnswer, inputOf, isRequest, type Request } from './protocol.ts';
 import { Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput } from './schema.ts';
@@ -40,6 +40,17 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   /** The state on this member. It must not be changed. */
   get state(): State {
     return this.#state;
+  }
+
+  /** @internal */
+  get spec(): Spec {
+    return this.#spec;
+  }
+
+  /** @internal */
+  get machineInfo(): MachineInfo {
+    const { name, version, commands, queries } = this.#spec;
+    return { name, version, commands: [...commands.keys()], queries: [...queries.keys()] };
   }
 
   apply(command: unknown, { time }: HandlerContext): Answer {

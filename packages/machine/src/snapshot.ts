@@ -33,6 +33,12 @@ export function readSnapshot(
   return { state: version === spec.version ? state : spec.migrate!(state, version), size };
 }
 
+/** The machine that wrote a snapshot with this first chunk, or null if it was no definition. */
+export function writerOf(head: unknown): Pick<Spec, 'name' | 'version'> | null {
+  const [mark, , name, version] = Array.isArray(head) ? head : [];
+  return mark === MARK ? { name, version } : null;
+}
+
 /** Throws unless this definition can open a snapshot with this first chunk. */
 function versionIn(spec: Spec, head: unknown): number {
   const [mark, format, name, version] = Array.isArray(head) ? head : [];

@@ -78,3 +78,5 @@ export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { Tokens } from './settings/client-roles.ts';
 /** @internal */
 export { stateLimits } from './settings/memory-limits.ts';
+/** @internal */
+export { describeMachine, mayContinue } from './storage/machine-match.ts';

@@ -66,7 +66,8 @@ export class NodeEnvironment {
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
     const { directory, durability = 'default', state = 'memory' } = options;
-    this.storage = options.storage ?? levelStorage(directory, durability, state);
+    this.storage =
+      options.storage ?? levelStorage(directory, durability, state, this.machine?.machineInfo);
     this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
   }
 
@@ -178,6 +179,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
     endpoints: requested.endpoints ?? [],
     name: requested.name ?? '',
     ticket: requested.id ?? 0,
+    machine: environment.machine.machineInfo ?? null,
     peerAddress: environment.peerAddress,
     clientAddress: environment.clientAddress,
     clock,

@@ -169,11 +169,18 @@ export class Member implements RunningNode {
     return this.#environment.clientAddress;
   }
 
-  status(): MemberStatus {
+  status({ digest = true } = {}): MemberStatus {
     const { options, clock, problems, machine } = this.#environment;
     const uptime = clock.now() - this.#startedAt;
     return {
-      ...statusOf(this.#storage.identity, this.#replica, machine, this.#describeDamage(), uptime),
+      ...statusOf(
+        this.#storage.identity,
+        this.#replica,
+        machine,
+        this.#describeDamage(),
+        uptime,
+        digest,
+      ),
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.
       get problems() {

@@ -15,7 +15,11 @@ export interface RunningNode {
   /** The addresses it listens on, `host:port`; clientAddress is '' without a client port. */
   readonly peerAddress: string;
   readonly clientAddress: string;
-  status(): MemberStatus;
+  /**
+   * With `digest: false`, `stateDigest` is empty. A machine of `defineMachine` computes its digest
+   * from the whole state.
+   */
+  status(options?: { readonly digest?: boolean }): MemberStatus;
   /**
    * Sends a request to this member as a client would. The reply is Unknown if the member stops
    * first.

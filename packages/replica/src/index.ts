@@ -46,7 +46,9 @@ export {
 /** @internal */
 export { HIGHEST_LEVEL } from './contract/levels.ts';
 /** @internal */
-export { levelOfSnapshot } from './contract/snapshot-stream.ts';
+export type { Received, Sent } from './contract/machine-types.ts';
+/** @internal */
+export { levelOfSnapshot, machineChunksIn } from './contract/snapshot-stream.ts';
 /** @internal */
 export { MIN_JUMP } from './membership/index-jump.ts';
 /** @internal */

@@ -33,6 +33,7 @@ export {
   type PeerAddress,
 } from './server/create-node.ts';
 export type { NodeHandle } from './server/node-handle.ts';
+export type { TypedNodeHandle } from './server/typed-node.ts';
 export { EXIT, UsageError } from './support/exit-codes.ts';
 export type {
   CampaignOptions,

@@ -4,6 +4,7 @@
  * readers ignore unknown ones.
  */
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
+import type { MachineInfo } from 'seedraft/replica';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {
@@ -54,6 +55,8 @@ export interface MemberStatus {
   /** 16 hex digits, over state machine, sessions and cluster time at appliedIndex. */
   readonly stateDigest: string;
   readonly stateBytes: number;
+  /** Present if the member runs a machine of `defineMachine`. */
+  readonly machine?: MachineInfo;
   /** Describes damage to this member's data. Null if there is none. */
   readonly damaged: string | null;
   /**

@@ -20,12 +20,14 @@ export function statusOf(
   machine: StateMachine,
   damaged: string | null,
   uptime: number,
+  hasDigest: boolean,
 ): MemberStatus {
   const { clusterId, id, name, incarnation } = identity;
   const raft = replica.raft.status();
   const { members } = raft.configuration;
   const leader = members.find((member) => member.id === raft.leader);
-  const { hi, lo } = replica.digest();
+  const digest = hasDigest ? replica.digest() : null;
+  const { machineInfo } = machine;
 
   return {
     clusterId,
@@ -48,8 +50,9 @@ export function statusOf(
     firstIndex: raft.firstIndex,
     snapshotIndex: raft.snapshot?.lastIncludedIndex ?? 0,
     clusterTime: replica.clusterTime,
-    stateDigest: hexOf(hi) + hexOf(lo),
+    stateDigest: digest === null ? '' : hexOf(digest.hi) + hexOf(digest.lo),
     stateBytes: machine.size?.() ?? 0,
+    ...(machineInfo && { machine: machineInfo }),
     damaged,
     founding: describeBootstrap(replica.bootstrap, replica.raft.configuration),
     configuration: raft.configuration,

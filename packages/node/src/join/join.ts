@@ -12,10 +12,11 @@ import {
   type MemberChange,
   type MemberId,
 } from 'seedraft/core';
-import { HIGHEST_LEVEL, refusalMessage } from 'seedraft/replica';
+import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from 'seedraft/replica';
 import { isConfigurationCommitted, type MemberStatus, type RequestFrame } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
+import { describeMachine, GIVE_MACHINE, mayContinue } from '../storage/machine-match.ts';
 import type { Identity, JoinFailure, Storage, StorageRefusal } from '../storage/storage.ts';
 import type { Answer } from './ask-member.ts';
 
@@ -25,6 +26,8 @@ export interface Joining {
   readonly name: string;
   /** The id that was reserved for this member, or 0. */
   readonly ticket: MemberId;
+  /** This member's machine, if it is of `defineMachine`. */
+  readonly machine?: MachineInfo | null;
   readonly peerAddress: string;
   readonly clientAddress: string;
   readonly clock: HostClock;
@@ -77,7 +80,7 @@ export async function join(
     const leader = await findLeader(joining, identity?.clusterId ?? '');
     if ('code' in leader) failure = leader;
     else {
-      const refusal = refusalIfTooOld(leader);
+      const refusal = refusalIfTooOld(leader) ?? refusalIfOtherMachine(joining, leader);
       if (refusal !== null) return refusal;
 
       if (identity === null) {
@@ -162,6 +165,19 @@ function refusalIfTooOld({ address, status }: Leader): StorageRefusal | null {
     code: 'JOIN_FAILED',
     sentence: `${reason}: install version ${version} or a newer one, then start again`,
     cause: { code: 'NEWER_FORMAT', address, reason },
+  };
+}
+
+function refusalIfOtherMachine(
+  { machine: own = null }: Joining,
+  { address, status }: Leader,
+): StorageRefusal | null {
+  const machine = status.machine ?? null;
+  if (mayContinue(machine, own)) return null;
+  return {
+    outcome: 'refused',
+    code: 'IDENTITY_MISMATCH',
+    sentence: `The cluster at ${address} runs ${describeMachine(machine)}, and this member ${describeMachine(own)}. Start it with the machine of the cluster (${GIVE_MACHINE}).`,
   };
 }
 

@@ -1,14 +1,20 @@
 /** Adapts the store's LevelDB engine to `Storage`. */
+import type { MachineInfo } from 'seedraft/replica';
 import { beginJoin, createDirectory, openDirectory } from 'seedraft/store/level';
+import { openFor } from './machine-match.ts';
 import type { Storage } from './storage.ts';
 
 export function levelStorage(
   directory: string,
   durability: 'default' | 'paranoid',
   state: 'memory' | 'disk',
+  machine: MachineInfo | null = null,
 ): Storage {
   return {
-    open: (events, onFailure) => openDirectory({ directory, durability, state, events, onFailure }),
+    open: (events, onFailure) =>
+      openFor(machine, directory, () =>
+        openDirectory({ directory, durability, state, events, onFailure }),
+      ),
     beginJoin: (identity, over) => beginJoin(directory, identity, undefined, over),
     create: (identity, configuration) => createDirectory(directory, identity, configuration),
   };

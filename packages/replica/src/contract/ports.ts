@@ -172,18 +172,26 @@ export interface ApplyContext {
  * values that `seedraft/codec` can encode: null, booleans, finite numbers, strings, Uint8Array,
  * arrays and objects with string keys. A returned promise is refused. `apply` must not throw for
  * invalid commands, but return a value that says so.
+ *
+ * The type parameters reach callers through `connect<Machine>()` and `createNode`. Nothing checks
+ * them at run time: a client can still send any value.
  */
-export interface StateMachine {
+export interface StateMachine<
+  Command = unknown,
+  Result = unknown,
+  Query = unknown,
+  Answer = unknown,
+> {
   /**
    * Applies a committed command. The result goes to the client, and is remembered in the session
    * table.
    */
-  apply(command: unknown, context: ApplyContext): unknown;
+  apply(command: Command, context: ApplyContext): Result;
   /**
    * Answers a read without changing the state. `time` is the cluster time of the last applied
    * entry.
    */
-  query(query: unknown, context: { readonly index: Index; readonly time: number }): unknown;
+  query(query: Query, context: { readonly index: Index; readonly time: number }): Answer;
   /**
    * Iterates over a frozen version of the state, while further commands are applied. Each yielded
    * value is a chunk of moderate size (about 64 KiB).
@@ -223,7 +231,7 @@ export interface StateMachine {
    * depend only on the command. Such commands are accepted when the state has reached its limit, so
    * that clients can free space. Default: false.
    */
-  neverGrows?(command: unknown): boolean;
+  neverGrows?(command: Command): boolean;
   /**
    * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the
    * returned function is called. Returns null if the query is malformed. Watches are not part of
@@ -233,6 +241,17 @@ export interface StateMachine {
   watch?(query: unknown, notify: (index: Index, change: unknown) => void): (() => void) | null;
   /** Allows the state to be kept on disk. Default: it is always in memory. */
   readonly disk?: MachineOnDisk;
+  /** @internal Present in the machines of `defineMachine`. */
+  readonly machineInfo?: MachineInfo;
+}
+
+/** Describes a machine of `defineMachine`. */
+export interface MachineInfo {
+  readonly name: string | null;
+  readonly version: number;
+  /** The names of its operations. */
+  readonly commands: readonly string[];
+  readonly queries: readonly string[];
 }
 
 /** Observes a member; must not influence it. All methods are optional. */

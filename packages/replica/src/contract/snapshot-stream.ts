@@ -71,6 +71,14 @@ export class PieceReader {
   }
 }
 
+/** The state machine's chunks in a snapshot whose bytes are given in parts. */
+export function* machineChunksIn(parts: Iterable<Uint8Array>): Generator<unknown, undefined> {
+  const pieces = new PieceReader();
+  for (const part of parts) {
+    for (const { kind, value } of pieces.take(part)) if (kind === MACHINE) yield value;
+  }
+}
+
 /** Where the last complete piece ends. */
 function endOfPieces(bytes: Uint8Array): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

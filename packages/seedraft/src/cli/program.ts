@@ -28,6 +28,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => v
   fuzz: async () => (await import('./commands/fuzz.ts')).addFuzz,
   explain: async () => (await import('./commands/explain.ts')).addExplain,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+  call: async () => (await import('./commands/call.ts')).addCall,
   kv: async () => (await import('./commands/kv.ts')).addKv,
   run: async () => (await import('./commands/run.ts')).addRun,
   replay: async () => (await import('./commands/replay.ts')).addReplay,
@@ -60,6 +61,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     fuzz: 'test the state machine on simulated clusters, under many seeds',
     explain: 'explain why a run failed',
     'cluster up': 'start a cluster on this machine',
+    call: 'call an operation of your state machine on a cluster',
     kv: 'read and write keys of a cluster',
   },
   'Test:': {

@@ -6,6 +6,7 @@
  */
 import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { type Configuration, type Member, quorumSize } from 'seedraft/core';
+import type { MachineInfo } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
 import { commandLine, withLocalCommands } from '../support/shell.ts';
 import { problemsOf } from './problems-of.ts';
@@ -184,6 +185,38 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   return `feature level ${level} (this version supports ${highestLevel})`;
 }
 
+/** A machine of `defineMachine` by its name and version. */
+export function machineLabel({ name, version }: MachineInfo): string {
+  return `${name ?? 'unnamed'}, version ${version}`;
+}
+
+/** The members that answered, by the machine that they run. The label of other machines is ''. */
+function machinesOf({ rows }: ClusterView): ReadonlyMap<string, readonly string[]> {
+  const members = new Map<string, string[]>();
+  for (const row of rows) {
+    if (row.status === null) continue;
+    const label = row.status.machine === undefined ? '' : machineLabel(row.status.machine);
+    members.set(label, [...(members.get(label) ?? []), nameOf(row)]);
+  }
+  return members;
+}
+
+/** One line about the machine of `defineMachine` that all members run. Otherwise null. */
+export function machineLine(view: ClusterView): string | null {
+  const [label, ...others] = machinesOf(view).keys();
+  return label && others.length === 0 ? `machine ${label}` : null;
+}
+
+function describeMixedMachines(view: ClusterView): string[] {
+  const machines = [...machinesOf(view)].map(
+    ([label, names]) => `${label || 'the key-value store or a class'} on ${names.join(', ')}`,
+  );
+  if (machines.length < 2) return [];
+  return [
+    `Members run different machines: ${machines.join('; ')}. Their states may diverge: start all with the same --machine, and use no new or changed command until then.`,
+  ];
+}
+
 /**
  * Lists the cluster's problems with their remedies, one per line. `startLine` returns the command
  * that starts the member at an address, if it is known. `introduceSilent` begins the line about a
@@ -195,7 +228,7 @@ export function advice(
   introduceSilent = (name: string) => `${name} does not answer`,
 ): string[] {
   const { rows, leader, voters, answering, hasMajority, spare } = view;
-  const lines: string[] = [];
+  const lines = describeMixedMachines(view);
   for (const row of rows) {
     const name = nameOf(row);
     if (row.status === null && row.isStarted && row.address !== '') {

@@ -1,10 +1,11 @@
 /** Starts a member: `startNode` of seedraft/node with defaults. */
-import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
+import { PROTOCOLS } from 'seedraft/api/protocols';
 import type { Ticket } from 'seedraft/client';
 import type { RaftConfig } from 'seedraft/core';
 import type {
   Address,
   ClientRole,
+  Credentials,
   NodeEvent,
   NodeOptions,
   RunningNode,
@@ -13,12 +14,17 @@ import type {
 } from 'seedraft/node';
 import { isLoopbackHost } from 'seedraft/node/address';
 import type { StateMachine } from 'seedraft/replica';
+import type { Calls, DefinedMachine, MachineDefinition } from '#machine';
 import { isBundled, KEEP_OUTSIDE_BUNDLE } from '../support/bundled.ts';
 import { withLocalCommands } from '../support/shell.ts';
 import type { NodeHandle } from './node-handle.ts';
 import type { ReadOptions } from './read-node-options.ts';
+import { API_NAMES, type ApiName, isApiName, unfitApi } from './serve/api-names.ts';
 import type { ApiPortError } from './serve/apis.ts';
+import { warningWriter } from './serve/event-log.ts';
+import type { Probes } from './serve/probes.ts';
 import type { ApiSetting } from './serve/setting-kinds.ts';
+import type { TypedNodeHandle } from './typed-node.ts';
 import { unusableOption } from './unusable-options.ts';
 
 /** Another first member of a new cluster. */
@@ -44,18 +50,24 @@ export interface CreateNodeOptions {
   readonly address: string;
   /** Address on which it listens for clients, `host:port`. Default: it serves no clients. */
   readonly clientAddress?: string;
+  /**
+   * Address for /metrics, /healthz, /readyz, /status and the status page, `host:port`. It needs no
+   * token, and shows no data of the state machine. Default: none.
+   */
+  readonly httpAddress?: string;
   /** Data directory. It is created at the first start; later starts continue with its contents. */
   readonly data: string;
   /**
-   * Creates the state machine, which must be deterministic and synchronous. Default: the built-in
-   * key-value store.
+   * A definition of `defineMachine`, or a function that creates the state machine, which must be
+   * deterministic and synchronous. Default: the built-in key-value store.
    */
   readonly machine?: () => StateMachine;
   /**
    * Ports for clients of other systems, by protocol: `{ redis: '127.0.0.1:6379' }`. Port 0 takes a
-   * free one, see `NodeHandle.apis`. Needs the built-in key-value store.
+   * free one, see `NodeHandle.apis`. They need the built-in key-value store, except for `http`,
+   * which serves the operations of `machine` as JSON.
    */
-  readonly apis?: Readonly<Partial<Record<ProtocolName, string>>>;
+  readonly apis?: Readonly<Partial<Record<ApiName, string>>>;
   /**
    * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`;
    * `*`: all). Default: only pages from the port itself.
@@ -125,9 +137,14 @@ export interface CreateNodeOptions {
   readonly security?: NodeOptions['security'];
   /** Allows addresses beyond loopback without `secret`, `tokens` or TLS. Default false. */
   readonly insecure?: boolean;
-  /** Receives all events as objects. Called synchronously, and must not throw. */
+  /**
+   * Receives all events as objects. Called synchronously, and must not throw. Default: warnings and
+   * errors are printed on stderr.
+   */
   readonly log?: (event: NodeEvent) => void;
 }
+
+type WithMachine<Source> = Omit<CreateNodeOptions, 'machine'> & { readonly machine: Source };
 
 /**
  * Thrown by `createNode` if the member could not start. `code` is stable; the message names cause
@@ -149,6 +166,8 @@ export class NodeStartError extends Error {
  * The promise resolves when the member runs, which may be before there is a leader. It rejects with
  * a NodeStartError, and then leaves nothing running.
  *
+ * With a `machine` of `defineMachine`, `commands` and `queries` have a method for each operation.
+ *
  * @example A cluster of one member
  * ```ts
  * const node = await createNode({
@@ -161,6 +180,15 @@ export class NodeStartError extends Error {
  * await node.stop();
  * ```
  */
+export function createNode<State extends object, Commands, Queries>(
+  options: WithMachine<MachineDefinition<State, Commands, Queries>>,
+): Promise<TypedNodeHandle<DefinedMachine<State>> & Calls<Commands, Queries>>;
+/** Starts a member whose `propose` and `query` have the types of the class. */
+export function createNode<Machine extends StateMachine>(
+  options: WithMachine<() => Machine>,
+): Promise<TypedNodeHandle<Machine>>;
+/** Starts a member with the built-in key-value store, or with any state machine. */
+export function createNode(options: CreateNodeOptions): Promise<NodeHandle>;
 export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
   if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
   const { readNodeOptions } = await import('./read-node-options.ts');
@@ -178,13 +206,9 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   if (unusable !== null) throw invalid(unusable);
 
   // Imported late, so that programs which only simulate load neither sockets nor LevelDB.
-  const { Credentials, parseAddress, startNode } = await import('seedraft/node');
-  const { KvMachine } = await import('seedraft/kv');
-  const { NodeHandle } = await import('./node-handle.ts');
-  const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
-  const { asClient } = await import('./serve/ask-leader.ts');
+  const { Credentials, parseAddress } = await import('seedraft/node');
 
-  const listen = (name: 'address' | 'clientAddress'): Address | null => {
+  const listen = (name: 'address' | 'clientAddress' | 'httpAddress'): Address | null => {
     const text = options[name];
     const address = text === undefined ? null : parseAddress(text);
     if (address === null && (name === 'address' || text !== undefined)) {
@@ -194,13 +218,59 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   };
   const peerListen = listen('address')!;
   const clientListen = listen('clientAddress');
-  const { config, snapshot, durability, maxStateBytes, raiseLevelAfter, log } = options;
-  const { state, stateCacheBytes } = options;
+  const httpListen = listen('httpAddress');
   const apiSettings = apiSettingsOf(options, parseAddress);
-  for (const { protocol } of apiSettings) await PROTOCOLS[protocol]().catch(blameBundle);
+  for (const { protocol } of apiSettings) {
+    if (protocol !== 'http') await PROTOCOLS[protocol]().catch(blameBundle);
+  }
   refuseOpen(options, peerListen, clientListen, apiSettings);
   const credentials = new Credentials(securityOf(options));
 
+  const probes = httpListen === null ? null : await probesAt(httpListen, credentials);
+  try {
+    return await startMember(options, {
+      peerListen,
+      clientListen,
+      apiSettings,
+      credentials,
+      probes,
+    });
+  } catch (error) {
+    await probes?.close();
+    throw error;
+  }
+}
+
+async function probesAt(address: Address, credentials: Credentials): Promise<Probes> {
+  if (isBundled) throw invalid(KEEP_OUTSIDE_BUNDLE);
+  const { openProbes } = await import('./serve/probes.ts');
+  return openProbes(address, credentials).catch(({ code, message }: NodeJS.ErrnoException) => {
+    const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
+    throw new NodeStartError(startCode, `httpAddress: ${message}. Give another, or none.`);
+  });
+}
+
+interface Ports {
+  readonly peerListen: Address;
+  readonly clientListen: Address | null;
+  readonly apiSettings: readonly ApiSetting[];
+  readonly credentials: Credentials;
+  readonly probes: Probes | null;
+}
+
+async function startMember(
+  options: ReadOptions,
+  { peerListen, clientListen, apiSettings, credentials, probes }: Ports,
+): Promise<NodeHandle> {
+  const { startNode } = await import('seedraft/node');
+  const { KvMachine } = await import('seedraft/kv');
+  const { NodeHandle } = await import('./node-handle.ts');
+  const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
+  const { asClient } = await import('./serve/ask-leader.ts');
+
+  const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
+  const { state, stateCacheBytes } = options;
+  const log = options.log || warningWriter(options.address);
   let machine: StateMachine | null = null;
   const started = await startNode({
     directory: options.data,
@@ -219,7 +289,11 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
     ...(stateCacheBytes !== undefined && { stateCacheBytes }),
     ...(maxStateBytes !== undefined && { maxStateBytes }),
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
-    ...(log && { log }),
+    ...(probes && { advertise: { http: probes.address } }),
+    log: (event) => {
+      log(event);
+      probes?.onEvent(event);
+    },
   });
   // LevelDB is loaded when the directory is opened.
   if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
@@ -231,36 +305,38 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   await checkTicket(started.node, options);
 
   const origins = options.apiOrigins ?? [];
-  const ports = { apis: apiSettings, credentials, isTlsOnly: false, origins, hasTesting: false };
+  const ports = {
+    apis: apiSettings,
+    credentials,
+    isTlsOnly: false,
+    origins,
+    hasTesting: false,
+    machine: machine!,
+  };
   const apis = await openApis(started.node, ports).catch(
     async ({ code, message }: ApiPortError) => {
       await started.node.stop();
       throw new NodeStartError(code, `apis.${message}`);
     },
   );
-  return new NodeHandle(started.node, machine!, apis, () => asClient(credentials));
+  probes?.begin(started.node);
+  return new NodeHandle(started.node, machine!, apis, () => asClient(credentials), probes);
 }
 
 function apiSettingsOf(
   { apis = {}, machine }: CreateNodeOptions,
   parse: (text: string) => Address | null,
 ): ApiSetting[] {
-  const entries = Object.entries(apis);
-  if (entries.length > 0 && machine !== undefined) {
-    throw invalid(
-      "apis: other systems' protocols work only with the built-in key-value store: leave out machine, or apis.",
-    );
-  }
+  const unfit = unfitApi(Object.keys(apis).filter(isApiName), machine !== undefined);
+  if (unfit !== null) throw invalid(`apis: ${unfit}.`);
 
-  return entries.map(([protocol, text]) => {
+  return Object.entries(apis).map(([protocol, text]) => {
     const listen = parse(String(text));
-    if (!Object.hasOwn(PROTOCOLS, protocol)) {
-      throw invalid(
-        `apis: ${protocol} is not supported. Use one of ${Object.keys(PROTOCOLS).join(', ')}.`,
-      );
+    if (!isApiName(protocol)) {
+      throw invalid(`apis: ${protocol} is not supported. Use one of ${API_NAMES.join(', ')}.`);
     }
     if (listen === null) throw invalid(`apis.${protocol}: write host:port, not ${String(text)}.`);
-    return { protocol: protocol as ProtocolName, listen };
+    return { protocol, listen };
   });
 }
 

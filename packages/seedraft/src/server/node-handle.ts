@@ -6,6 +6,7 @@
  */
 import { type GatewayRequest, MemberGateway } from 'seedraft/api';
 import {
+  type CallOptions,
   type ConnectOptions,
   Deadline,
   type JoinOptions,
@@ -16,6 +17,7 @@ import {
   type Ticket,
   type TicketDesk,
 } from 'seedraft/client';
+import { timerDelay } from 'seedraft/codec';
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { RunningNode } from 'seedraft/node';
 import {
@@ -24,10 +26,13 @@ import {
   refusalMessage,
   type StateMachine,
 } from 'seedraft/replica';
+import { callsOf, DefinedMachine, type Transport } from '#machine';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
+import type { Probes } from './serve/probes.ts';
 
 const TIMEOUT_MS = 10_000;
+const BRIEF = { digest: false } as const;
 
 /**
  * A running member, created by `createNode`. Its methods work on leaders and followers alike.
@@ -51,6 +56,9 @@ export class NodeHandle implements RunningNode {
   readonly stateMachine: StateMachine;
   /** Addresses of the ports for other protocols, `host:port` by protocol. */
   readonly apis: Apis['addresses'];
+  /** Address of the port for monitoring; empty if there is none. */
+  readonly httpAddress: string;
+  readonly #probes: Probes | null;
   readonly #node: RunningNode;
   readonly #apis: Apis;
   readonly #gateway: MemberGateway;
@@ -62,6 +70,7 @@ export class NodeHandle implements RunningNode {
     stateMachine: StateMachine,
     apis: Apis,
     credentials: () => Pick<ConnectOptions, 'token' | 'tls'>,
+    probes: Probes | null = null,
   ) {
     this.#node = node;
     this.id = node.id;
@@ -70,28 +79,33 @@ export class NodeHandle implements RunningNode {
     this.stateMachine = stateMachine;
     this.apis = apis.addresses;
     this.#apis = apis;
+    this.httpAddress = probes?.address ?? '';
+    this.#probes = probes;
     // The ports also close if the member stops by itself.
-    void node.stopped.then(() => apis.stop());
+    void node.stopped.then(() => Promise.all([apis.stop(), probes?.close()]));
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(), credentials);
     this.#gateway = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
+    if (stateMachine instanceof DefinedMachine) {
+      Object.assign(this, callsOf(stateMachine.spec, this.#transport()));
+    }
   }
 
   // --- state
 
   /** Whether this member is the leader, as far as it knows. */
   get isLeader(): boolean {
-    return this.status().role === 'leader';
+    return this.#node.status(BRIEF).role === 'leader';
   }
 
   /** Id of the leader; 0 if this member knows none. */
   get leaderId(): MemberId {
-    return this.status().leader;
+    return this.#node.status(BRIEF).leader;
   }
 
   /** All members in the latest configuration that this member knows, including itself. */
   get peers(): readonly Member[] {
-    return this.status().configuration.members;
+    return this.#node.status(BRIEF).configuration.members;
   }
 
   get clusterSize(): number {
@@ -188,6 +202,28 @@ export class NodeHandle implements RunningNode {
     return throwUnlessOk(await this.#gateway.ask(request));
   }
 
+  #transport(): Transport {
+    return {
+      command: (command, options) => this.#call({ type: 'Command', command }, options),
+      query: (query, options) =>
+        this.#call({ type: 'Query', mode: options?.mode ?? 'linearizable', query }, options),
+    };
+  }
+
+  async #call(request: GatewayRequest, { timeout, signal }: CallOptions = {}): Promise<unknown> {
+    if (signal?.aborted) throw aborted('not applied');
+    const reply = this.#gateway.ask(request, timeout && timerDelay(timeout));
+    if (signal === undefined) return throwUnlessOk(await reply).value;
+
+    const outcome = request.type === 'Query' ? 'not applied' : 'unknown';
+    const answered = new Promise<ClientReply>((resolve, reject) => {
+      const onAbort = (): void => reject(aborted(outcome));
+      signal.addEventListener('abort', onAbort, { once: true });
+      void reply.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+    });
+    return throwUnlessOk(await answered).value;
+  }
+
   #desk(): TicketDesk {
     return {
       status: (within, address) =>
@@ -211,9 +247,9 @@ export class NodeHandle implements RunningNode {
   }
 
   /** The current state of this member: role, leader, log, members and problems. */
-  status(): ReturnType<RunningNode['status']> {
+  status(...options: Parameters<RunningNode['status']>): ReturnType<RunningNode['status']> {
     // Copied, because `problems` would otherwise be computed when it is read.
-    return { ...this.#node.status() };
+    return { ...this.#node.status(...options) };
   }
 
   request(...args: Parameters<RunningNode['request']>): ReturnType<RunningNode['request']> {
@@ -267,7 +303,12 @@ export class NodeHandle implements RunningNode {
   async stop(): Promise<void> {
     await this.#apis.stop();
     await this.#node.stop();
+    await this.#probes?.close();
   }
+}
+
+function aborted(outcome: SeedraftError['outcome']): SeedraftError {
+  return new SeedraftError('ABORTED', 'ABORTED: the call was aborted by its signal.', outcome);
 }
 
 function throwUnlessOk(reply: ClientReply): Extract<ClientReply, { type: 'Ok' }> {

@@ -7,10 +7,12 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
 import { KvMachine } from 'seedraft/kv';
-import { type FirstMember, stateLimits } from 'seedraft/node';
-import { snapshotFits } from 'seedraft/replica';
-import { type BackupFile, restoreDirectory } from 'seedraft/store/level';
+import { describeMachine, type FirstMember, mayContinue, stateLimits } from 'seedraft/node';
+import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
+import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
+import { writerOf } from '#machine';
 import { UsageError } from '../support/exit-codes.ts';
+import type { LoadedMachine } from './load-machine.ts';
 
 /** The suffix of a restored cluster; it is replaced if that cluster is restored again. */
 const SUFFIX = /-(restored|forced)-[0-9a-f]{8}$/;
@@ -30,14 +32,52 @@ export function forcedClusterId(clusterId: string): string {
   return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
 }
 
-/** Whether the backup's state exceeds what a process like this one can keep in memory. */
-export function needsDisk(backup: BackupFile): boolean {
+function* partsOf(backup: BackupFile): Generator<Uint8Array> {
+  for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
+}
+
+/** Name and version of the machine that wrote the backup, or null if it is not of defineMachine. */
+export function machineOfBackup(backup: BackupFile): ReturnType<typeof writerOf> {
+  const [head] = machineChunksIn(partsOf(backup));
+  return writerOf(head);
+}
+
+function fitsInMemory(backup: BackupFile, machine: StateMachine): boolean {
   const { maxStateBytes: bytes, maxHeapBytes: heapBytes } = stateLimits();
-  if (backup.chunks.size > bytes) return true;
-  function* parts(): Generator<Uint8Array> {
-    for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
+  return (
+    backup.chunks.size <= bytes && snapshotFits(partsOf(backup), machine, { bytes, heapBytes })
+  );
+}
+
+/** Whether the state exceeds the memory of a process like this one, and can be kept on disk. */
+export function needsDisk(backup: BackupFile, loaded: LoadedMachine | null = null): boolean {
+  if (machineOfBackup(backup) !== null) return false;
+  const machine: StateMachine = loaded?.create() ?? new KvMachine();
+  return machine.disk !== undefined && !fitsInMemory(backup, machine);
+}
+
+/** Throws UsageError unless the machine opens the backup. Null is the key-value store. */
+export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): void {
+  const machine = loaded?.create();
+  const [owner, own] = [machineOfBackup(backup), machine?.machineInfo ?? null];
+  if (!mayContinue(owner, own)) {
+    const remedy =
+      owner === null
+        ? 'Leave out --machine, or give its class'
+        : 'Give --machine FILE with its definition';
+    throw new UsageError(
+      `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+    );
   }
-  return !snapshotFits(parts(), new KvMachine(), { bytes, heapBytes });
+
+  try {
+    if (machine !== undefined && fitsInMemory(backup, machine)) {
+      machine.restore(machineChunksIn(partsOf(backup)));
+    }
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new UsageError(`${loaded!.file} cannot open the backup: ${reason}.`);
+  }
 }
 
 /**
@@ -68,4 +108,8 @@ export async function restoreMember(
   const identity = { clusterId, id, incarnation, name };
   const made = await restoreDirectory(directory, identity, configuration, backup, undefined, jump);
   if (made.outcome === 'refused') throw new UsageError(`${made.code}: ${made.sentence}.`);
+
+  const machine = machineOfBackup(backup);
+  const refusal = machine && writeMachineMark(directory, machine);
+  if (refusal) throw new UsageError(`${refusal.code}: ${refusal.sentence}.`);
 }

@@ -20,7 +20,7 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.pass, 'passed'],
   [
     EXIT.missing,
-    'negative result: key not found, value not as expected, no leader, or damaged backup',
+    'negative result: key not found, value not as expected, operation rejected, no leader, or damaged backup',
   ],
   [EXIT.safety, 'a safety rule or linearizability was violated'],
   [EXIT.liveness, 'a liveness rule was violated'],

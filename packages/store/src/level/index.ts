@@ -21,11 +21,20 @@ export { beginJoin, createDirectory } from './create.ts';
 export { DurableFiles } from './files.ts';
 /** @internal */
 export {
+  type MachineMark,
+  machineMarkFile,
+  readMachineMark,
+  writeMachineMark,
+} from './machine-mark.ts';
+/** @internal */
+export {
   type LevelOptions,
   latestConfiguration,
   type OpenDirectory,
   type Opening,
   openDirectory,
 } from './open.ts';
+/** @internal */
+export { refusalOf } from './refusal.ts';
 /** @internal */
 export { freeBytesOf, RESERVE_BYTES } from './volume.ts';

@@ -49,6 +49,8 @@ export interface ReportedMember {
   readonly clientAddress: string;
   /** The URL of its own page. Empty if unknown. */
   readonly page: string;
+  /** Name and version, if it runs a machine of `defineMachine`. */
+  readonly machine?: string;
 }
 
 /** One sample of this member's metrics. Rates are per second, since the previous sample. */

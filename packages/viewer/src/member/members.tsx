@@ -32,6 +32,7 @@ function Member(props: { readonly member: ReportedMember; readonly furthest: num
         </>
       )}
       <small class="addresses">
+        {member.machine !== undefined && <span>machine {member.machine}</span>}
         {clientAddress !== '' && <span>clients {clientAddress}</span>}
         {peerAddress !== '' && <span>members {peerAddress}</span>}
       </small>

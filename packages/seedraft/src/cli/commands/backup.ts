@@ -4,7 +4,9 @@
  */
 
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
+import { describeMachine } from 'seedraft/node';
 import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
+import { machineOfBackup } from '../../server/restore.ts';
 import { S3Failure } from '../../server/s3/failure.ts';
 import { isS3 } from '../../server/s3/location.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
@@ -186,7 +188,13 @@ async function check(file: string, flags: BackupFlags): Promise<number> {
   const checked = isS3(file) ? await checkInS3(file, flags) : readBackup(file);
 
   if (checked.outcome === 'ok') {
-    out(json ? JSON.stringify(backupJson(checked)) : backupText(checked));
+    // The bytes of an object in a bucket are not kept.
+    const machine = 'readChunk' in checked ? machineOfBackup(checked as BackupFile) : null;
+    out(
+      json
+        ? JSON.stringify({ ...backupJson(checked), ...(machine && { machine }) })
+        : backupText(checked, machine),
+    );
     return EXIT.pass;
   }
 
@@ -202,7 +210,7 @@ function backupJson({ file, fileBytes, about, chunks }: VerifiedBackup) {
   return { file, whole: true, bytes: fileBytes, stateBytes: chunks.size, ...about, takenAt: taken };
 }
 
-function backupText(backup: VerifiedBackup): string {
+function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOfBackup>): string {
   const { file, fileBytes, about, chunks } = backup;
   const table = facts([
     ['file', `${file}, ${fileBytes} bytes, verified`],
@@ -210,6 +218,9 @@ function backupText(backup: VerifiedBackup): string {
     ['cluster', `${about.clusterId}, version ${about.version}`],
     ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
+    ...(machine === null
+      ? []
+      : [['of', `${describeMachine(machine)}, version ${machine.version}`] as const]),
     ['members', describeMembers(about.configuration)],
   ]);
   return `${table}\n\nTo restore it: ${commandLine('restore', '--help')}`;

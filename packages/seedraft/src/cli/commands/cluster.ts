@@ -1,14 +1,14 @@
 /** `seedraft cluster up`: starts a local cluster of processes, for first steps and manual tests. */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Option } from 'commander';
 import pc from 'picocolors';
-import { PROTOCOLS } from 'seedraft/api/protocols';
 import { quorumSize } from 'seedraft/core';
 import { parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
+import type { LoadedMachine } from '../../server/load-machine.ts';
 import {
   CLUSTER_FILE,
   isAlive,
@@ -26,7 +26,8 @@ import {
   writeSavedCluster,
 } from '../../server/local-cluster/saved-cluster.ts';
 import { probePort } from '../../server/local-cluster/taken-ports.ts';
-import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
+import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
+import { API_NAMES, unfitApi } from '../../server/serve/api-names.ts';
 import { type ApiSetting, parseApi } from '../../server/serve/setting-kinds.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
@@ -37,9 +38,10 @@ import { STOP_SIGNALS } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import { describeJump } from '../shared/jump-flag.ts';
 import { type HeldBackup, holdBackup } from '../shared/local-backup.ts';
+import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
 
-interface UpFlags extends S3Flags {
+interface UpFlags extends S3Flags, MachineFlag {
   readonly members?: string;
   readonly data?: string;
   readonly directory?: string;
@@ -57,6 +59,8 @@ interface UpFlags extends S3Flags {
 
 const DEFAULT_MEMBERS = 3;
 const MAX_MEMBERS = 15;
+/** Not imported from the loader of configs, which would load the simulator. */
+const CONFIG_FILE = 'seedraft.config.ts';
 const COLOURS = [pc.cyan, pc.magenta, pc.yellow, pc.green, pc.blue, pc.red] as const;
 
 export function addCluster(program: CliCommand): void {
@@ -69,13 +73,17 @@ export function addCluster(program: CliCommand): void {
         `Other commands in this directory find the cluster through ${CLUSTER_FILE}.`,
     )
     .option('-n, --members <n>', 'number of members (default: 3, or the number stored in --data)')
+    .option(
+      '--machine <file>',
+      'your state machine, or a config with it (default: the key-value store)',
+    )
     .option('--data <dir>', 'keep the data in this directory (default: deleted on exit)')
     .option('--directory <dir>', `where to write ${CLUSTER_FILE} (default: the working directory)`)
     .option('--port <port>', 'first port; each member uses three (default: free ports)')
     .addOption(
       new Option(
         '--api <protocol=port>',
-        'also serve another client protocol, such as redis; members use consecutive ports',
+        'also serve another client protocol, such as redis, or http for --machine; members use consecutive ports',
       ).argParser((text: string, before: readonly string[] = []) => [
         ...before,
         ...text.split(','),
@@ -99,6 +107,7 @@ export function addCluster(program: CliCommand): void {
     .option('--log-level <level>', 'debug, info, warn, error or silent', 'info')
     .examples(
       ['cluster up', 'three members on free ports, with temporary data'],
+      ['cluster up --machine seats.ts', 'the same with your state machine'],
       ['cluster up -n 5 --data ./cluster', 'five members whose data survives a restart'],
       ['cluster up --api raftnode=9001', "also raftnode's protocol, at 9001, 9002 and 9003"],
       ['cluster up --restore monday.backup', 'three members with the state of a backup'],
@@ -113,20 +122,31 @@ async function up(flags: UpFlags): Promise<number> {
   if (flags.latest && flags.restore === undefined) {
     throw new UsageError('--latest requires --restore s3://BUCKET/PREFIX/.');
   }
+  const machine = await givenMachine(flags);
+  const protocols = (flags.api ?? []).map((written) => apiSetting(written).protocol);
+  const unfit = unfitApi(protocols, machine !== null);
+  if (unfit !== null) throw new UsageError(`--api: ${unfit}.`);
+
   const held = flags.restore === undefined ? null : await holdBackup(flags.restore, flags);
   try {
-    return await start(flags, directory, held);
+    if (held !== null) assertOpens(held.backup, machine);
+    return await start(flags, directory, machine, held);
   } finally {
     held?.release();
   }
 }
 
-async function start(flags: UpFlags, directory: string, held: HeldBackup | null): Promise<number> {
+async function start(
+  flags: UpFlags,
+  directory: string,
+  machine: LoadedMachine | null,
+  held: HeldBackup | null,
+): Promise<number> {
   const backup = held?.backup ?? null;
   const folder = dataFolder(flags.data);
   const kept = await clusterSettings(flags, folder, backup);
   const apis = (flags.api ?? []).map(apiSetting);
-  const isLarge = backup !== null && flags.state === undefined && needsDisk(backup);
+  const isLarge = backup !== null && flags.state === undefined && needsDisk(backup, machine);
   if (isLarge)
     note('The state is too large for memory: using --state disk. Give it at each start.');
 
@@ -165,7 +185,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
     }
 
     phase = 'up';
-    out(startupBanner(cluster, flags.data === undefined ? null : folder, directory));
+    out(startupBanner(cluster, flags.data === undefined ? null : folder, directory, machine));
     await stopped;
     note('stopping all members (press Ctrl-C again to force)');
     return EXIT.pass;
@@ -181,6 +201,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
 function serveFlags(flags: UpFlags): string[] {
   const { backup, backupEvery, backupKeep, s3Endpoint } = flags;
   const valued = {
+    '--machine': flags.machine && path.resolve(flags.machine),
     '--log-level': flags.logLevel,
     '--api-origin': flags.apiOrigin,
     '--state': flags.state,
@@ -283,7 +304,12 @@ function dataFolder(data: string | undefined): string {
   return path.resolve(data);
 }
 
-function startupBanner(cluster: LocalCluster, kept: string | null, directory: string): string {
+function startupBanner(
+  cluster: LocalCluster,
+  kept: string | null,
+  directory: string,
+  machine: LoadedMachine | null,
+): string {
   const apisOf = (member: LocalMember) =>
     Object.entries(cluster.describe(member).apis ?? {})
       .map(([name, at]) => `  ${name} ${at}`)
@@ -302,8 +328,11 @@ function startupBanner(cluster: LocalCluster, kept: string | null, directory: st
     pc.bold(`A cluster of ${cluster.members.length} runs. Ctrl-C stops it. ${data}`),
     ...rows,
     `In another terminal, in ${directory === process.cwd() ? 'this directory' : directory}:`,
-    `  ${commandLine('kv', 'put', 'greeting', 'hello')}`,
+    `  ${machine === null ? commandLine('kv', 'put', 'greeting', 'hello') : commandLine('call')}`,
     `  ${commandLine('status')}`,
+    ...(machine === null && existsSync(CONFIG_FILE)
+      ? [`It runs the key-value store. For your machine, add --machine ${CONFIG_FILE}`]
+      : []),
     '',
   ].join('\n');
 }
@@ -387,7 +416,7 @@ function untilInterrupted(): Promise<void> {
 function apiSetting(written: string): ApiSetting {
   const request = parseApi(written);
   if (request !== null) return request;
-  const known = Object.keys(PROTOCOLS).join(', ');
+  const known = API_NAMES.join(', ');
   throw new UsageError(`--api ${written}: write protocol=port; the protocols are ${known}.`);
 }
 

@@ -6,6 +6,8 @@ import { existsSync } from 'node:fs';
 import type { Client } from 'seedraft/client';
 import type { Entry } from 'seedraft/core';
 import { describeCommand } from 'seedraft/replica';
+import { readMachineMark } from 'seedraft/store/level';
+import { inputOf, isRequest, toJson } from '#machine';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { table } from '../../testbed/reporters/table.ts';
@@ -49,13 +51,15 @@ async function printEntries(source: string, flags: EntryFlags): Promise<number> 
   const isJson = flags.json === true;
 
   if (!existsSync(source) && /^(\[[^\]]+\]|[^:\s/]+):\d{1,5}$/.test(source)) {
-    return await withClient({ ...flags, endpoints: source, json: false }, async (client) => ({
-      text: formatEntries(await fetchFromMember(client, source, { from, to }), isJson),
-      json: null,
-    }));
+    return await withClient({ ...flags, endpoints: source, json: false }, async (client) => {
+      const { lastIndex, machine } = await client.status({ address: source });
+      const entries = await fetchFromMember(client, source, { from, to: Math.min(to, lastIndex) });
+      return { text: formatEntries(entries, isJson, machine !== undefined), json: null };
+    });
   }
 
-  const text = formatEntries(readFromDirectory(source, { from, to }), isJson);
+  const entries = readFromDirectory(source, { from, to });
+  const text = formatEntries(entries, isJson, readMachineMark(source) !== null);
   if (text !== '') out(text);
   return EXIT.pass;
 }
@@ -66,12 +70,10 @@ function readFromDirectory(directory: string, { from, to }: Range): readonly Ent
   return member.core.entries.filter(({ index }) => index >= from && index <= to);
 }
 
-/** Fetches entries page by page. Entries appended after the first request are ignored. */
+/** Fetches entries page by page. */
 async function fetchFromMember(client: Client, address: string, range: Range): Promise<Entry[]> {
-  const { lastIndex } = await client.status({ address });
-  const to = Math.min(range.to, lastIndex);
   const all: Entry[] = [];
-  for (let { from } = range; from <= to; ) {
+  for (let { from, to } = range; from <= to; ) {
     const page = await client.entries({ from, to }, { address });
     if (page.length === 0) break;
     all.push(...page);
@@ -80,16 +82,16 @@ async function fetchFromMember(client: Client, address: string, range: Range): P
   return all;
 }
 
-function formatEntries(entries: readonly Entry[], isJson: boolean): string {
-  if (isJson) return entries.map((entry) => jsonText(entryJson(entry))).join('\n');
+function formatEntries(entries: readonly Entry[], isJson: boolean, isDefined: boolean): string {
+  if (isJson) return entries.map((entry) => jsonText(entryJson(entry, isDefined))).join('\n');
   const rows = entries.map((entry) => {
-    const { index, term, kind, bytes, session, what } = entryJson(entry);
+    const { index, term, kind, bytes, session, what } = entryJson(entry, isDefined);
     return [`${index}`, `${term}`, kind, `${bytes}`, session, shortened(what)];
   });
   return table(['index', 'term', 'kind', 'bytes', 'session', 'what'], rows);
 }
 
-function entryJson(entry: Entry) {
+function entryJson(entry: Entry, isDefined: boolean) {
   const { index, term, data, configuration } = entry;
   const command = describeCommand(entry);
   const session =
@@ -102,8 +104,19 @@ function entryJson(entry: Entry) {
     bytes: data.length,
     time: command?.time ?? null,
     session,
-    what,
+    what: isDefined ? withInputs(what) : what,
   };
+}
+
+/** Decodes the inputs in a command or a batch for a machine of `defineMachine`. */
+function withInputs(body: unknown): unknown {
+  if (!isRequest(body)) return Array.isArray(body) ? body.map(withInputs) : body;
+  try {
+    return body.length === 1 ? body : [body[0], toJson(inputOf(body))];
+  } catch {
+    // A client may send any bytes.
+    return body;
+  }
 }
 
 const MAX_BODY_LENGTH = 100;

@@ -3,7 +3,8 @@
  * anything.
  */
 
-import { latestConfiguration } from 'seedraft/store/level';
+import { describeMachine } from 'seedraft/node';
+import { latestConfiguration, readMachineMark } from 'seedraft/store/level';
 import { EXIT } from '../../support/exit-codes.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import { facts } from '../../testbed/reporters/table.ts';
@@ -37,10 +38,12 @@ export function addDebug(program: CliCommand): void {
 
 function persisted(directory: string, json: boolean): number {
   const inspection = openDirectory(directory);
+  const machine = readMachineMark(directory);
+  const owner: Facts = machine === null ? [] : [['belongs to', describeMachine(machine)]];
   out(
     json
-      ? JSON.stringify(directoryJson(inspection))
-      : facts([...identityFacts(inspection), ...logFacts(inspection)]),
+      ? JSON.stringify({ ...directoryJson(inspection), machine })
+      : facts([...identityFacts(inspection), ...owner, ...logFacts(inspection)]),
   );
   return EXIT.pass;
 }

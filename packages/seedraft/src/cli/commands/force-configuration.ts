@@ -4,7 +4,12 @@
  */
 import { createInterface } from 'node:readline/promises';
 import { describeRanges } from 'seedraft/store';
-import { type Forceable, type Forced, forceConfiguration } from 'seedraft/store/level';
+import {
+  type Forceable,
+  type Forced,
+  forceConfiguration,
+  readMachineMark,
+} from 'seedraft/store/level';
 import { forcedClusterId } from '../../server/restore.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
@@ -12,6 +17,7 @@ import type { CliCommand } from '../command.ts';
 import { note, out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
+import { machineWords } from '../shared/machine-flag.ts';
 import { assertValidAddresses, type MemberAddresses } from '../shared/member-addresses.ts';
 
 interface ForceFlags extends MemberAddresses, JumpFlag {
@@ -89,7 +95,8 @@ function printResult(
   // An address is empty if the record that held it is damaged.
   const at = (address: string): string => address || 'HOST:PORT';
   const listen = ['--peer-listen', at(peerAddress), '--client-listen', at(clientAddress)];
-  const kind = state === 'disk' ? ['--state', 'disk'] : [];
+  const kind = machineWords(null, readMachineMark(directory) !== null);
+  if (state === 'disk') kind.push('--state', 'disk');
   const jump = parseJump(flags);
   const start = commandLine('serve', '--data', shownPath(directory), ...kind, ...listen);
   const join = commandLine('serve', '--join', at(clientAddress), '--data', 'NEW_DIR', ...kind);

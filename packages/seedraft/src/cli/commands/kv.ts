@@ -9,7 +9,8 @@ import { wholeNumber } from '../../support/whole-number.ts';
 import type { CliCommand } from '../command.ts';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { jsonText, note, out, outputClosed } from '../output.ts';
-import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+import { addConnectOptions, type ConnectFlags } from '../shared/connect.ts';
+import { withKeyValueClient } from '../shared/key-value.ts';
 import { parseTime } from '../shared/time.ts';
 
 interface KvFlags extends ConnectFlags {
@@ -53,17 +54,17 @@ export function addKv(program: CliCommand): void {
       ['kv get greeting', 'prints only the value'],
       ['kv get greeting --json', 'with its revision'],
     )
-    .runs((key: string, flags: KvFlags) => withClient(flags, get(key, flags)));
+    .runs((key: string, flags: KvFlags) => withKeyValueClient(flags, get(key, flags)));
   withWriteOptions(command('put', 'store a value'))
     .argument('<key>')
     .argument('<value>')
     .option('--if-absent', 'only if there is no such key')
     .runs((key: string, value: string, flags: KvFlags) =>
-      withClient(flags, put(key, value, flags)),
+      withKeyValueClient(flags, put(key, value, flags)),
     );
   command('delete', 'delete a key')
     .argument('<key>')
-    .runs((key: string, flags: KvFlags) => withClient(flags, remove(key, flags)));
+    .runs((key: string, flags: KvFlags) => withKeyValueClient(flags, remove(key, flags)));
   withWriteOptions(command('cas', 'store a value only if the key is as expected'))
     .argument('<key>')
     .argument('<value>')
@@ -71,7 +72,7 @@ export function addKv(program: CliCommand): void {
     .option('--revision <n>', 'expected revision')
     .option('--absent', 'expect that the key does not exist')
     .runs((key: string, value: string, flags: KvFlags) =>
-      withClient(flags, cas(key, value, flags)),
+      withKeyValueClient(flags, cas(key, value, flags)),
     );
   command('incr', 'add to an integer and print the result; an absent key counts as 0')
     .addArgument(new Argument('<key>'))
@@ -81,13 +82,13 @@ export function addKv(program: CliCommand): void {
       ['kv incr stock -- -5', 'subtracts 5; -- ends the options'],
     )
     .runs((key: string, by: string, flags: KvFlags) =>
-      withClient(flags, increment(key, by, flags)),
+      withKeyValueClient(flags, increment(key, by, flags)),
     );
   command('expire', 'expire a key after this much cluster time; `never` removes the expiry')
     .argument('<key>')
     .argument('<time>')
     .runs((key: string, time: string, flags: KvFlags) =>
-      withClient(flags, expire(key, time, flags)),
+      withKeyValueClient(flags, expire(key, time, flags)),
     );
   withReadOptions(command('scan', 'print the keys that begin with a prefix'))
     .addArgument(new Argument('[prefix]').default(''))
@@ -97,13 +98,13 @@ export function addKv(program: CliCommand): void {
       ['kv scan session: --limit 1000000', 'up to a million, page by page'],
       ['kv scan session: --after session:17', 'the next thousand'],
     )
-    .runs((prefix: string, flags: KvFlags) => withClient(flags, scan(prefix, flags)));
+    .runs((prefix: string, flags: KvFlags) => withKeyValueClient(flags, scan(prefix, flags)));
   command('watch', 'print the keys that begin with a prefix, then each change, until Ctrl-C')
     .addArgument(new Argument('[prefix]').default(''))
-    .runs((prefix: string, flags: KvFlags) => withClient(flags, watch(prefix, flags)));
+    .runs((prefix: string, flags: KvFlags) => withKeyValueClient(flags, watch(prefix, flags)));
 }
 
-type Action = Parameters<typeof withClient>[1];
+type Action = Parameters<typeof withKeyValueClient>[1];
 
 function get(key: string, flags: KvFlags): Action {
   const mode = consistency(flags);

@@ -11,12 +11,8 @@ import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
 import { note, out, outputClosed } from '../output.ts';
-import {
-  addConnectOptions,
-  type ConnectFlags,
-  DEFAULT_TIMEOUT,
-  withClient,
-} from '../shared/connect.ts';
+import { addConnectOptions, type ConnectFlags, DEFAULT_TIMEOUT } from '../shared/connect.ts';
+import { withKeyValueClient } from '../shared/key-value.ts';
 import { parseTime, parseTimeOrZero } from '../shared/time.ts';
 
 interface LockFlags extends Omit<ConnectFlags, 'timeout'> {
@@ -125,7 +121,7 @@ function hold(
   };
   // The one attempt of --timeout 0 still needs time for its answer.
   const timeout = limit === 0 ? DEFAULT_TIMEOUT : (flags.timeout ?? DEFAULT_TIMEOUT);
-  return withClient({ ...flags, timeout }, action, deadline);
+  return withKeyValueClient({ ...flags, timeout }, action, deadline);
 }
 
 /** Acquires the lock. Returns null if interrupted, or if another holder keeps it (and says so). */
@@ -201,5 +197,5 @@ function showElected(name: string, flags: ElectFlags): Promise<number> {
       }
       return { text: '', json: null };
     });
-  return withClient({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
+  return withKeyValueClient({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
 }

@@ -5,7 +5,14 @@
 
 import { type FirstMember, parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
-import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
+import type { LoadedMachine } from '../../server/load-machine.ts';
+import {
+  assertOpens,
+  machineOfBackup,
+  needsDisk,
+  restoredClusterId,
+  restoreMember,
+} from '../../server/restore.ts';
 import { parseFirstMember } from '../../server/serve/setting-kinds.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
@@ -13,10 +20,11 @@ import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
 import { holdBackup } from '../shared/local-backup.ts';
+import { givenMachine, type MachineFlag, machineWords } from '../shared/machine-flag.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
 
-interface RestoreFlags extends S3Flags, JumpFlag {
+interface RestoreFlags extends S3Flags, JumpFlag, MachineFlag {
   readonly data: string;
   readonly members: readonly string[];
   readonly id?: string;
@@ -49,6 +57,10 @@ export function addRestore(program: CliCommand): void {
       '--cluster <text>',
       'the name of the new cluster (default: derived from the file and --members)',
     )
+    .option(
+      '--machine <file>',
+      'your state machine, as for serve; it must be able to open the backup',
+    )
     .use(addJumpOption)
     .option('--json', 'print one JSON object on stdout')
     .examples(
@@ -73,9 +85,11 @@ async function restore(file: string, flags: RestoreFlags): Promise<number> {
   const members = firstMembers(flags.members);
   const member = ownMember(members, flags.id);
   const jump = parseJump(flags);
+  const machine = await givenMachine(flags);
   const { backup, release } = await holdBackup(file, flags);
   try {
-    return await restoreFrom(backup, members, member, jump, flags);
+    if (machine !== null) assertOpens(backup, machine);
+    return await restoreFrom(backup, machine, members, member, jump, flags);
   } finally {
     release();
   }
@@ -83,6 +97,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<number> {
 
 async function restoreFrom(
   backup: BackupFile,
+  machine: LoadedMachine | null,
   members: readonly FirstMember[],
   member: FirstMember,
   jump: number,
@@ -97,8 +112,11 @@ async function restoreFrom(
 
   await restoreMember(backup, flags.data, clusterId, member.id, members, jump);
   const { index, term, stateDigest } = backup.about;
-  const isLarge = needsDisk(backup);
-  const start = startLine(flags.data, member, members, isLarge);
+  const isLarge = needsDisk(backup, machine);
+  const start = startLine(flags.data, member, members, [
+    ...machineWords(machine, machineOfBackup(backup) !== null),
+    ...(isLarge ? ['--state', 'disk'] : []),
+  ]);
 
   if (flags.json) {
     const identity = { clusterId, id: member.id, name: member.name };
@@ -153,9 +171,8 @@ function startLine(
   data: string,
   own: FirstMember,
   members: readonly FirstMember[],
-  isOnDisk: boolean,
+  state: readonly string[],
 ): string {
-  const state = isOnDisk ? ['--state', 'disk'] : [];
   const listen = ['--peer-listen', own.peerAddress, '--client-listen', own.clientAddress];
   return commandLine(
     'serve',

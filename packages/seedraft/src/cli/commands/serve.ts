@@ -1,10 +1,11 @@
 /**
- * `seedraft serve`: runs one member of a cluster with the built-in key-value store until it is
- * stopped.
+ * `seedraft serve`: runs one member of a cluster until it is stopped, with the built-in key-value
+ * store or a user's machine.
  */
 import { Option } from 'commander';
 import { KvMachine } from 'seedraft/kv';
 import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
+import type { StateMachine } from 'seedraft/replica';
 import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
 import type { Apis } from '../../server/serve/apis.ts';
 import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
@@ -12,8 +13,9 @@ import {
   startWithConvertedCluster,
   withConvertedPaths,
 } from '../../server/serve/converted-settings.ts';
+import { eventWriter } from '../../server/serve/event-log.ts';
 import { type HttpListener, openHttpListener } from '../../server/serve/http.ts';
-import { createLogger, eventWriter, type Logger } from '../../server/serve/log.ts';
+import { createLogger, type Logger } from '../../server/serve/log.ts';
 import { MonitoredMember } from '../../server/serve/monitored-member.ts';
 import { apiPorts, nodeOptions } from '../../server/serve/node-options.ts';
 import { reloadOnSignal } from '../../server/serve/reload.ts';
@@ -82,6 +84,7 @@ export function addServe(program: CliCommand): void {
         'serve --data d1 --backup s3://backups/seedraft/ --backup-every 6h --backup-keep 28',
         'with a week of backups; use the same flags on every member',
       ],
+      ['serve --data d1 --machine seats.ts --api http=8080', 'your machine, also over HTTP'],
       ['serve --config member.yaml', 'settings from a file'],
     )
     .runs(async (_flags: unknown, command: CliCommand) => {
@@ -106,13 +109,14 @@ async function serve(command: CliCommand): Promise<number> {
   const { given, converted } = merged;
   const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
   const settings = withConvertedPaths(merged, (message) => logger.warn(message));
-  const options = nodeOptions(settings, given, () => new KvMachine());
+  const machine = await machineOf(settings);
+  const options = nodeOptions(settings, given, machine);
   const credentials = new Credentials(options.security);
   reloadOnSignal(settings, credentials, logger);
 
   const schedule = await scheduleOf(settings, given, logger);
   const watched = new MonitoredMember(credentials, () => schedule?.metrics ?? null);
-  const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
+  const serving: Serving = { settings, converted, machine, credentials, logger, schedule, watched };
 
   const http = await httpListener(serving);
   if (http === 'failed') return EXIT.usage;
@@ -124,7 +128,13 @@ async function serve(command: CliCommand): Promise<number> {
   }
 }
 
-// The next two functions import on demand, which saves a third of the startup time.
+// The next three functions import on demand, which saves a third of the startup time.
+
+async function machineOf({ machine }: ServeSettings): Promise<() => StateMachine> {
+  if (machine === '') return () => new KvMachine();
+  const { loadMachine } = await import('../../server/load-machine.ts');
+  return (await loadMachine(machine)).create;
+}
 
 async function scheduleOf(
   settings: ServeSettings,
@@ -138,12 +148,13 @@ async function scheduleOf(
 
 async function apisOf(
   node: RunningNode,
+  machine: StateMachine,
   { settings, credentials, logger }: Serving,
 ): Promise<Apis | 'failed'> {
   if (settings.api.length === 0) return { addresses: {}, stop: () => Promise.resolve() };
   const { openApis } = await import('../../server/serve/apis.ts');
   try {
-    const ports = apiPorts(settings, credentials);
+    const ports = { ...apiPorts(settings, credentials), machine };
     const apis = await openApis(node, ports, (message) => logger.warn(message));
     for (const [protocol, address] of Object.entries(apis.addresses)) {
       logger.info({ protocol, address }, `serves ${protocol} at ${address}`);
@@ -164,8 +175,13 @@ async function startAndRun(
 ): Promise<number> {
   const { credentials, logger, schedule, watched } = serving;
   const write = eventWriter(logger);
+  let machine: StateMachine | undefined;
   const running: NodeOptions = {
     ...options,
+    machine: () => {
+      machine = serving.machine();
+      return machine;
+    },
     advertise: { ...options.advertise, ...(http !== null && { http: http.address }) },
     credentials,
     signal,
@@ -188,7 +204,7 @@ async function startAndRun(
     return started.code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
   }
 
-  const code = await run(started.node, serving, http, requested);
+  const code = await run(started.node, machine!, serving, http, requested);
   if (code !== 'damaged') return code;
   logger.warn('restarting without the damaged state; the other members will replace it');
   return startAndRun(options, serving, http, { signal, requested });
@@ -198,6 +214,7 @@ async function startAndRun(
 interface Serving {
   readonly settings: ServeSettings;
   readonly converted: MergedSettings['converted'];
+  readonly machine: () => StateMachine;
   readonly credentials: Credentials;
   readonly logger: Logger;
   readonly schedule: BackupSchedule | null;
@@ -206,12 +223,13 @@ interface Serving {
 
 async function run(
   node: RunningNode,
+  machine: StateMachine,
   serving: Serving,
   http: HttpListener | null,
   interrupted: Promise<'interrupted'>,
 ): Promise<number | 'damaged'> {
   const { schedule, watched } = serving;
-  const apis = await apisOf(node, serving);
+  const apis = await apisOf(node, machine, serving);
   if (apis === 'failed') {
     await node.stop();
     return EXIT.usage;
@@ -232,7 +250,7 @@ async function run(
       return EXIT.pass;
     }
 
-    const isAlone = node.status().configuration.members.length === 1;
+    const isAlone = node.status({ digest: false }).configuration.members.length === 1;
     if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
     if (first.code === 'STATE_TOO_LARGE') return EXIT.usage;
     return first.code === 'STOPPED' ? EXIT.pass : EXIT.internal;

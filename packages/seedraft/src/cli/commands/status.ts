@@ -12,6 +12,7 @@ import {
   type ClusterView,
   combineAnswers,
   levelLine,
+  machineLine,
   nameOf,
   title,
 } from '../../server/cluster-view.ts';
@@ -52,11 +53,10 @@ async function status(client: Client, flags: ConnectFlags) {
   );
 
   const seen = combineAnswers(answers);
-  const level = levelLine(seen);
   const lines = [
     title(seen),
     table(HEAD, seen.rows.map(row(seen))),
-    ...(level === null ? [] : [level]),
+    ...[machineLine(seen), levelLine(seen)].filter((line) => line !== null),
     ...advice(seen, startLine),
   ];
   return {

@@ -26,7 +26,8 @@ import {
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { leaderAsker } from '../serve/ask-leader.ts';
 import type { BackupSchedule } from '../serve/backup-schedule.ts';
-import { createLogger, eventWriter } from '../serve/log.ts';
+import { eventWriter } from '../serve/event-log.ts';
+import { createLogger } from '../serve/log.ts';
 import { schedulesOfEnvironment } from '../serve/open-schedule.ts';
 import { type ServeSettings, settingsOfEnvironment } from '../serve/settings.ts';
 import { listenForStop } from '../serve/stop-request.ts';

@@ -2,7 +2,7 @@
  * Opens the ports for other protocols of a member, for `serve` and for `createNode`. They share one
  * session.
  */
-import { MemberGateway, type OpenedApi, openApi } from 'seedraft/api';
+import { MemberGateway, type OpenedApi, openApi, openMachineApi } from 'seedraft/api';
 import {
   type Credentials,
   type ListenRefusal,
@@ -10,6 +10,7 @@ import {
   parseAddress,
   type RunningNode,
 } from 'seedraft/node';
+import type { StateMachine } from 'seedraft/replica';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
 import type { ApiSetting } from './setting-kinds.ts';
@@ -28,6 +29,8 @@ export interface ApiPorts {
   readonly origins: readonly string[];
   /** Enables the routes that disconnect and reconnect the member. */
   readonly hasTesting: boolean;
+  /** The machine that the protocol `http` serves. */
+  readonly machine?: StateMachine;
 }
 
 export interface Apis {
@@ -53,7 +56,7 @@ export async function openApis(
   ports: ApiPorts,
   warn: (message: string) => void = () => {},
 ): Promise<Apis> {
-  const opened: OpenedApi[] = [];
+  const opened: Pick<OpenedApi, 'stop'>[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(opened.splice(0).map((api) => api.stop()));
   };
@@ -70,17 +73,23 @@ export async function openApis(
     const advertiseHost = ANY_HOST.has(listen.host)
       ? (parseAddress(node.peerAddress)?.host ?? listen.host)
       : listen.host;
+    const port = {
+      listen,
+      gate: connectionGate(credentials.clientTls ? tlsGate(protocol, ports, warn) : undefined),
+      access: (token: string) => credentials.roleOf(token),
+      origins,
+    };
     try {
-      const api = await openApi({
-        protocol,
-        listen,
-        gateway,
-        gate: connectionGate(credentials.clientTls ? tlsGate(protocol, ports, warn) : undefined),
-        access: (token) => credentials.roleOf(token),
-        advertiseHost,
-        origins,
-        ...(hasTesting && { testing: testingControls(() => node) }),
-      });
+      const api =
+        protocol === 'http'
+          ? await openMachineApi(ports.machine!, gateway, port)
+          : await openApi({
+              ...port,
+              protocol,
+              gateway,
+              advertiseHost,
+              ...(hasTesting && { testing: testingControls(() => node) }),
+            });
       opened.push(api);
       addresses[protocol] = api.address;
     } catch (error) {

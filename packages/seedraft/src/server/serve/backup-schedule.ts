@@ -292,7 +292,7 @@ export class BackupSchedule {
 }
 
 function ownLineage(node: RunningNode): readonly string[] {
-  const { configuration, incarnation } = node.status();
+  const { configuration, incarnation } = node.status({ digest: false });
   return lineageOf(configuration, incarnation);
 }
 

@@ -12,6 +12,7 @@ import {
   type ClusterView,
   combineAnswers,
   type MemberRow,
+  machineLabel,
   nameOf,
   title,
 } from '../cluster-view.ts';
@@ -42,7 +43,7 @@ export class ClusterReporter {
       this.#cached = { at: now, view: this.#askMembers() };
     }
     const view = await this.#cached.view;
-    const { name, clusterId, version, uptime } = this.#node.status();
+    const { name, clusterId, version, uptime } = this.#node.status({ digest: false });
     // The list of members says who does not answer, so these lines only say why.
     const lines = advice(
       view,
@@ -60,7 +61,7 @@ export class ClusterReporter {
   }
 
   async #askMembers(): Promise<ClusterView> {
-    const own = this.#node.status();
+    const own = this.#node.status({ digest: false });
     const others = own.configuration.members
       .filter(({ id, clientAddress }) => id !== own.id && clientAddress !== '')
       .map(({ clientAddress }) => clientAddress);
@@ -110,6 +111,7 @@ export class ClusterReporter {
       peerAddress: member?.peerAddress ?? '',
       clientAddress: row.address,
       page: pageOf(row),
+      ...(status?.machine && { machine: machineLabel(status.machine) }),
     };
   }
 }

@@ -24,7 +24,11 @@ export async function openHttpListener(
   address: Address,
   member: MonitoredMember,
 ): Promise<HttpListener> {
-  const thread = new Worker(new URL('./http-thread.js', import.meta.url), { workerData: address });
+  const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
+    workerData: address,
+    // Some flags of a user's program, such as --input-type, would keep the thread from starting.
+    execArgv: [],
+  });
   const post = (message: ToThread): void => thread.postMessage(message);
   let onClosed = (): void => {};
   const port = await new Promise<number>((resolve, reject) => {
@@ -79,12 +83,13 @@ async function answer(path: string, member: MonitoredMember): Promise<Answer> {
       const metrics = node === null ? null : await node.metrics();
       // Loaded here because it needs prom-client, which members without monitoring do not.
       const { metricsText } = await import('./metrics.ts');
-      const body = await metricsText(metrics, backups, node?.status());
+      const body = await metricsText(metrics, backups, node?.status({ digest: false }));
       return { status: 200, type: 'text/plain; version=0.0.4', body };
     }
     case '/readyz': {
       const why = node === null ? starting : whyNotReady(node);
-      const problems = node?.status().problems?.map((problem) => problem.sentence) ?? [];
+      const problems =
+        node?.status({ digest: false }).problems?.map((problem) => problem.sentence) ?? [];
       const lines = new Set([why ?? 'ready', ...problems]);
       return text(why === null ? 200 : 503, [...lines].join('\n'));
     }
@@ -121,7 +126,9 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
  * committed entries that are not applied yet, it would refuse them or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
-  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status();
+  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status({
+    digest: false,
+  });
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
   if (leader === 0) return 'no leader is known';

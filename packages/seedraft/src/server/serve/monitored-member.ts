@@ -7,8 +7,8 @@ import type { ClusterReport, ReportedEvent } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { ClusterReporter } from './cluster-report.ts';
+import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './event-log.ts';
 import { History } from './history.ts';
-import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './log.ts';
 
 const MAX_EVENTS = 12;
 

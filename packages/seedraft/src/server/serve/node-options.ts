@@ -22,6 +22,7 @@ import type { StateMachine } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readInput } from '../../support/read-input.ts';
 import { readText } from '../../support/read-text.ts';
+import { unfitApi } from './api-names.ts';
 import type { ApiPorts } from './apis.ts';
 import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
 import type { ServeSettings, SettingName } from './settings.ts';
@@ -37,6 +38,10 @@ export function nodeOptions(
   given: Given,
   machine: () => StateMachine,
 ): Omit<NodeOptions, 'log'> {
+  const protocols = settings.api.map((one) => parseApi(one)!.protocol);
+  const unfit = unfitApi(protocols, settings.machine !== '');
+  if (unfit !== null) throw new UsageError(`--api: ${unfit}.`);
+
   const security = securityOf(settings);
   if (!settings.insecure) refuseOpen(settings, security);
   if (settings['api-tls-only'] && settings.api.length > 0 && security.clients.tls === undefined) {

@@ -1,10 +1,10 @@
 /** The kinds of values that settings can have, each with its parser. */
-import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { MICROS, microsOf } from 'seedraft/codec';
 import { type Address, parseAddress } from 'seedraft/node/address';
 import { ENCRYPTION_FORM, parseEncryption } from '../s3/encryption.ts';
 import { readLocation } from '../s3/location.ts';
 import { validateEndpoint } from '../s3/sdk.ts';
+import { API_NAMES, type ApiName, isApiName } from './api-names.ts';
 
 export type SettingValue = string | number | boolean | Address | readonly string[] | null;
 
@@ -79,7 +79,7 @@ export const peers = listOf(
 export const apis = listOf(
   '<protocol=[host:]port>',
   (one) => parseApi(one) !== null,
-  `one or more of protocol=port or protocol=host:port, such as raftnode=9001 (protocols: ${Object.keys(PROTOCOLS).join(', ')})`,
+  `one or more of protocol=port or protocol=host:port, such as raftnode=9001 (protocols: ${API_NAMES.join(', ')})`,
 );
 
 const isOrigin = (given: string): boolean => URL.canParse(given) && new URL(given).origin === given;
@@ -179,15 +179,15 @@ export function parsePeer(
 }
 
 export interface ApiSetting {
-  readonly protocol: ProtocolName;
+  readonly protocol: ApiName;
   readonly listen: Address;
 }
 
 /** Parses `raftnode=9001` or `raftnode=127.0.0.1:9001`. Returns null if it is invalid. */
 export function parseApi(written: string): ApiSetting | null {
   const match = /^([a-z]+)=(.+)$/.exec(written);
-  if (match === null || !Object.hasOwn(PROTOCOLS, match[1]!)) return null;
+  if (match === null || !isApiName(match[1]!)) return null;
   const where = match[2]!;
   const listen = parseAddress(/^\d+$/.test(where) ? `127.0.0.1:${where}` : where);
-  return listen === null ? null : { protocol: match[1] as ProtocolName, listen };
+  return listen === null ? null : { protocol: match[1] as ApiName, listen };
 }

@@ -47,6 +47,11 @@ function setting<T extends SettingValue>(kind: Kind<T>, fallback: T, help: strin
 const TABLE = {
   data: setting(path, 'seedraft-data', 'the data directory of this member'),
   name: setting(text, '', 'name of this member (default: n<id>)'),
+  machine: setting(
+    path,
+    '',
+    'TypeScript or JavaScript file that exports your state machine, or a config with it (default: the key-value store)',
+  ),
   bootstrap: setting(
     toggle,
     false,
@@ -92,7 +97,11 @@ const TABLE = {
     '',
     'address that clients dial, if it differs from --client-listen',
   ),
-  api: setting(apis, [], "speak other systems' client protocols too, each on a port of its own"),
+  api: setting(
+    apis,
+    [],
+    "speak other systems' client protocols too, each on a port of its own; with --machine, http=PORT serves its operations as JSON",
+  ),
   'api-testing': setting(
     toggle,
     false,

@@ -1,16 +1,18 @@
 /**
  * Uses the TLS certificate for clients on the ports of --api too. Clients without TLS are also
- * accepted, with one warning, unless --api-tls-only is set.
+ * accepted, with one warning, unless --api-tls-only is set or the protocol is `http`.
  */
 import type { Socket } from 'node:net';
-import type { OpenGate, ProtocolName } from 'seedraft/api';
+import type { OpenGate } from 'seedraft/api';
 import { TlsAcceptor, turnAway } from 'seedraft/node';
+import type { ApiName } from './api-names.ts';
 import type { ApiPorts } from './apis.ts';
 
 const PLAIN_HTTP = 'This port speaks TLS: use https://\n';
 const OVER_HTTP = `HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: ${PLAIN_HTTP.length}\r\nconnection: close\r\n\r\n${PLAIN_HTTP}`;
 /** An error in each protocol's own format. */
-const REFUSALS: Readonly<Record<ProtocolName, string>> = {
+const REFUSALS: Readonly<Record<ApiName, string>> = {
+  http: OVER_HTTP,
   distraft: OVER_HTTP,
   raftify: OVER_HTTP,
   uring: OVER_HTTP,
@@ -19,16 +21,17 @@ const REFUSALS: Readonly<Record<ProtocolName, string>> = {
 };
 
 export function tlsGate(
-  protocol: ProtocolName,
-  { credentials, isTlsOnly }: Pick<ApiPorts, 'credentials' | 'isTlsOnly'>,
+  protocol: ApiName,
+  { credentials, ...ports }: Pick<ApiPorts, 'credentials' | 'isTlsOnly'>,
   warn: (message: string) => void,
 ): OpenGate {
+  const isTlsOnly = ports.isTlsOnly || protocol === 'http';
   return (next) => {
     let isWarned = false;
     const onPlain = (socket: Socket): void => {
       if (!isWarned) {
         const done = isTlsOnly
-          ? 'refused (--api-tls-only)'
+          ? `refused${ports.isTlsOnly ? ' (--api-tls-only)' : ''}`
           : 'accepted; --api-tls-only would refuse it';
         warn(
           `${protocol}: ${socket.remoteAddress ?? 'a client'} connects without TLS, and is ${done}`,

@@ -1,0 +1,74 @@
+/**
+ * Keeps a machine away from the data of another one. It would apply the log as unknown commands,
+ * and its next snapshot would replace the state.
+ */
+import { describeCommand, type RecoveredMember } from 'seedraft/replica';
+import {
+  type MachineMark,
+  machineMarkFile,
+  readMachineMark,
+  refusalOf,
+  writeMachineMark,
+} from 'seedraft/store/level';
+import type { Opening, StorageRefusal } from './storage.ts';
+
+/** A machine of `defineMachine`, or null for any other. */
+type Machine = MachineMark | null;
+
+/** Whether `own` may continue with the data of `owner`. An unnamed machine may get a name. */
+export function mayContinue(owner: Machine, own: Machine): boolean {
+  if (owner === null || own === null) return owner === own;
+  return owner.name === null || owner.name === own.name;
+}
+
+export function describeMachine(machine: Machine): string {
+  if (machine === null) return 'the key-value store or a class';
+  return machine.name === null
+    ? 'an unnamed machine of defineMachine'
+    : `the machine ${machine.name}`;
+}
+
+export const GIVE_MACHINE = '--machine FILE, or machine in createNode';
+
+/** Opens a directory for a machine. A mark is checked before `open`, which may repair files. */
+export async function openFor(
+  own: Machine,
+  directory: string,
+  open: () => Promise<Opening>,
+): Promise<Opening> {
+  let owner: Machine;
+  try {
+    owner = readMachineMark(directory);
+  } catch (thrown) {
+    return refusalOf(thrown, directory);
+  }
+  if (owner !== null && !mayContinue(owner, own)) {
+    return mismatch(
+      `${directory} belongs to ${describeMachine(owner)}, not to ${describeMachine(own)}. Start it with its machine (${GIVE_MACHINE}), or name another directory.`,
+    );
+  }
+
+  const opening = await open();
+  if (opening.outcome !== 'open' || own === null || own.name === owner?.name) return opening;
+
+  const refusal =
+    owner === null && hasState(opening.recovered)
+      ? mismatch(
+          `${directory} holds data of ${describeMachine(null)}, not of ${describeMachine(own)}. Name another directory. If this machine did write it, create the empty file ${machineMarkFile(directory, own)}`,
+        )
+      : writeMachineMark(directory, own);
+  if (refusal === null) return opening;
+  await opening.close();
+  return refusal;
+}
+
+function hasState({ core: { snapshot, entries } }: RecoveredMember): boolean {
+  const kinds = ['command', 'batch'];
+  return (
+    snapshot !== null || entries.some((entry) => kinds.includes(describeCommand(entry)?.kind ?? ''))
+  );
+}
+
+function mismatch(sentence: string): StorageRefusal {
+  return { outcome: 'refused', code: 'IDENTITY_MISMATCH', sentence };
+}

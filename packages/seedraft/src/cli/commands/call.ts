@@ -1,0 +1,142 @@
+/** `seedraft call`: calls an operation of a user's state machine with JSON. */
+import { Option } from 'commander';
+import { parseJson } from 'seedraft/api';
+import type { Client } from 'seedraft/client';
+import type { MachineInfo, ReadMode } from 'seedraft/replica';
+import {
+  encodeRequest,
+  fromJson,
+  RejectedError,
+  resultOf,
+  toJson,
+  UnstorableError,
+} from '#machine';
+import { machineLabel } from '../../server/cluster-view.ts';
+import { sanitize, sanitizeJson, sanitizeLine } from '../../support/escape.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { didYouMean } from '../../support/nearest-names.ts';
+import { readText } from '../../support/read-text.ts';
+import { commandLine } from '../../support/shell.ts';
+import type { CliCommand } from '../command.ts';
+import { note } from '../output.ts';
+import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+
+interface CallFlags extends ConnectFlags {
+  readonly consistency: ReadMode;
+}
+
+type Output = Awaited<ReturnType<Parameters<typeof withClient>[1]>>;
+
+export function addCall(program: CliCommand): void {
+  program
+    .command('call')
+    .description(
+      'Calls a command or a query of the machine that the cluster runs, and prints the result as ' +
+        'JSON. Without a name, lists the operations. Exits with 1 if the machine rejects the ' +
+        'operation. A class has two operations, command and query, which take the whole value.',
+    )
+    .argument('[name]')
+    .argument('[json]', 'the input, or - to read it from stdin')
+    .use(addConnectOptions)
+    .addOption(
+      new Option('--consistency <how>', 'of a query')
+        .choices(['linearizable', 'lease', 'stale'])
+        .default('linearizable'),
+    )
+    .examples(
+      [`call book '{"seat": 7, "guest": "Ada"}'`, 'a command with its input'],
+      ['call free', 'a query without input'],
+      [`call due '{"$date": "2030-01-01"}'`, 'a value that JSON lacks'],
+      [`call command '["add", 5]'`, 'a command of a class'],
+    )
+    .runs((name: string | undefined, text: string | undefined, flags: CallFlags) => {
+      const input = text === undefined ? undefined : parseInput(text);
+      return withClient(flags, async (client) => {
+        const { machine } = await client.status();
+        if (name === undefined) return listOperations(machine);
+        return machine === undefined
+          ? callClass(client, name, input, flags.consistency)
+          : callDefinition(client, machine, name, input, flags.consistency);
+      });
+    });
+}
+
+function parseInput(text: string): unknown {
+  const parsed = parseJson(text === '-' ? readText(text, { name: 'standard input' }) : text);
+  if (!parsed.ok) {
+    const hint = parsed.code === 'NOT_JSON' ? ` Text needs its own quotes: '"text"'.` : '';
+    throw new UsageError(parsed.message + hint);
+  }
+  try {
+    return fromJson(parsed.value, 'input');
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
+const notDefined = (): string =>
+  `This cluster runs the key-value store (${commandLine('kv', '--help')}) or a class, whose operations have no names: use \`call command JSON\` or \`call query JSON\`.`;
+
+function listOperations(machine: MachineInfo | undefined): Output {
+  if (machine === undefined) return { text: notDefined(), json: null };
+  const lines = [
+    `machine ${machineLabel(machine)}`,
+    `commands: ${machine.commands.join(', ')}`,
+    `queries: ${machine.queries.join(', ') || 'none'}`,
+    `To call one: ${commandLine('call', 'NAME', 'JSON')}`,
+  ];
+  return { text: sanitize(lines.join('\n')), json: machine };
+}
+
+async function callClass(
+  client: Client,
+  name: string,
+  input: unknown,
+  mode: ReadMode,
+): Promise<Output> {
+  if (name === 'command') return success(await client.command(input ?? null));
+  if (name === 'query') return success(await client.query(input ?? null, mode));
+  throw new UsageError(`there is no operation ${name}. ${notDefined()}`);
+}
+
+async function callDefinition(
+  client: Client,
+  { commands, queries }: MachineInfo,
+  name: string,
+  input: unknown,
+  mode: ReadMode,
+): Promise<Output> {
+  const known = [...commands, ...queries];
+  if (!known.includes(name)) {
+    throw new UsageError(
+      `there is no operation ${name}; the machine has ${known.join(', ')}.${didYouMean(name, known)}`,
+    );
+  }
+
+  try {
+    const request = encodeRequest(name, input);
+    const answer = commands.includes(name) ? client.command(request) : client.query(request, mode);
+    return success(resultOf(name, await answer));
+  } catch (error) {
+    if (error instanceof UnstorableError) throw new UsageError(error.message);
+    if (error instanceof RejectedError) return rejection(error as RejectedError);
+    throw error;
+  }
+}
+
+function success(value: unknown): Output {
+  if (value === undefined) return { text: '', json: {} };
+  const result = toJson(value);
+  return { text: sanitizeJson(result), json: { result } };
+}
+
+function rejection({ code, message, details }: RejectedError): Output {
+  const shown = details === undefined ? undefined : toJson(details);
+  const isInMessage = shown === undefined || typeof shown === 'string';
+  note(`error: ${sanitizeLine(message)}${isInMessage ? '' : ` ${sanitizeJson(shown)}`}`);
+  return {
+    text: '',
+    json: { error: { code, message, outcome: 'not applied', details: shown } },
+    code: code === 'INVALID_INPUT' ? EXIT.usage : EXIT.missing,
+  };
+}

@@ -1,0 +1,19 @@
+/** `--machine FILE`, for the commands that start members or make their directories. */
+import type { LoadedMachine } from '../../server/load-machine.ts';
+
+export interface MachineFlag {
+  readonly machine?: string;
+}
+
+/** Loads the machine of the flag or of SEEDRAFT_MACHINE. Null is the key-value store. */
+export async function givenMachine(flags: MachineFlag): Promise<LoadedMachine | null> {
+  const file = flags.machine ?? process.env.SEEDRAFT_MACHINE;
+  if (file === undefined) return null;
+  const { loadMachine } = await import('../../server/load-machine.ts');
+  return loadMachine(file);
+}
+
+/** The flag for a printed `serve`, with a placeholder if the data needs a file that is unknown. */
+export function machineWords(loaded: LoadedMachine | null, isNeeded: boolean): string[] {
+  return loaded === null && !isNeeded ? [] : ['--machine', loaded?.file ?? 'FILE'];
+}

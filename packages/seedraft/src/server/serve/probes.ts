@@ -1,0 +1,29 @@
+/** The HTTP port for monitoring of a member that `createNode` starts. */
+import type { Address, Credentials, NodeEvent, RunningNode } from 'seedraft/node';
+import { openHttpListener } from './http.ts';
+import { MonitoredMember } from './monitored-member.ts';
+
+export interface Probes {
+  readonly address: string;
+  onEvent(event: NodeEvent): void;
+  /** Reports that the member runs, with all its ports. */
+  begin(node: RunningNode): void;
+  /** Further calls have no effect. */
+  close(): Promise<void>;
+}
+
+/** Rejects if the port is in use. */
+export async function openProbes(address: Address, credentials: Credentials): Promise<Probes> {
+  const member = new MonitoredMember(credentials);
+  const listener = await openHttpListener(address, member);
+  let closing: Promise<void> | null = null;
+  return {
+    address: listener.address,
+    onEvent: (event) => member.onEvent(event),
+    begin: (node) => {
+      member.begin(node);
+      listener.started();
+    },
+    close: () => (closing ??= listener.close()),
+  };
+}
