@@ -9,6 +9,8 @@ members:
   - 3=10.0.0.3:7400/10.0.0.3:7401
 # Lets an empty directory join the cluster and replace the member whose data was lost:
 # join: [10.0.0.2:7401, 10.0.0.3:7401]
+# Your state machine, in place of the key-value store:
+# machine: /opt/seats/machine.ts
 peer-listen: 10.0.0.1:7400
 client-listen: 10.0.0.1:7401
 http-listen: 127.0.0.1:7402

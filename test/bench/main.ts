@@ -1,12 +1,13 @@
 /**
- * `npm run bench [-- --json] [core|simulator|programs|check|store|client]`: speeds, each beside a
- * peer or a bare twin in the same run. Prints; never fails for speed.
+ * `npm run bench [-- --json] [core|simulator|programs|check|store|client|machine]`: speeds, each
+ * beside a peer or a bare twin in the same run. Prints; never fails for speed.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { benchClient } from './client.ts';
 import { benchCore } from './core.ts';
 import { benchCheck } from './linearizability.ts';
+import { benchCounters, benchPauses } from './machine.ts';
 import { benchPrograms } from './programs.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
@@ -104,5 +105,20 @@ if (wants('client')) {
     }
   }
   report.client = all;
+}
+if (wants('machine')) {
+  say('\ndefineMachine: a counter on three members in one process, against the same as a class');
+  const counters = await benchCounters(rounds, 1500);
+  say(
+    `  ${counters.callers} callers: ${whole(counters.definition)} commands/s, class ${whole(counters.class)}: ${counters.ratio.toFixed(2)}x`,
+  );
+  const pauses = [1000, 10_000, 100_000, 500_000].map((records) => {
+    const figures = benchPauses(records, rounds);
+    say(
+      `  ${whole(records).padStart(7)} records (${(figures.bytes / 1e6).toFixed(2)} MB): a snapshot pauses ${figures.snapshot.toFixed(1)} ms, status ${figures.status.toFixed(1)} ms`,
+    );
+    return figures;
+  });
+  report.machine = { counters, pauses };
 }
 if (values.json) console.log(JSON.stringify(report));

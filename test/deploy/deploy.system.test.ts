@@ -194,6 +194,20 @@ test('the image is built from existing files, with valid settings', () => {
   expect(variables.filter((name) => !known.includes(name))).toEqual([]);
 });
 
+test("the files for a user's machine extend the image and every member, with the path they fill", () => {
+  const image = text('machine.Dockerfile');
+  expect(text('kubernetes.yaml')).toContain(`image: ${/^FROM (.+)$/m.exec(image)![1]}`);
+  const [, name, file] = /^ENV (\w+)=(.+)$/m.exec(image)!;
+  const folder = /^COPY .* (\S+)$/m.exec(image)![1];
+  expect(settingsOf({ [name]: file }).machine).toBe(`${folder}/$MACHINE`);
+
+  const { services } = compose('deploy/compose.machine.yaml');
+  expect(Object.keys(services)).toEqual(Object.keys(compose('deploy/compose.yaml').services));
+  for (const { environment, volumes } of Object.values(services)) {
+    expect(volumes[0]).toContain(`:${path.dirname(settingsOf(environment).machine)}:ro`);
+  }
+});
+
 test('the image that is built is the one that is deployed, and of this version', () => {
   const { version } = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
   for (const file of ['Dockerfile', 'kubernetes.yaml', 'fuzz-job.yaml', '../docs/deployment.md']) {
