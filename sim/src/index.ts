@@ -129,6 +129,7 @@ export type { LatencyKnobs } from './time/latency.ts';
 export type { Draw } from './time/random.ts';
 export { STREAM_VERSION } from './time/random.ts';
 export { CHECKS, type CheckDefinition } from './violations/checks.ts';
+export type { MachineFinding } from './violations/machine.ts';
 export { Violation } from './violations/violation.ts';
 export type {
   OwnClient,

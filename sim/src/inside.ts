@@ -12,6 +12,7 @@ export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';
 export {
   inconclusive,
+  locationOf,
   OwnMistake,
   outcomeOfError,
   PASS,
@@ -31,4 +32,7 @@ export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
+export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
+export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { join, msg, ref } from './violations/text.ts';
+export { type MachineView, NEWER_MACHINE, withTimeOf } from './workloads/own-system.ts';

@@ -153,7 +153,9 @@ test('canonical strings are equal exactly when the values are', () => {
   ];
   expect(new Set(values.map(canonical)).size).toBe(values.length);
   expect(canonical({ b: 1, a: [-0], c: undefined })).toBe(canonical({ a: [0], b: 1 }));
-  expect(() => canonical(new Map())).toThrow(TypeError);
+  expect(canonical(new Set([1, 2]))).toBe(canonical(new Set([2, 1])));
+  const rich = [new Map([[1, 2]]), new Map([[2, 1]]), new Set([[1, 2]]), new Date(1), new Date(2)];
+  expect(new Set(rich.map(canonical)).size).toBe(rich.length);
   expect(() => canonical(() => 1)).toThrow(TypeError);
 });
 
@@ -424,5 +426,5 @@ test("a bug in a user's model is reported with the model and the operation", () 
   expect(() => checkWith((held: number[]) => ({ state: held, output: held.push(1) }), [])).toThrow(
     /changes the state in place/,
   );
-  expect(() => checkWith(() => taken, new Map())).toThrow(/lock, its state: .*Map/);
+  expect(() => checkWith(() => taken, [Symbol()])).toThrow(/lock, its state: .*symbol/);
 });

@@ -1,8 +1,8 @@
 /**
  * Gives each plain value one canonical text, so that inputs, outputs and states can be compared as
- * strings. Plain values are null, undefined, booleans, numbers, bigints, strings, byte arrays,
- * arrays, ElementSets and objects (keys in code-unit order, undefined members left out). -0 is 0,
- * as in JSON.
+ * strings. Plain values are null, undefined, booleans, numbers, bigints, strings, dates, typed
+ * arrays, arrays, ElementSets, Sets and Maps (whose order does not count), and objects (keys in
+ * code-unit order, undefined members left out). -0 is 0, as in JSON.
  */
 
 /** An unordered list. It equals an ElementSet with the same elements, and never an array. */
@@ -49,11 +49,9 @@ function structure(value: object): string {
   if (value instanceof ElementSet) return `#{${value.map(canonical).sort().join(',')}}`;
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (value instanceof Uint8Array) return `bytes(${value.join(' ')})`;
-  if (value instanceof Map || value instanceof Set) {
-    throw new TypeError(
-      'a Map or Set is not allowed in a history, since its order would matter; use an array',
-    );
-  }
+  if (value instanceof Date) return `date(${value.toJSON()})`;
+  if (value instanceof Set) return `set(${Array.from(value, canonical).sort().join(',')})`;
+  if (value instanceof Map) return `map(${Array.from(value, canonical).sort().join(',')})`;
   const members: string[] = [];
   for (const [name, member] of Object.entries(value).sort(byName)) {
     if (member !== undefined) members.push(`${JSON.stringify(name)}:${canonical(member)}`);

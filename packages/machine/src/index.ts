@@ -7,8 +7,22 @@ export {
   type Transport,
 } from './define.ts';
 export { DefinedMachine } from './machine.ts';
-export { encodeRequest, inputOf, isRequest, resultOf } from './protocol.ts';
-export { RejectedError, reject } from './rejection.ts';
-export { writerOf } from './snapshot.ts';
+export {
+  type Answer,
+  decodeAnswer,
+  encodeAnswer,
+  encodeRequest,
+  inputOf,
+  isRequest,
+  type Request,
+  resultOf,
+} from './protocol.ts';
+export { RejectedError, Rejection, reject } from './rejection.ts';
+export { parseInput, type Schema } from './schema.ts';
+export { SnapshotError, writerOf } from './snapshot.ts';
+export { type Operation, type Spec, specOf } from './spec.ts';
+export type { HandlerContext, Input, ParsedInput, Rejections, Result, Timer } from './types.ts';
+export { decodeState, encodeState } from './values/cbor.ts';
+export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';
-export { UnstorableError } from './values/storable.ts';
+export { assertStorable, entryStep, propertyStep, UnstorableError } from './values/storable.ts';

@@ -9,6 +9,9 @@ const MARK = 'seedraft-machine';
 const FORMAT = 1;
 const CHUNK_BYTES = 64 * 1024;
 
+/** A definition cannot open a snapshot that another one wrote. */
+export class SnapshotError extends Error {}
+
 export function* chunksOf({ name, version }: Spec, state: Uint8Array): Generator<unknown> {
   yield [MARK, FORMAT, name, version];
   for (let at = 0; at < state.length; at += CHUNK_BYTES) yield state.subarray(at, at + CHUNK_BYTES);
@@ -43,17 +46,21 @@ export function writerOf(head: unknown): Pick<Spec, 'name' | 'version'> | null {
 function versionIn(spec: Spec, head: unknown): number {
   const [mark, format, name, version] = Array.isArray(head) ? head : [];
   if (mark !== MARK) {
-    throw new Error('the snapshot is not of defineMachine: start the machine that wrote it');
+    throw new SnapshotError(
+      'the snapshot is not of defineMachine: start the machine that wrote it',
+    );
   }
-  if (format !== FORMAT) throw new Error(`the snapshot has format ${format}: upgrade seedraft`);
+  if (format !== FORMAT)
+    throw new SnapshotError(`the snapshot has format ${format}: upgrade seedraft`);
   if (name !== null && name !== spec.name) {
-    throw new Error(`the snapshot is of the machine ${name}: start that machine`);
+    throw new SnapshotError(`the snapshot is of the machine ${name}: start that machine`);
   }
 
   const versions = `the snapshot has version ${version}, and the machine ${spec.version}`;
-  if (version > spec.version) throw new Error(`${versions}: start version ${version} or later`);
+  if (version > spec.version)
+    throw new SnapshotError(`${versions}: start version ${version} or later`);
   if (version < spec.version && spec.migrate === undefined) {
-    throw new Error(`${versions}: add migrate: (state, version) => ... to its definition`);
+    throw new SnapshotError(`${versions}: add migrate: (state, version) => ... to its definition`);
   }
   return version;
 }

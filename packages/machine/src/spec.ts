@@ -24,8 +24,19 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
-/** Throws TypeError for a malformed definition; they are written in JavaScript, too. */
-export function specOf(definition: unknown): Spec {
+/**
+ * Throws TypeError, which begins with `source`, for a malformed definition; they are written in
+ * JavaScript, too.
+ */
+export function specOf(definition: unknown, source = 'defineMachine'): Spec {
+  try {
+    return validated(definition);
+  } catch (thrown) {
+    throw new TypeError(`${source}: ${(thrown as Error).message}`);
+  }
+}
+
+function validated(definition: unknown): Spec {
   const {
     name,
     version = 1,
@@ -119,5 +130,5 @@ function fieldsOf(path: string, value: unknown, keys?: readonly string[]): Field
 }
 
 function fail(message: string): never {
-  throw new TypeError(`defineMachine: ${message}`);
+  throw new TypeError(message);
 }

@@ -58,8 +58,13 @@ type ReturnOf<H> = H extends { readonly run: (...parameters: never) => infer Res
 
 /** The input that a caller gives to a handler. */
 export type Input<H> = H extends { readonly input: infer S } ? InputOf<S> : undefined;
+/** The input as the handler gets it, after its schema. */
+export type ParsedInput<H> = H extends { readonly input: infer S } ? OutputOf<S> : undefined;
 /** The result that a caller gets from a handler. */
 export type Result<H> = Exclude<ReturnOf<H>, Rejection>;
+
+/** The rejections that a handler returns. */
+export type Rejections<H> = Extract<ReturnOf<H>, Rejection>;
 
 type ErrorOf<R> =
   R extends Rejection<infer Code, infer Details> ? RejectedError<Code, Details> : never;

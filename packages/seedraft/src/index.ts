@@ -52,6 +52,7 @@ export {
 } from './testbed/config/define.ts';
 export { loadConfig } from './testbed/config/load.ts';
 export { simulate } from './testbed/config/simulate.ts';
+export type { DefinitionConfig } from './testbed/machine/config.ts';
 export { type RunFolder, readRunFolder } from './testbed/run-folder/read.ts';
 export { type KeptRun, writeRunFolder } from './testbed/run-folder/write.ts';
 export { type FileProblem, parseScenario, type ScenarioFile } from './testbed/scenario-file.ts';

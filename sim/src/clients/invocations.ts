@@ -118,8 +118,12 @@ export abstract class Invocations implements Observer {
     const claims = this.subject.claimsOf(outside, this.#applied);
     const claimOf = (operation: Invocation): number =>
       (operation.sessionId > 0 ? this.#executedAt(operation) : claims.get(operation.id)) ?? 0;
-    const timeOf = this.subject.timed ? clusterTimes(this.#applied) : null;
-    return historyOf(this.operations, this.#setting.plan, claimOf, timeOf);
+    const { withTime } = this.subject;
+    if (withTime === null) return historyOf(this.operations, this.#setting.plan, claimOf);
+
+    const timeOf = clusterTimes(this.#applied);
+    const timed = (input: unknown, index: number): object => withTime(input, timeOf(index));
+    return historyOf(this.operations, this.#setting.plan, claimOf, timed);
   }
 
   /** Counts the open operations at the end of a run. */

@@ -2,6 +2,7 @@ import type { Operation } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
 import type { OperationCounts } from './tally.ts';
 
@@ -43,6 +44,8 @@ export interface RunResult {
   readonly summary?: string;
   /** The definition of that rule, if it belongs to a user's protocol. */
   readonly definition?: string;
+  /** The fields of a violation of the rule MACHINE. */
+  readonly finding?: MachineFinding;
   /** Describes the violation. */
   readonly sentence: string | null;
   /** Why the run is inconclusive, or an error. */

@@ -4,6 +4,7 @@
  */
 
 import type { Plan } from '../plan/plan.ts';
+import { MachineViolation } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { LimitReached } from './engine.ts';
@@ -11,7 +12,7 @@ import type { RunResult } from './result.ts';
 
 export type RunOutcome = Pick<
   RunResult,
-  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'sentence' | 'reason'
+  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'finding' | 'sentence' | 'reason'
 >;
 
 export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };
@@ -29,6 +30,7 @@ export function outcomeOfError(
       ...(check !== null && { check }),
       ...(subject !== null && { subject }),
       ...(summary !== message && { summary }),
+      ...(thrown instanceof MachineViolation && { finding: thrown.finding }),
       sentence: message,
       reason: null,
     };

@@ -19,6 +19,7 @@ import {
   type Term,
 } from 'seedraft/core';
 import { BOUNDS } from '../violations/checks.ts';
+import { MachineFailure, MachineViolation } from '../violations/machine.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation, violated } from '../violations/violation.ts';
@@ -274,6 +275,8 @@ function hasEntries(message: PeerMessage): boolean {
  * If the member found a broken rule itself, that rule is reported.
  */
 export function unhandledError(name: string, error: unknown): Violation {
+  if (error instanceof MachineFailure) return new MachineViolation(name, error);
+
   const member = { name };
   if (error instanceof InvariantError && error.rule !== 'local') {
     const id = error.rule === 'S22' ? 'S22.error' : error.rule;

@@ -198,6 +198,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     // Completes an upgrade that was begun, since the cluster may have enabled features that the
     // older version lacks.
     member.isUpgraded = true;
+    if (this.#world.roster.rollout?.install(member)) this.crash(id, 'kept');
     if (member.level < HIGHEST_LEVEL) this.crash(id, 'kept');
     if (member.replica === null) {
       if (this.#world.roster.boot(member)) return true;

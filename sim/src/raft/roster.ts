@@ -23,6 +23,7 @@ import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootst
 import { CheckedRows } from './checked-rows.ts';
 import { CheckedStore } from './checked-store.ts';
 import { type MemberWorld, SimMember } from './member.ts';
+import type { Rollout } from './rollout.ts';
 import { Versions } from './versions.ts';
 import type { World } from './world.ts';
 
@@ -72,6 +73,8 @@ export class Roster {
   readonly bootstrap: Configuration;
   readonly #world: RosterWorld;
   readonly createMachine: () => StateMachine;
+  /** Set before the start if members begin on an earlier version of the machine. */
+  rollout: Rollout | null = null;
   readonly #disk: (options: DiskOptions) => Disk;
   readonly #byId: (SimMember | undefined)[] = [];
   readonly #clockOrigin: Micros;
@@ -229,7 +232,7 @@ export class Roster {
 
     member.diskFaultState.recovered();
     if (member.disk.willFailRead) member.diskFaultState.damaged();
-    const machine = this.createMachine();
+    const machine = this.rollout?.earlierMachine(member) ?? this.createMachine();
     const rows = member.disk.openRows?.();
     const isUsed = !!rows && this.#isOnDisk(member);
     member.rows = rows ? new CheckedRows(rows, member.name, isUsed) : null;
@@ -285,6 +288,7 @@ export class Roster {
    */
   mayStop(member: SimMember, thrown: unknown): thrown is MemberStopped {
     if (!(thrown instanceof MemberStopped)) return false;
+    if (this.rollout?.excuses(member, thrown)) return true;
     if (!this.#versions?.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;
     return true;

@@ -18,6 +18,7 @@ import { type OwnSystem, usersOwn } from '../workloads/own-system.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
+import { Rollout } from './rollout.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
 
@@ -35,8 +36,9 @@ export class RaftSystem implements System {
 
   constructor(plan: Plan, own: OwnSystem | undefined, options: PlayOptions) {
     const { record, rules, machine } = options;
-    this.#subject = subjectOf(plan, own, machine);
     this.#own = plan.workload.kind === 'own' ? own! : null;
+    const checked = this.#own?.forRun?.(() => this.world.roster.rollout?.isComplete ?? true);
+    this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine);
     this.world = new World({
       plan,
       machine: this.#subject.machine,
@@ -44,6 +46,7 @@ export class RaftSystem implements System {
       keepChoices: record?.choices === true,
       digests: record?.digests,
     });
+    if (checked?.before !== undefined) this.world.roster.rollout = new Rollout(checked.before);
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
@@ -58,6 +61,7 @@ export class RaftSystem implements System {
     const trace = this.trace === null ? [] : [this.trace];
     this.world.start([this.clients, ...trace, ...earlyObservers, this.#rulebook, ...observers]);
     this.#nemesis.schedule();
+    this.world.roster.rollout?.schedule(this.#nemesis, this.world.randomness.draw('rollout', 0));
     this.clients.start();
   }
 

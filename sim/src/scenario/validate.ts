@@ -224,7 +224,7 @@ function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[
 function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Problem[] {
   if (workload.kind === 'protocol' || workload.kind === 'programs') return [];
   const problems: Problem[] = [];
-  if (expect !== 'pass' && !/^[SL][0-9]+$/.test(expect.violation)) {
+  if (expect !== 'pass' && !/^([SL][0-9]+|MACHINE)$/.test(expect.violation)) {
     problems.push(problem(['expect'], 'expected pass, or a rule: violation S16'));
   }
   faults.forEach(({ fault, parameters }, index) => {

@@ -5,11 +5,15 @@
 
 /** Thrown when a trapped function is called. */
 export class AmbientAccess extends Error {
+  /** The function, such as `Date.now`. */
+  readonly called: string;
+
   constructor(name: string) {
     super(
       `${name} was called during a simulated run: take time and random values from the run instead`,
     );
     this.name = 'AmbientAccess';
+    this.called = name;
   }
 }
 

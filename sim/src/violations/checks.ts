@@ -155,6 +155,16 @@ const DEFINITIONS = {
   'S26.delay': efficiency(
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover.`,
   ),
+
+  'MACHINE.invariant': safety('The invariants hold at first, and after every command and timer.'),
+  'MACHINE.rejection': safety('A rejected command has changed nothing.'),
+  'MACHINE.query': safety('A query changes nothing.'),
+  'MACHINE.value': safety('States and results hold only values that can be stored.'),
+  'MACHINE.exception': safety('No function of the machine throws.'),
+  'MACHINE.ambient': safety('The machine uses no clock, randomness or timer of its host.'),
+  'MACHINE.module-state': safety('The same operation in the same state has the same outcome.'),
+  'MACHINE.snapshot': safety('A machine that restored a snapshot behaves like one that did not.'),
+  'MACHINE.upgrade': safety('What the earlier version accepts means the same in the current one.'),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;

@@ -32,14 +32,14 @@ export interface Invocation extends ClientOperation {
  * `claimOf` returns the log index at which an operation with an unknown outcome took effect, or 0
  * if it did not. Without it, a lost write could not be distinguished from a late one.
  *
- * `timeOf` returns the cluster time at an index, which is added to the inputs. Operations without
- * an index then have no time, and are left out.
+ * `timed` adds the cluster time at an index to an input. Operations without an index then have no
+ * time, and are left out.
  */
 export function historyOf(
   operations: readonly Invocation[],
   plan: Plan,
   claimOf: (operation: Invocation) => number,
-  timeOf: ((index: number) => number) | null = null,
+  timed: ((input: unknown, index: number) => object) | null = null,
 ): Operation[] {
   const history: Operation[] = [];
   for (const operation of operations) {
@@ -50,9 +50,9 @@ export function historyOf(
     const position = trailing === 0 ? index : index - trailing / 64;
     const order: ClaimedOrder | null = index > 0 ? orderAt(position, operation.readOnly) : null;
 
-    if (timeOf !== null) {
+    if (timed !== null) {
       if (order === null) continue;
-      const input = { ...(operation.input as object), time: timeOf(index) };
+      const input = timed(operation.input, index);
       history.push(toOperation(operation, operation.f, input, order));
     } else if (operation.f === 'batch' && hasBatches(plan)) {
       history.push(...writesOf(operation, order));

@@ -37,6 +37,7 @@ import {
   type Written,
 } from './any-command.ts';
 import { entryContaining, type Invocation } from './history.ts';
+import type { WithTime } from './own-system.ts';
 
 /** An operation before its invocation. */
 export interface Intent {
@@ -89,8 +90,8 @@ export interface Subject {
   claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): ReadonlyMap<number, number>;
   /** Whether clients can watch keys. */
   readonly canWatch?: boolean;
-  /** Whether inputs in the history contain the cluster time at which the operation took effect. */
-  readonly timed: boolean;
+  /** Null unless inputs in the history contain the cluster time at which they took effect. */
+  readonly withTime: WithTime | null;
 }
 
 export interface Weighted<T> {
@@ -116,7 +117,7 @@ const READ = { f: 'get', readOnly: true, mode: 'linearizable', isChecked: true }
 export const kvSubject: Subject = {
   machine: () => new KvMachine(),
   check: (history, blackBox) => assertHistory(history, { blackBox }),
-  timed: false,
+  withTime: null,
   canWatch: true,
   client: (plan, randomness, index, traits) => new KvWorkload(plan, randomness, index, traits),
   askFor,

@@ -22,6 +22,8 @@ export type OwnOperation = {
    * Converts the state machine's answer to the output for the model. Default: the answer itself.
    */
   output?(answer: unknown): unknown;
+  /** @internal If false, the operation is left out of the history. */
+  readonly isChecked?: boolean;
 } & (
   | { readonly command: unknown; readonly query?: undefined }
   /** By default, `mode` is drawn from the plan's mix of read modes. */
@@ -74,6 +76,47 @@ export interface OwnSystem {
   readonly settles?: number;
   /** Checks the state machine once it has settled. Throws `violation(...)` if it is wrong. */
   settled?(machine: StateMachine): void;
+  /** @internal Present for a machine of `defineMachine`. */
+  readonly view?: MachineView;
+  /**
+   * @internal Present for a machine of `defineMachine`: creates machines that check their contract
+   * themselves. `isUpgraded` tells whether no member will run the earlier version again.
+   */
+  readonly forRun?: (isUpgraded: () => boolean) => CheckedRun;
+}
+
+/** The machines and clients of one run. */
+export interface CheckedRun extends Pick<OwnSystem, 'machine' | 'workload'> {
+  /** Creates the earlier version, on which members start. */
+  readonly before?: () => StateMachine;
+}
+
+/** The code with which an earlier version of a machine stops at a snapshot of a later one. */
+export const NEWER_MACHINE = 'NEWER_MACHINE';
+
+/** Shows in the user's terms what histories hold as JSON forms, and logs and snapshots as bytes. */
+export interface MachineView {
+  /** An operation with the JSON form of its input: `book({"seat":3})`. */
+  call(f: string, input: unknown): string;
+  /** The output of an operation: `true`, or `rejected: TAKEN`. */
+  result(output: unknown): string;
+  /** Like `call`, for a command of the log or a query. */
+  request(request: unknown): string;
+  /** Like `result`, for what the state machine returned. */
+  answer(answer: unknown): string;
+  /** A copy of the state of a member's machine. */
+  state(machine: StateMachine): unknown;
+  /** Any part of a state, on one line. */
+  show(value: unknown): string;
+}
+
+/** Adds the cluster time to the input of an operation, for a history. */
+export type WithTime = (input: unknown, time: number) => object;
+
+/** Returns null unless the system is timed. The input of a definition need not be an object. */
+export function withTimeOf({ timed, view }: OwnSystem): WithTime | null {
+  if (timed !== true) return null;
+  return (input, time) => (view === undefined ? { ...(input as object), time } : { input, time });
 }
 
 /** Runs the user's code; `what` is the beginning of the error message if it throws. */

@@ -21,6 +21,7 @@ import {
   type OwnOperation,
   type OwnSystem,
   usersOwn,
+  withTimeOf,
 } from './own-system.ts';
 
 /**
@@ -43,12 +44,14 @@ interface OwnIntent extends Intent {
 /** The operations of clients for a user's state machine. */
 export function ownSubject(own: OwnSystem): Subject {
   const { machine, model } = own;
+  // The search would only confirm the order of the log, and each of its steps copies a whole state.
+  const searches = own.forRun === undefined;
   return {
     machine,
     // An error thrown by the model is a bug in the model, not a verdict.
     check: (history, blackBox) =>
       usersOwn(`the model ${model.name}`, () =>
-        assertHistory(history, { blackBox, model, maxSteps: SEARCH_STEPS }),
+        assertHistory(history, { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS }),
       ),
     client: (plan, randomness, index, traits) =>
       new OwnWorkload(own, plan, randomness, index, traits),
@@ -70,7 +73,7 @@ export function ownSubject(own: OwnSystem): Subject {
     }),
     readsBack,
     claimsOf,
-    timed: own.timed === true,
+    withTime: withTimeOf(own),
   };
 }
 
@@ -183,7 +186,7 @@ class OwnWorkload implements ClientWorkload {
       input: frozen(operation.input === undefined ? (query ?? command) : operation.input),
       readOnly: isQuery,
       mode,
-      isChecked: true,
+      isChecked: operation.isChecked ?? true,
       ask: isQuery
         ? { type: 'query', mode: mode as ReadMode, query: frozen(query) }
         : { type: 'command', command: frozen(command), apart: null },

@@ -22,6 +22,7 @@ export function subjectOf(
   substitute: (() => StateMachine) | undefined,
 ): Subject {
   if (plan.workload.kind === 'own') {
+    if (own?.forRun !== undefined) return ownSubject(own);
     if (own !== undefined) return ownSubject({ ...own, machine: withContractChecks(own.machine) });
     throw new OwnMistake(
       'the plan needs a user-defined state machine (kind: own), but none was given',

@@ -27,6 +27,11 @@ export const RULE_DEFINITIONS: readonly Definition[] = [
 /** Further reasons for which a run can fail. */
 const OTHERS: readonly Definition[] = [
   {
+    id: 'MACHINE',
+    name: "Your machine's contract",
+    definition: 'A machine of `defineMachine` keeps its invariants, and is deterministic.',
+  },
+  {
     id: 'EXPECT',
     name: 'What the scenario expects',
     definition:

@@ -1,11 +1,15 @@
 /**
  * The contents of seedraft.config.ts: scenarios, and the system under test. That is a state machine
- * with its workload and model (the same class that `createNode` runs), a protocol, or programs.
+ * (the same one that members run) with its workload and model, a protocol, or programs.
  */
 
 import type { Model } from 'seedraft/check';
 import type { ProgramsConfig } from 'seedraft/programs';
+import type { StateMachine } from 'seedraft/replica';
 import {
+  type OwnClient,
+  type OwnDraw,
+  type OwnOperation,
   type OwnSystem,
   type PlanOptions,
   type Protocol,
@@ -15,7 +19,10 @@ import {
   type SimulatedPrograms,
   validateProtocol,
 } from 'seedraft/sim';
+import { isMachineDefinition } from '#machine';
 import { UsageError } from '../../support/exit-codes.ts';
+import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
+import { definedSystem } from '../machine/system.ts';
 
 interface Scenarios {
   /**
@@ -25,8 +32,30 @@ interface Scenarios {
   readonly scenarios?: readonly (string | ScenarioInput)[];
 }
 
-/** The configuration that tests a state machine, replicated by Raft. */
-export interface MachineConfig extends Omit<OwnSystem, 'model'>, Scenarios {
+/** An operation whose command or query fits the methods of the class. */
+type OperationOf<Machine extends StateMachine> = OwnOperation &
+  (
+    | { readonly command: Parameters<Machine['apply']>[0] }
+    | { readonly query: Parameters<Machine['query']>[0] }
+  );
+
+/**
+ * The configuration that tests a state machine class. With the class as its type argument, the
+ * workload's commands and queries are typed.
+ */
+export interface MachineConfig<Machine extends StateMachine = StateMachine>
+  extends Pick<OwnSystem, 'timed' | 'settles'>,
+    Scenarios {
+  /** Creates a new state machine in its initial state at each call. */
+  readonly machine: () => Machine;
+  /** Creates a new client for each number, since a client's state must not outlive a run. */
+  readonly workload: (
+    client: number,
+  ) => StateMachine extends Machine
+    ? OwnClient
+    : Omit<OwnClient, 'next'> & { next(draw: OwnDraw): OperationOf<Machine> };
+  /** Checks the state machine once it has settled. Throws `violation(...)` if it is wrong. */
+  settled?(machine: Machine): void;
   /** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
   // biome-ignore lint/suspicious/noExplicitAny: the state type is private to the model.
   readonly model: Model<any>;
@@ -40,7 +69,7 @@ export interface ProtocolConfig extends Scenarios {
 }
 
 /** The default export of seedraft.config.ts. */
-export type Config = MachineConfig | ProtocolConfig | LoadedProgramsConfig;
+export type Config = DefinitionConfig | MachineConfig | ProtocolConfig | LoadedProgramsConfig;
 
 /** A configuration that tests programs, as `loadConfig` returns it. `system` runs them. */
 export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, Scenarios {
@@ -53,20 +82,41 @@ export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>,
  *
  * @example
  * ```ts
- * export default defineConfig({
- *   machine: () => new Counter(),
- *   workload: () => ({
- *     next: (draw) =>
- *       draw.chance(0.5) ? { f: 'read', query: [] } : { f: 'add', command: ['add', 1] },
- *   }),
- *   model: counterModel,
- * });
+ * import machine from './machine.ts';
+ *
+ * export default defineConfig({ machine, scenarios: ['swarm'] });
  * ```
  */
-export function defineConfig(config: MachineConfig): MachineConfig;
+export function defineConfig<State extends object, Commands, Queries, ModelState>(
+  config: DefinitionConfig<State, Commands, Queries, ModelState>,
+): DefinitionConfig;
+export function defineConfig<Machine extends StateMachine = StateMachine>(
+  config: MachineConfig<NoInfer<Machine>>,
+): MachineConfig;
 export function defineConfig(config: ProtocolConfig): ProtocolConfig;
-export function defineConfig(config: Config): Config {
-  return config;
+export function defineConfig(config: object): Config {
+  return config as Config;
+}
+
+const configs = new WeakMap<AnyDefinition, DefinitionConfig>();
+
+/** A definition alone stands for `{ machine }`. */
+export function configOf<Given>(given: Given | AnyDefinition): Given | DefinitionConfig {
+  if (!isMachineDefinition(given)) return given as Given;
+  if (!configs.has(given)) configs.set(given, { machine: given });
+  return configs.get(given)!;
+}
+
+function hasDefinition(config: object): config is DefinitionConfig {
+  return 'machine' in config && isMachineDefinition(config.machine);
+}
+
+/** Returns a state machine with its workload and model. Throws UsageError. */
+export function machineSystemOf(
+  given: MachineConfig | DefinitionConfig | AnyDefinition,
+): OwnSystem {
+  const config = configOf(given);
+  return hasDefinition(config) ? definedSystem(config) : config;
 }
 
 /** Returns the system under test, or undefined for the built-in key-value store. */
@@ -78,7 +128,7 @@ export function systemOf(config: Config | null | undefined): RunOptions['own'] {
       "a config with programs must be loaded from its file: const config = await loadConfig('seedraft.config.ts');",
     );
   }
-  return 'protocol' in config ? config.protocol : config;
+  return 'protocol' in config ? config.protocol : machineSystemOf(config);
 }
 
 /** Returns the `own` option for `run`, if there is a config. */
@@ -104,7 +154,7 @@ export function planOptions(config: Config | null | undefined): PlanOptions {
 /** Checks the shape of a config. Returns an error message, or null if it is valid. */
 export async function validateConfig(value: unknown): Promise<string | null> {
   if (typeof value !== 'object' || value === null) {
-    return 'has no default export: write `export default defineConfig({ ... })`';
+    return 'has no default export: write `export default defineMachine({ ... })`, or `defineConfig`';
   }
 
   const config = value as Record<string, unknown>;
@@ -118,7 +168,7 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const known: readonly string[] =
     'protocol' in config
       ? ['protocol', 'scenarios']
-      : ['machine', 'workload', 'model', 'timed', 'settles', 'settled', 'scenarios', 'protocol'];
+      : ['machine', 'workload', 'model', 'timed', 'settles', 'settled', 'scenarios', 'before'];
   const unknownKey = Object.keys(config).find((key) => !known.includes(key));
   return unknownKey === undefined
     ? null
@@ -126,12 +176,8 @@ export async function validateConfig(value: unknown): Promise<string | null> {
 }
 
 function validateMachine(config: Readonly<Record<string, unknown>>): string | null {
-  for (const name of ['machine', 'workload'] as const) {
-    if (typeof config[name] !== 'function') return `${name} must be a function${SHAPE[name]}`;
-  }
-  if (typeof (config.model as Model | undefined)?.step !== 'function') {
-    return 'model must be a model of seedraft/check: model: defineModel({ ... })';
-  }
+  const problem = hasDefinition(config) ? validateDefinition(config) : validateClass(config);
+  if (problem !== null) return problem;
 
   const { settles, settled } = config;
   if (settled === undefined && settles === undefined) return null;
@@ -139,7 +185,29 @@ function validateMachine(config: Readonly<Record<string, unknown>>): string | nu
   return 'settles is a number of milliseconds, after which settled checks the machine: settles: 2000, settled(machine) { ... }';
 }
 
+function validateDefinition(config: DefinitionConfig): string | null {
+  try {
+    definedSystem(config);
+    return null;
+  } catch (thrown) {
+    if (thrown instanceof UsageError) return thrown.message;
+    throw thrown;
+  }
+}
+
+function validateClass(config: Readonly<Record<string, unknown>>): string | null {
+  for (const name of ['machine', 'workload'] as const) {
+    if (typeof config[name] !== 'function') return `${name} must be a function${SHAPE[name]}`;
+  }
+  if (typeof (config.model as Model | undefined)?.step !== 'function') {
+    return 'model must be a model of seedraft/check: model: defineModel({ ... })';
+  }
+  return config.before === undefined
+    ? null
+    : 'before needs a machine of defineMachine, not a class';
+}
+
 const SHAPE = {
-  machine: ' that creates a machine: machine: () => new Counter()',
+  machine: ' that creates a machine: the result of defineMachine, or machine: () => new Counter()',
   workload: ' that creates a client: workload: (client) => ({ next: (draw) => ... })',
 } as const;

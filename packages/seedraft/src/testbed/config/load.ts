@@ -10,7 +10,7 @@ import { setTraps } from 'seedraft/sim';
 import { type Bundle, bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { importDefault } from '../../support/import-bundle.ts';
-import { type Config, validateConfig } from './define.ts';
+import { type Config, configOf, validateConfig } from './define.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
@@ -95,7 +95,7 @@ export async function runBundle({
   // The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
 
-  const config = await importDefault({ file, module });
+  const config = configOf(await importDefault({ file, module }));
   const problem = await validateConfig(config);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
   if ('programs' in (config as Config)) {

@@ -1,7 +1,8 @@
 /** Runs one scenario in this process, for tests. */
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import type { AnyDefinition } from '../machine/config.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
-import { type Config, ownOf, planOptions } from './define.ts';
+import { type Config, configOf, ownOf, planOptions } from './define.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
@@ -16,10 +17,11 @@ import { type Config, ownOf, planOptions } from './define.ts';
  * ```
  */
 export function simulate(
-  config: Config,
+  tested: Config | AnyDefinition,
   scenario: string | ScenarioInput,
   seed: string | number,
 ): RunResult {
+  const config = configOf(tested);
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config.scenarios ?? []) : [scenario];
   const activeConfig = { config: { ...config, scenarios }, bundle: null, words: [] };

@@ -6,8 +6,10 @@ import * as fc from 'fast-check';
 import { canonical, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import type { OwnClient, OwnDraw, OwnOperation } from 'seedraft/sim';
-import type { MachineConfig } from '../config/define.ts';
+import type { OwnClient, OwnDraw, OwnOperation, OwnSystem } from 'seedraft/sim';
+import { MachineFailure, withoutAmbient, withTimeOf } from '#simulator';
+import { type MachineConfig, machineSystemOf } from '../config/define.ts';
+import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { SimulationFailure } from './failure-message.ts';
 
 /**
@@ -38,12 +40,25 @@ export function machineCommands(
   const { clients = 3, maxLength = 40 } = constraints;
   const ask = fc.record({
     ask: fc.nat(clients - 1),
-    draws: fc.array(fc.nat(0xffff), { maxLength: 6 }),
+    draws: fc.array(fc.nat(0xffff), { maxLength: 12, size: 'max' }),
   });
   const snapshot = fc.constant({ snapshot: true } as const);
   const one = fc.oneof({ weight: 9, arbitrary: ask }, { weight: 1, arbitrary: snapshot });
-  return fc.array(one, { maxLength, size: 'max' });
+  return fc.array(one, { maxLength, size: 'max' }).map(readable);
 }
+
+/** What `runCommands` did for each list: only the workload knows what the draws stand for. */
+const transcripts = new WeakMap<readonly MachineCommand[], string[]>();
+
+/** Makes fast-check print a counterexample as operations. */
+function readable(commands: readonly MachineCommand[]): readonly MachineCommand[] {
+  const list = [...commands];
+  const print = (): string => transcripts.get(list)?.join(', ') ?? JSON.stringify(list);
+  return Object.defineProperty(list, fc.toStringMethod, { value: print });
+}
+
+/** Milliseconds between two steps of a definition, so that its timers fall due. A class gets 1. */
+const STEP_TIME = 100;
 
 /**
  * Runs commands one after another on a single state machine, and passes its state through
@@ -51,56 +66,91 @@ export function machineCommands(
  * plain data that nobody changes. Returns the operations. Throws SimulationFailure.
  */
 export function runCommands(
-  config: MachineConfig,
+  config: MachineConfig | DefinitionConfig | AnyDefinition,
   commands: readonly MachineCommand[],
 ): Operation[] {
-  const clients = new Map<number, OwnClient>();
-  const history: Operation[] = [];
-  let machine = config.machine();
+  const own = machineSystemOf(config);
+  const transcript: string[] = [];
+  transcripts.set(commands, transcript);
 
-  commands.forEach((command, number) => {
-    if ('snapshot' in command) {
-      machine = throughSnapshot(config, machine);
-      return;
-    }
-
-    const client = clients.get(command.ask) ?? config.workload(command.ask);
-    clients.set(command.ask, client);
-    const operation = client.next(new ListDraw(number + 1, command.ask, command.draws));
-    const { input, output } = execute(machine, operation, number + 1, command.ask);
-    const times = { invoked: 2 * number, returned: 2 * number + 1 };
-    history.push({ process: command.ask, f: operation.f, input, output, ...times });
-    client.learn?.({ f: operation.f, input }, output);
-  });
-
-  const verdict = checkLinearizability(history, config.model);
-  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, config.model));
+  const history = playChecked(own, commands, transcript);
+  const verdict = checkLinearizability(history, own.model);
+  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, own.model));
   return history;
 }
 
-function execute(machine: StateMachine, operation: OwnOperation, index: number, client: number) {
+function playChecked(
+  own: OwnSystem,
+  commands: readonly MachineCommand[],
+  transcript: string[],
+): Operation[] {
+  const checked = own.forRun?.(() => true);
+  if (checked === undefined) return play(own, commands, transcript);
+  try {
+    return withoutAmbient(() => play({ ...own, ...checked }, commands, transcript), true);
+  } catch (thrown) {
+    throw thrown instanceof MachineFailure ? new SimulationFailure(thrown.sentence) : thrown;
+  }
+}
+
+function play(
+  own: OwnSystem,
+  commands: readonly MachineCommand[],
+  transcript: string[],
+): Operation[] {
+  const clients = new Map<number, OwnClient>();
+  const history: Operation[] = [];
+  let machine = own.machine();
+
+  for (const [number, command] of commands.entries()) {
+    if ('snapshot' in command) {
+      transcript.push('snapshot and restore');
+      machine = throughSnapshot(own, machine);
+      continue;
+    }
+
+    const index = number + 1;
+    const client = clients.get(command.ask) ?? own.workload(command.ask);
+    clients.set(command.ask, client);
+    const operation = client.next(new ListDraw(index, command.ask, command.draws));
+    if (operation.isChecked === false) continue;
+
+    const { f } = operation;
+    const input =
+      operation.input === undefined ? (operation.query ?? operation.command) : operation.input;
+    transcript.push(own.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`);
+    const time = own.view === undefined ? index : index * STEP_TIME;
+    machine.onTime?.(time, index);
+    const output = execute(machine, operation, { index, time, sessionId: 1 + command.ask });
+
+    const times = { invoked: 2 * number, returned: 2 * number + 1 };
+    const recorded = withTimeOf(own)?.(input, time) ?? input;
+    history.push({ process: command.ask, f, input: recorded, output, ...times });
+    client.learn?.({ f, input }, output);
+  }
+  return history;
+}
+
+function execute(machine: StateMachine, operation: OwnOperation, context: ApplyContext): unknown {
   const { f, command, query } = operation;
   const what = `the ${command === undefined ? 'query' : 'command'} of ${f}`;
   const bytes = encodeChecked(what, command ?? query);
 
   // As in a cluster, the machine gets a decoded copy, so it cannot change the history.
   const given = decodeOrThrow(bytes);
-  const context: ApplyContext = { index, time: index, sessionId: 1 + client };
   const answer =
     command === undefined ? machine.query(given, context) : machine.apply(given, context);
   assertUnchanged(what, bytes, given);
 
   // A client receives undefined as null.
   encodeChecked(`the answer to ${f}`, answer ?? null);
-  const input = operation.input === undefined ? (query ?? command) : operation.input;
-  const output = operation.output === undefined ? (answer ?? null) : operation.output(answer);
-  return { input, output };
+  return operation.output === undefined ? (answer ?? null) : operation.output(answer);
 }
 
-function throughSnapshot(config: MachineConfig, machine: StateMachine): StateMachine {
+function throughSnapshot(own: OwnSystem, machine: StateMachine): StateMachine {
   const chunks = [...iterated(machine.snapshot())];
   for (const chunk of chunks) encodeChecked('a chunk of the snapshot', chunk);
-  const restored = config.machine();
+  const restored = own.machine();
   restored.restore(chunks);
   return restored;
 }

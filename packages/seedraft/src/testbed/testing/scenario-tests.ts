@@ -7,7 +7,8 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
-import { type Config, ownOf, planOptions } from '../config/define.ts';
+import { type Config, configOf, ownOf, planOptions } from '../config/define.ts';
+import type { AnyDefinition } from '../machine/config.ts';
 import { recordStory } from '../reporters/story.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { assertPass, type FailureDetails } from './failure-message.ts';
@@ -17,8 +18,8 @@ export interface ScenarioRunOptions {
   readonly seeds?: number | string;
   /** A salt for the seeds, like `fuzz --root`. Default: none. */
   readonly root?: string;
-  /** The system to test. Default: the built-in key-value store. */
-  readonly config?: Config;
+  /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
+  readonly config?: Config | AnyDefinition;
 }
 
 /** A test for any test runner. */
@@ -68,8 +69,9 @@ const DEFAULT_SEEDS = 10;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
-  { seeds = DEFAULT_SEEDS, root = '', config }: ScenarioRunOptions,
+  { seeds = DEFAULT_SEEDS, root = '', config: tested }: ScenarioRunOptions,
 ): readonly ScenarioRuns[] {
+  const config = configOf(tested);
   const range = rangeOf(seeds);
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;

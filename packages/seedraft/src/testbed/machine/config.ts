@@ -1,0 +1,93 @@
+/**
+ * The config of a machine of `defineMachine`. Its workload and model are typed by the definition.
+ */
+import type { Model } from 'seedraft/check';
+import type { ReadMode } from 'seedraft/replica';
+import type { OwnDraw, ScenarioInput } from 'seedraft/sim';
+import type {
+  HandlerContext,
+  Input,
+  MachineDefinition,
+  ParsedInput,
+  Rejection,
+  Rejections,
+  Result,
+  Timer,
+} from '#machine';
+
+// biome-ignore lint/suspicious/noExplicitAny: no other type admits every instance of a generic one.
+type Any = any;
+
+type Call<All, Options = unknown> = {
+  [F in keyof All]: { readonly f: F } & Options &
+    (undefined extends Input<All[F]>
+      ? { readonly input?: Input<All[F]> }
+      : { readonly input: Input<All[F]> });
+}[keyof All];
+
+type Completed<All> = {
+  [F in keyof All]: { readonly f: F; readonly input: Input<All[F]> } & (
+    | { readonly result: Result<All[F]>; readonly rejection?: undefined }
+    | ([Rejections<All[F]>] extends [never]
+        ? never
+        : { readonly result?: undefined; readonly rejection: Rejections<All[F]> })
+  );
+}[keyof All];
+
+/** A simulated client. */
+interface Client<Commands, Queries> {
+  /** Returns the next operation. All randomness must come from `draw`. */
+  next(draw: OwnDraw): Call<Commands> | Call<Queries, { readonly mode?: ReadMode }>;
+  /** Called when an operation of this client has got its result or its rejection. */
+  learn?(operation: Completed<Commands> | Completed<Queries>): void;
+}
+
+export interface AnyClient {
+  next(draw: OwnDraw): { readonly f: string; readonly input?: unknown; readonly mode?: ReadMode };
+  learn?(operation: object): void;
+}
+
+type Rules<State, All> = {
+  readonly [F in keyof All]: (
+    state: State,
+    input: ParsedInput<All[F]>,
+    context: HandlerContext,
+  ) => Result<All[F]> | Rejection;
+};
+
+/** A simpler machine that gives the right results. Queries that it lacks are not checked. */
+interface Specification<State, Commands, Queries> {
+  readonly state: () => State;
+  readonly commands: Rules<NoInfer<State>, Commands>;
+  readonly queries?: Partial<Rules<NoInfer<State>, Queries>>;
+  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>>>>;
+}
+
+export type AnySpecification = Specification<Any, Any, Any>;
+export type AnyDefinition = MachineDefinition<Any, Any, Any>;
+
+/** The configuration that tests a machine of `defineMachine`. Only `machine` is needed. */
+export interface DefinitionConfig<
+  State extends object = Any,
+  Commands = Any,
+  Queries = Any,
+  ModelState = Any,
+> {
+  readonly machine: MachineDefinition<State, Commands, Queries>;
+  /** An earlier version. Members start on it, and are upgraded one by one during each run. */
+  readonly before?: AnyDefinition;
+  /** Creates a client for each number. Default: inputs are drawn from the schemas. */
+  readonly workload?: (client: number) => Client<NoInfer<Commands>, NoInfer<Queries>>;
+  /**
+   * Says which results are right. Default: one copy of the machine, which finds no wrong answer.
+   */
+  readonly model?: Specification<ModelState, NoInfer<Commands>, NoInfer<Queries>> | Model<Any>;
+  /** Adds `time` to the inputs that a model of seedraft/check gets. */
+  readonly timed?: boolean;
+  /** Milliseconds after the last fault and write at which `settled` is called. */
+  readonly settles?: number;
+  /** Checks the machine once it has settled. Throws `violation(...)` if it is wrong. */
+  settled?(machine: { readonly state: NoInfer<State> }): void;
+  /** The scenarios that `fuzz` runs by default: objects, files or names. Default: `swarm`. */
+  readonly scenarios?: readonly (string | ScenarioInput)[];
+}

@@ -1,0 +1,192 @@
+/**
+ * Draws values for a JSON Schema. It follows the keywords that schema libraries write, and ignores
+ * others, so the caller must validate each value.
+ */
+import { show } from '../values.ts';
+import {
+  MAX_LENGTH,
+  type NumberConstraints,
+  numberPool,
+  type StringConstraints,
+  stringPool,
+} from './pools.ts';
+
+export interface Dice {
+  below(limit: number): number;
+  /** Mostly one of the first four. Sometimes a string or number from an earlier result. */
+  from<T>(pool: readonly T[], type?: 'string' | 'number'): T;
+}
+
+export type Generate = (dice: Dice, depth: number) => unknown;
+
+type Node = boolean | JsonSchema;
+
+export interface JsonSchema extends NumberConstraints, StringConstraints {
+  readonly $ref?: string;
+  readonly type?: string | readonly string[];
+  readonly const?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly examples?: readonly unknown[];
+  readonly anyOf?: readonly Node[];
+  readonly oneOf?: readonly Node[];
+  readonly allOf?: readonly Node[];
+  readonly properties?: Readonly<Record<string, Node>>;
+  readonly required?: readonly string[];
+  readonly additionalProperties?: Node;
+  readonly patternProperties?: Readonly<Record<string, Node>>;
+  readonly propertyNames?: JsonSchema;
+  readonly prefixItems?: readonly Node[];
+  readonly items?: Node;
+  readonly minItems?: number | undefined;
+  readonly maxItems?: number | undefined;
+  readonly uniqueItems?: boolean;
+  /** Our own keyword, for a type that JSON lacks: the position of its generator. */
+  readonly generator?: number;
+}
+
+/** This attempt leads to no value. */
+export class DeadEnd extends Error {}
+
+/** Below this depth, lists are as short as they may be, and optional keys are left out. */
+const SHALLOW = 4;
+const MAX_DEPTH = 32;
+
+const ANYTHING = ['a', 1, 'b', 2, null, true, [], [1, 'a'], {}, { a: 1 }];
+
+export function generatorOf(root: JsonSchema, generators: readonly Generate[] = []): Generate {
+  const compiled = new Map<Node, Generate>();
+
+  // Parts are compiled at their first use, since a schema may refer to itself.
+  const lazy = (node: Node): Generate => {
+    return (dice, depth) => {
+      if (depth > MAX_DEPTH) throw new DeadEnd();
+      if (!compiled.has(node)) compiled.set(node, compile(node));
+      return compiled.get(node)!(dice, depth);
+    };
+  };
+
+  const compile = (node: Node): Generate => {
+    if (typeof node === 'boolean') return fromPool(node ? ANYTHING : []);
+    const { $ref, anyOf, oneOf, allOf, ...rest } = node;
+    if (node.generator !== undefined) return generators[node.generator]!;
+    if (node.examples?.length) return oneAmong(node.examples.map((value) => () => value));
+    if ('const' in node) return () => node.const;
+    if (node.enum !== undefined) return oneAmong(node.enum.map((value) => () => value));
+
+    if ($ref !== undefined) {
+      const target = lazy(resolve(root, $ref));
+      return (dice, depth) => target(dice, depth + 1);
+    }
+    if (allOf !== undefined) {
+      const parts = allOf.map((part) => (isReference(part) ? resolve(root, part.$ref) : part));
+      return lazy(parts.reduce(merged, rest));
+    }
+    const types = typeof node.type === 'object' ? node.type.map((type) => ({ type })) : undefined;
+    const options = anyOf ?? oneOf ?? types;
+    if (options !== undefined) return oneAmong(options.map((one) => lazy(merged(rest, one))));
+    return ofType(node, lazy);
+  };
+
+  return lazy(root);
+}
+
+function ofType(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
+  switch (node.type) {
+    case 'null':
+      return () => null;
+    case 'boolean':
+      return (dice) => dice.below(2) === 1;
+    case 'integer':
+    case 'number':
+      return fromPool(numberPool(node, node.type === 'integer'), 'number');
+    case 'string':
+      return fromPool(stringPool(node), 'string');
+    case 'array':
+      return arrayOf(node, lazy);
+    case 'object':
+      return objectOf(node, lazy);
+    default:
+      return fromPool(ANYTHING);
+  }
+}
+
+export function fromPool(pool: readonly unknown[], type?: 'string' | 'number'): Generate {
+  return (dice) => {
+    if (pool.length === 0) throw new DeadEnd();
+    return dice.from(pool, type);
+  };
+}
+
+function oneAmong(options: readonly Generate[]): Generate {
+  if (options.length === 0) return fromPool([]);
+  return (dice, depth) => options[dice.below(options.length)]!(dice, depth);
+}
+
+/** Lists of a drawn length. `at` gives the generator of each position. */
+export function listOf(
+  at: (position: number) => Generate,
+  { minItems = 0, maxItems = Infinity }: Pick<JsonSchema, 'minItems' | 'maxItems'>,
+): (dice: Dice, depth: number) => unknown[] {
+  const longest = maxItems <= 100 ? maxItems : minItems + 5;
+  const lengths = [1, 2, 0, 3].map((more) => minItems + more).concat(longest, minItems);
+  return (dice, depth) => {
+    if (minItems > MAX_LENGTH) throw new DeadEnd();
+    const length = depth >= SHALLOW ? minItems : Math.min(dice.from(lengths), maxItems);
+    // The items of a long list stay small.
+    const inner = depth + (length > 5 ? SHALLOW : 1);
+    return Array.from({ length }, (_, position) => at(position)(dice, inner));
+  };
+}
+
+function arrayOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
+  const { prefixItems = [], items = true, uniqueItems } = node;
+  const { minItems = prefixItems.length, maxItems = items ? Infinity : prefixItems.length } = node;
+  const list = listOf((position) => lazy(prefixItems[position] ?? items), { minItems, maxItems });
+  if (uniqueItems !== true) return list;
+  return (dice, depth) => [...new Map(list(dice, depth).map((one) => [show(one), one])).values()];
+}
+
+function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
+  const { properties = {}, required = [], additionalProperties: others, propertyNames } = node;
+  const names = [...new Set([...Object.keys(properties), ...required])];
+
+  const [pattern, value = others] = Object.entries(node.patternProperties ?? {})[0] ?? [];
+  const key = lazy(merged({ type: 'string', ...(pattern && { pattern }) }, propertyNames ?? true));
+  const entry: Generate = (dice, depth) => [key(dice, depth), lazy(value ?? true)(dice, depth)];
+  const isRecord = names.length === 0 && Boolean(value);
+
+  return (dice, depth) => {
+    if (isRecord) return Object.fromEntries(listOf(() => entry, {})(dice, depth) as [string, 0][]);
+    const present = names.filter(
+      (name) => required.includes(name) || (depth < SHALLOW && dice.below(2) === 1),
+    );
+    return Object.fromEntries(
+      present.map((name) => [name, lazy(properties[name] ?? others ?? true)(dice, depth + 1)]),
+    );
+  };
+}
+
+function isReference(node: Node): node is { readonly $ref: string } {
+  return typeof node === 'object' && node.$ref !== undefined;
+}
+
+/** Follows a pointer such as `#/$defs/tree`. */
+function resolve(root: JsonSchema, pointer: string): Node {
+  const keys = pointer.split('/').slice(1);
+  const target = keys.reduce<unknown>(
+    (node, key) => (node as Record<string, unknown>)?.[key.replace('~1', '/').replace('~0', '~')],
+    root,
+  );
+  return (target ?? false) as Node;
+}
+
+function merged(one: Node, other: Node): Node {
+  if (typeof one === 'boolean') return one && other;
+  if (typeof other === 'boolean') return other && one;
+  return {
+    ...one,
+    ...other,
+    properties: { ...one.properties, ...other.properties },
+    required: [...(one.required ?? []), ...(other.required ?? [])],
+  };
+}

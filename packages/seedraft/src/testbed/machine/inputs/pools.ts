@@ -1,0 +1,110 @@
+/**
+ * The few numbers, strings and dates from which inputs are drawn, so that operations collide. The
+ * first four of a pool are drawn most, and edge cases follow. Fields with equal constraints have
+ * equal pools, so `cancel` meets the seats of `book`.
+ */
+import { type Below, stringsFor } from './pattern.ts';
+
+export interface NumberConstraints {
+  readonly minimum?: number | undefined;
+  readonly maximum?: number | undefined;
+  readonly exclusiveMinimum?: number;
+  readonly exclusiveMaximum?: number;
+  readonly multipleOf?: number;
+}
+
+export interface StringConstraints {
+  readonly minLength?: number;
+  readonly maxLength?: number;
+  readonly format?: string;
+  readonly pattern?: string;
+}
+
+const POOL_SIZE = 40;
+/** Longer strings and lists would fill the log of a simulated cluster. */
+export const MAX_LENGTH = 1_000;
+const DAY = 86_400_000;
+
+const numbered = <T>(make: (n: number) => T): T[] =>
+  Array.from({ length: POOL_SIZE }, (_, n) => make(n));
+
+/** A generator for values that must be the same in every run. */
+export function fixedRandom(): Below {
+  let state = 1;
+  return (limit) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return Math.floor((state / 2 ** 32) * limit);
+  };
+}
+
+export function numberPool(constraints: NumberConstraints, isInteger: boolean): number[] {
+  const { exclusiveMinimum: above = -Infinity, exclusiveMaximum: under = Infinity } = constraints;
+  const { minimum = -Infinity, maximum = Infinity, multipleOf } = constraints;
+  const isStepped = isInteger || multipleOf !== undefined;
+  const step = multipleOf ?? 1;
+  const fits = (n: number): boolean => n >= minimum && n <= maximum && n > above && n < under;
+
+  // Everything below is counted in steps.
+  const low = Math.max(Math.ceil(minimum / step), Math.floor(above / step) + 1);
+  const high = Math.min(Math.floor(maximum / step), Math.ceil(under / step) - 1);
+  const first = Math.max(low, Math.min(1, high - 2));
+  const bounds = isStepped ? [low, high] : [minimum, maximum];
+  const [from, to] = [Math.max(minimum, above), Math.min(maximum, under)];
+  const fractions = isStepped ? [] : [first + 0.5, 0.1, (from + to) / 2];
+  const edges = [0, -1, high - 1, low + 1, 10, 9, 100, 1_000, Math.round((low + high) / 2)];
+  const all = [first, first + 1, ...bounds, first + 2, ...fractions, ...edges];
+
+  // Libraries give every integer the bounds of a safe one, which the user has not chosen.
+  const isChosen = (n: number): boolean => Math.abs(n) < Number.MAX_SAFE_INTEGER / 4;
+  const values = [...all, ...numbered((n) => first + n)]
+    .filter(isChosen)
+    // The rounding turns 3 * 0.1 into 0.3, and adding 0 turns -0 into 0.
+    .map((n) => (Number.isInteger(step) ? n * step : Number((n * step).toPrecision(15))) + 0);
+  return [...new Set(values.filter(fits))];
+}
+
+/** `least` and `most` are in milliseconds. Early dates fall within the cluster time of a run. */
+export function datePool(least = -Infinity, most = Infinity): Date[] {
+  const first = Math.max(least, Math.min(Date.UTC(2030, 0, 1), most - 2 * DAY));
+  const all = [first, first + DAY, least, most, 5_000, 0, first + 1, 10_000];
+  const times = [...all, ...numbered((n) => first + n * DAY)];
+  const fits = (time: number): boolean => Number.isFinite(time) && time >= least && time <= most;
+  return [...new Set(times.filter(fits))].map((time) => new Date(time));
+}
+
+const isoTime = (n: number): string => new Date(Date.UTC(2030, 0, 1 + n, n)).toISOString();
+
+const FORMATS: ReadonlyMap<string, (n: number) => string> = new Map([
+  ['email', (n: number) => `user${n}@example.com`],
+  ['uri', (n) => `https://example.com/${n}`],
+  ['hostname', (n) => `host${n}.example.com`],
+  ['uuid', (n) => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`],
+  ['ipv4', (n) => `192.0.2.${n}`],
+  ['ipv6', (n) => `2001:db8::${n}`],
+  ['date-time', isoTime],
+  ['date', (n) => isoTime(n).slice(0, 10)],
+  ['time', (n) => isoTime(n).slice(11)],
+  ['duration', (n) => `PT${n + 1}S`],
+]);
+
+export function stringPool(constraints: StringConstraints): string[] {
+  const { minLength = 0, maxLength = Infinity, format = '', pattern } = constraints;
+  if (minLength > MAX_LENGTH) return [];
+  const expression = new RegExp(pattern ?? '', /\\[pPu]\{/.test(pattern ?? '') ? 'u' : '');
+  const fitting = (all: readonly string[]): string[] =>
+    [...new Set(all)].filter(
+      (text) => text.length >= minLength && text.length <= maxLength && expression.test(text),
+    );
+
+  const longest = maxLength <= MAX_LENGTH ? 'z'.repeat(maxLength) : 'z';
+  const words = ['a', 'b', 'c', 'd', '', longest, 'A', '10', '9', 'a b', 'é😀'];
+  const plain = [...words, ...numbered((n) => `k${n}`)].map((word) => word.padEnd(minLength, 'x'));
+  const formatted = FORMATS.get(format);
+  const pool = fitting(formatted === undefined ? plain : numbered(formatted));
+  if (pattern === undefined || pool.length >= 4) return pool;
+
+  const make = stringsFor(pattern);
+  const below = fixedRandom();
+  const made = [1, 3, 2 * minLength + 3].flatMap((extra) => numbered(() => make(below, extra)));
+  return fitting([...pool, ...made]).slice(0, POOL_SIZE);
+}

@@ -1,0 +1,136 @@
+/**
+ * The model of a machine. The operations of its histories have the input `{ input, time }`: the
+ * JSON form, and the cluster time at which the operation took effect.
+ */
+import type { Model, Operation } from 'seedraft/check';
+import {
+  DefinedMachine,
+  decodeAnswer,
+  encodeRequest,
+  parseInput,
+  Rejection,
+  type Spec,
+  specOf,
+} from '#machine';
+import { UsageError } from '../../support/exit-codes.ts';
+import type { AnySpecification } from './config.ts';
+import { snapshotOf, takeStep } from './reference.ts';
+import { brief, show, sorted } from './values.ts';
+import { inputFromJson, operationNamed, outputFromJson, viewOf } from './view.ts';
+
+interface TimedInput {
+  readonly input: unknown;
+  readonly time: number;
+}
+
+interface State {
+  readonly snapshot: readonly unknown[];
+  readonly value: object;
+}
+
+/** One copy of a machine. It accepts any result of a query that it does not have. */
+export function copyModel(spec: Spec): Model<State> {
+  let machine: DefinedMachine | undefined;
+  const stateOf = (one: DefinedMachine): State => ({ snapshot: snapshotOf(one), value: one.state });
+
+  const run = (state: State, { f, input: timed }: Operation): unknown => {
+    const { input, time } = timed as TimedInput;
+    const request = encodeRequest(f, inputFromJson(spec, f, input));
+    const kind = spec.commands.has(f) ? 'command' : 'query';
+    machine ??= new DefinedMachine(spec);
+    machine.restore(state.snapshot);
+    machine.onTime(time);
+    return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
+  };
+
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => stateOf(new DefinedMachine(spec)),
+    step(state, operation) {
+      const { f, output } = operation;
+      if (operationNamed(spec, f) === undefined) return state;
+      const returned = run(state, operation);
+      if (output !== undefined && !agree(returned, outputFromJson(output))) return null;
+      return spec.commands.has(f) ? stateOf(machine!) : state;
+    },
+    key: ({ value }) => show(value),
+    show: ({ value }) => brief(value),
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+    describe: describerOf(spec),
+  };
+}
+
+/** The order of keys, and of the entries of a Map or Set, does not count. */
+function agree(expected: unknown, actual: unknown): boolean {
+  const textOf = (returned: unknown): string => {
+    if (!(returned instanceof Rejection)) return show(sorted(returned, 'everything'));
+    return `rejected ${show(returned.code)} ${textOf(returned.details)}`;
+  };
+  return textOf(expected) === textOf(actual);
+}
+
+function describerOf(spec: Spec): (operation: Operation) => string {
+  const { call, result } = viewOf(spec);
+  return ({ f, input, output }) =>
+    `${call(f, (input as TimedInput).input)} -> ${output === undefined ? '?' : result(output)}`;
+}
+
+/** The user's simpler machine, which borrows the schemas of the real one. Throws UsageError. */
+export function specifiedModel(spec: Spec, specification: AnySpecification): Model<State> {
+  let own: Spec;
+  try {
+    own = specOf(specification, 'model');
+  } catch (thrown) {
+    throw new UsageError((thrown as Error).message);
+  }
+
+  const missing = [...spec.commands.keys()].find((f) => !own.commands.has(f));
+  if (missing !== undefined) throw new UsageError(`model: commands.${missing} is missing`);
+  const withSchemas = (group: 'commands' | 'queries'): Spec[typeof group] =>
+    new Map(
+      Array.from(own[group], ([f, { run }]) => {
+        const real = spec[group].get(f);
+        if (real === undefined) throw new UsageError(`model: the machine has no ${group}.${f}`);
+        return [f, { ...real, run }];
+      }),
+    );
+
+  const name = own.name ?? spec.name;
+  return copyModel({
+    ...own,
+    name,
+    commands: withSchemas('commands'),
+    queries: withSchemas('queries'),
+  });
+}
+
+/**
+ * Gives a model of seedraft/check real values: inputs as handlers get them, and what they returned.
+ * With `timed`, inputs also hold `time`.
+ */
+export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
+  const real = (operation: Operation): Operation => {
+    const { f, output } = operation;
+    const { input: json, time } = operation.input as TimedInput;
+    const parsed = parseInput(operationNamed(spec, f)?.input, inputFromJson(spec, f, json));
+    const input = parsed.ok ? parsed.value : undefined;
+    return {
+      ...operation,
+      input: timed ? { ...(input as object), time } : (input ?? null),
+      // In a history, undefined is an unknown output.
+      output: output === undefined ? undefined : (outputFromJson(output) ?? null),
+    };
+  };
+
+  return {
+    name: model.name,
+    initial: (partition) => model.initial(partition),
+    step: (state, operation) => model.step(state, real(operation)),
+    key: (state) => model.key(state),
+    show: (state) => model.show?.(state) ?? model.key(state),
+    isReadOnly: (operation) => model.isReadOnly(real(operation)),
+    refuses: (operation) => model.refuses?.(real(operation)) ?? null,
+    describe: describerOf(spec),
+    ...(model.partition && { partition: (operation) => model.partition!(real(operation)) }),
+  };
+}

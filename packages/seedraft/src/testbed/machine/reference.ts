@@ -1,0 +1,285 @@
+/**
+ * The reference of a run: the current version of the machine, which restores a member's snapshot
+ * and takes each step before the member does. What is wrong with a step in itself shows here, at
+ * once. What depends on anything but the state shows when the member then gets another outcome.
+ */
+import type { Digest } from 'seedraft/codec';
+import {
+  type Answer,
+  DefinedMachine,
+  decodeAnswer,
+  digestOfState,
+  encodeAnswer,
+  type Operation,
+  Rejection,
+  type Request,
+  type Spec,
+} from '#machine';
+import { MachineFailure } from '#simulator';
+import * as findings from './findings.ts';
+import { type Difference, differenceOf, sorted } from './values.ts';
+import { copyOf, showRequest, showReturned } from './view.ts';
+
+export type Step = { readonly index: number; readonly time: number } & (
+  | { readonly kind: 'command' | 'query'; readonly request: Request }
+  | { readonly kind: 'timers' }
+);
+
+export interface Outcome {
+  /** Null for timers. */
+  readonly answer: Answer | null;
+  readonly state: object;
+  readonly digest: Digest;
+}
+
+/** A step that the reference has taken. */
+interface Trial {
+  readonly step: Step;
+  readonly snapshot: readonly unknown[];
+  /** The digest of the state before the step, including its order. */
+  readonly from: Digest;
+  readonly outcome: Outcome;
+  /** The timer that ran last, if any. */
+  readonly timer: string | null;
+}
+
+/** Trials are kept for the other members, which mostly take the same step soon. */
+const KEPT_TRIALS = 128;
+
+export class Reference {
+  readonly spec: Spec;
+  /**
+   * In an upgrade the order of keys and entries does not count, since `migrate` seldom keeps it.
+   */
+  readonly #isUpgrade: boolean;
+  readonly #trials = new Map<string, Trial>();
+  /** The latest trial of each operation. */
+  readonly #latest = new Map<string, Trial>();
+  #machine: DefinedMachine | null = null;
+  #initial: object = {};
+  /** Null while the machine starts. */
+  #step: Step | null = null;
+  #timer: string | null = null;
+
+  constructor(spec: Spec, isUpgrade: boolean) {
+    this.spec = spec;
+    this.#isUpgrade = isUpgrade;
+  }
+
+  /** Creates a machine of the current version. Like all methods, it throws MachineFailure. */
+  create(): DefinedMachine {
+    this.#begin(null);
+    return this.guarded(() => {
+      if (this.#machine === null) {
+        this.#machine = new DefinedMachine(this.#withInvariants());
+        this.#initial = copyOf(this.#machine.state);
+        this.#assertInvariants(this.#initial);
+      }
+      return this.#createInitial();
+    });
+  }
+
+  /** Checks the initial state of the earlier version, after its conversion. */
+  assertInitial(converted: DefinedMachine): void {
+    const initial = this.create();
+    if (isSame(this.digestOf(initial), this.digestOf(converted))) return;
+    this.fail(findings.changedInitialState(this.#stateDifference(initial.state, converted.state)));
+  }
+
+  digestOf(machine: DefinedMachine): Digest {
+    const digest = machine.digest();
+    return this.#isUpgrade ? digestOfState(sorted(machine.state, 'everything')) : digest;
+  }
+
+  outcomeOf(machine: DefinedMachine, answer: Answer | null): Outcome {
+    const digest = this.digestOf(machine);
+    if (answer === null || !this.#isUpgrade) return { answer, state: machine.state, digest };
+
+    // Members compare the bytes of their answers.
+    const returned = decodeAnswer(answer);
+    const ordered =
+      returned instanceof Rejection
+        ? new Rejection(returned.code, sorted(returned.details, 'keys'))
+        : sorted(returned, 'keys');
+    return { answer: encodeAnswer(ordered), state: machine.state, digest };
+  }
+
+  /**
+   * Checks a step of a member, which `take` carries out. `member` holds its state in the current
+   * version, whose digest is `digest`.
+   */
+  check(
+    step: Step,
+    { member, digest, isEarlier }: { member: DefinedMachine; digest: Digest; isEarlier: boolean },
+    take: () => Outcome,
+  ): Outcome {
+    const from = member.digest();
+    const key = `${digest.hi} ${digest.lo} ${step.time} ${step.kind} ${'request' in step && step.request}`;
+    const trial = this.#trials.get(key) ?? this.#try(key, step, member);
+
+    this.#begin(step, trial.timer);
+    const outcome = this.guarded(take, isEarlier);
+    const difference = this.#difference(trial.outcome, outcome);
+    if (difference === null) return outcome;
+
+    // The result of a toggle is the same at every second repetition.
+    this.#assertRepeatable(trial);
+    this.#assertRepeatable(trial);
+    this.guarded(() => this.#createInitial());
+    const operation = this.#running();
+    if (isEarlier) this.fail(findings.changedMeaning(operation, step.kind, difference));
+    if (!isSame(from, trial.from)) this.fail(findings.changedOrder(operation, difference));
+    this.fail(findings.lostBySnapshot(operation, difference));
+  }
+
+  /** Runs code of the user, and blames what it throws on the current step. */
+  guarded<T>(action: () => T, isEarlier = false): T {
+    try {
+      return action();
+    } catch (thrown) {
+      if (thrown instanceof MachineFailure) throw thrown;
+      const version = isEarlier ? ' of the earlier version' : '';
+      this.fail(findings.thrownBy(this.#running() + version, thrown));
+    }
+  }
+
+  fail([check, finding]: findings.Found): never {
+    throw new MachineFailure(this.#step?.index ?? 0, check, finding);
+  }
+
+  #createInitial(): DefinedMachine {
+    const machine = new DefinedMachine(this.spec);
+    if (machine.state === this.#machine!.state) this.fail(findings.sharedInitialState(null));
+    if (isSame(machine.digest(), digestOfState(this.#initial))) return machine;
+    this.fail(findings.sharedInitialState(differenceOf(this.#initial, machine.state, 'state')));
+  }
+
+  #try(key: string, step: Step, member: DefinedMachine): Trial {
+    // An earlier step of this kind gets another outcome by now if it reads what others have
+    // written.
+    const name = step.kind === 'timers' ? '' : step.request[0];
+    const earlier = this.#latest.get(name);
+    if (earlier !== undefined)
+      this.#assertRepeatable({ ...earlier, step: { ...earlier.step, index: step.index } });
+
+    const snapshot = snapshotOf(member);
+    const outcome = this.#take(step, snapshot);
+    const trial = { step, snapshot, from: member.digest(), outcome, timer: this.#timer };
+    const code = outcome.answer?.[1];
+    if (step.kind === 'query' || code !== undefined) this.#assertUnchanged(member, code);
+
+    this.#latest.set(name, trial);
+    this.#trials.set(key, trial);
+    if (this.#trials.size > KEPT_TRIALS) this.#trials.delete(this.#trials.keys().next().value!);
+    return trial;
+  }
+
+  #take(step: Step, snapshot: readonly unknown[]): Outcome {
+    const machine = this.#machine!;
+    this.#begin(step);
+    return this.guarded(() => {
+      machine.restore(snapshot);
+      return this.outcomeOf(machine, takeStep(machine, step));
+    });
+  }
+
+  #assertRepeatable({ step, snapshot, outcome }: Trial): void {
+    const difference = this.#difference(outcome, this.#take(step, snapshot));
+    if (difference !== null) this.fail(findings.notRepeatable(this.#running(), difference));
+  }
+
+  #assertUnchanged(member: DefinedMachine, code: string | undefined): void {
+    const machine = this.#machine!;
+    if (isSame(machine.digest(), member.digest())) return;
+
+    const operation = this.#running(null);
+    if (isSame(machine.digest(), digestOfState(member.state))) {
+      this.guarded(() => this.#createInitial());
+      this.fail(findings.changedMeanwhile(operation));
+    }
+    const change = differenceOf(member.state, machine.state, 'state');
+    if (this.#step!.kind === 'query') this.fail(findings.changedByQuery(operation, change));
+    this.fail(findings.changedByRejection(operation, code!, change));
+  }
+
+  #difference(expected: Outcome, actual: Outcome): Difference | null {
+    if (!isSameAnswer(expected.answer, actual.answer)) {
+      const [one, other] = [expected, actual].map(({ answer }) => decodeAnswer(answer));
+      return { path: findings.RESULT, expected: showReturned(one), actual: showReturned(other) };
+    }
+    if (isSame(expected.digest, actual.digest)) return null;
+    return this.#stateDifference(expected.state, actual.state);
+  }
+
+  #stateDifference(...states: [object, object]): Difference {
+    const [one, other] = this.#isUpgrade
+      ? states.map((state) => sorted(state, 'everything'))
+      : states;
+    return differenceOf(one, other, 'state');
+  }
+
+  #begin(step: Step | null, timer: string | null = null): void {
+    this.#step = step;
+    this.#timer = timer;
+  }
+
+  #running(timer = this.#timer): string {
+    const step = this.#step;
+    if (timer !== null) return `the timer ${timer}`;
+    if (step === null) return 'state()';
+    return step.kind === 'timers' ? `the time ${step.time}` : showRequest(step.request);
+  }
+
+  #withInvariants(): Spec {
+    const commands = Array.from(this.spec.commands, ([name, command]) => {
+      const run: Operation['run'] = (state, input, context) => {
+        const returned = command.run(state, input, context);
+        if (!(returned instanceof Rejection)) this.#assertInvariants(state);
+        return returned;
+      };
+      return [name, { ...command, run }] as const;
+    });
+    const timers = Array.from(this.spec.timers, ([name, timer]) => {
+      const run: typeof timer.run = (state, context) => {
+        this.#timer = name;
+        timer.run(state, context);
+        this.#assertInvariants(state);
+      };
+      return [name, { ...timer, run }] as const;
+    });
+    return { ...this.spec, commands: new Map(commands), timers: new Map(timers) };
+  }
+
+  #assertInvariants(state: object): void {
+    if (this.spec.invariants.size === 0) return;
+    // Members do not run invariants, so one that sorts a list must not change the state.
+    const copy = copyOf(state);
+    for (const [name, holds] of this.spec.invariants) {
+      let returned: unknown;
+      try {
+        returned = holds(copy);
+      } catch (thrown) {
+        this.fail(findings.thrownBy(`the invariant "${name}" after ${this.#running()}`, thrown));
+      }
+      if (!returned) this.fail(findings.brokenInvariant(this.#running(), name, state, returned));
+    }
+  }
+}
+
+export function takeStep(machine: DefinedMachine, step: Step): Answer | null {
+  if (step.kind === 'command') return machine.apply(step.request, step);
+  if (step.kind === 'query') return machine.query(step.request, step);
+  machine.onTime(step.time);
+  return null;
+}
+
+export function snapshotOf(machine: DefinedMachine): unknown[] {
+  return [...{ [Symbol.iterator]: () => machine.snapshot() }];
+}
+
+const isSame = (one: Digest, other: Digest): boolean => one.hi === other.hi && one.lo === other.lo;
+
+function isSameAnswer(one: Answer | null, other: Answer | null): boolean {
+  if (one === null || other === null) return one === other;
+  return one[1] === other[1] && Buffer.compare(one[0], other[0]) === 0;
+}

@@ -1,0 +1,69 @@
+/** Completes the config of a machine of `defineMachine` to a system for the simulator. */
+import type { Model } from 'seedraft/check';
+import type { OwnSystem } from 'seedraft/sim';
+import { isMachineDefinition, type Spec } from '#machine';
+import { UsageError } from '../../support/exit-codes.ts';
+import { CheckedMachine } from './checked.ts';
+import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
+import { adaptedModel, copyModel, specifiedModel } from './model.ts';
+import { Reference } from './reference.ts';
+import { viewOf } from './view.ts';
+import { drawnWorkload, ownWorkload } from './workload.ts';
+
+/** Preparing the schemas takes longer than a short run. */
+const systems = new WeakMap<object, OwnSystem>();
+
+/** Throws UsageError if the config is not valid, or if inputs cannot be drawn. */
+export function definedSystem(config: DefinitionConfig): OwnSystem {
+  if (!systems.has(config)) systems.set(config, complete(config));
+  return systems.get(config)!;
+}
+
+function complete(config: DefinitionConfig): OwnSystem {
+  const { machine, before, workload: create, settles, settled } = config;
+  if (before !== undefined && !isMachineDefinition(before)) {
+    throw new UsageError(
+      "before must be the earlier definition itself: import before from './machine.v1.ts'",
+    );
+  }
+  if (create !== undefined && typeof create !== 'function') {
+    throw new UsageError(
+      'workload must be a function that creates a client: workload: () => ({ next: (draw) => ({ f, input }) })',
+    );
+  }
+
+  const { spec } = machine;
+  const earlier = before?.spec;
+  const workload =
+    create === undefined
+      ? drawnWorkload(spec, earlier)
+      : ownWorkload(spec, earlier, create as (client: number) => AnyClient);
+
+  return {
+    machine,
+    workload: workload(() => true),
+    model: modelOf(spec, config),
+    timed: true,
+    ...(settles !== undefined && { settles }),
+    ...(settled !== undefined && { settled: (one) => settled(one as CheckedMachine) }),
+    view: viewOf(spec),
+    forRun(isUpgraded) {
+      const reference = new Reference(spec, earlier !== undefined);
+      return {
+        machine: () => new CheckedMachine(reference),
+        workload: workload(isUpgraded),
+        ...(earlier !== undefined && { before: () => new CheckedMachine(reference, earlier) }),
+      };
+    },
+  };
+}
+
+function modelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model {
+  if (model === undefined) return copyModel(spec);
+  if (isModel(model)) return adaptedModel(spec, model, timed);
+  return specifiedModel(spec, model as AnySpecification);
+}
+
+function isModel(model: unknown): model is Model {
+  return typeof (model as Partial<Model> | null)?.step === 'function';
+}

@@ -1,0 +1,169 @@
+/**
+ * The clients of a machine: drawn from its schemas, or the user's own. Until every member is
+ * upgraded they send only what the earlier version understands, as a careful operator ensures.
+ */
+import type { ReadMode } from 'seedraft/replica';
+import type { OwnClient, OwnDraw, OwnOperation } from 'seedraft/sim';
+import {
+  decodeAnswer,
+  encodeRequest,
+  type Operation,
+  parseInput,
+  Rejection,
+  type Spec,
+} from '#machine';
+import { OwnMistake } from '#simulator';
+import type { AnyClient } from './config.ts';
+import { type Inputs, inputsOf } from './inputs/inputs.ts';
+import { brief, isRecord } from './values.ts';
+import {
+  inputFromJson,
+  inputToJson,
+  operationNamed,
+  outputFromJson,
+  outputToJson,
+  showCall,
+} from './view.ts';
+
+/** Creates the clients of one run. */
+export type Workload = (isUpgraded: () => boolean) => (client: number) => OwnClient;
+
+/** Exercises the cluster's reads when there is nothing to ask. */
+export const EMPTY_READ: OwnOperation = {
+  f: 'read nothing',
+  input: null,
+  query: ['read nothing'],
+  output: () => null,
+  isChecked: false,
+};
+
+/** For so many operations of a run one command is favoured, so that states also fill and drain. */
+const PHASE = 64;
+/** The values from results that a client remembers. Large ones would grow with each use. */
+const MAX_SEEN = 8;
+const isSmall = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? value.length <= 64
+    : Number.isInteger(value) && Math.abs(value as number) <= 10_000;
+
+type Menu = Record<'commands' | 'queries', readonly (readonly [string, Inputs])[]>;
+
+/** Throws UsageError if the inputs of an operation cannot be drawn. */
+export function drawnWorkload(spec: Spec, before: Spec | undefined): Workload {
+  const current = menuOf(spec, '');
+  const earlier = before && menuOf(withoutRemovedQueries(before, spec), 'before.');
+
+  return (isUpgraded) => () => {
+    let seen: unknown[] = [];
+    return {
+      next(draw) {
+        const isEarlier = earlier !== undefined && !isUpgraded();
+        const chosen = choose(isEarlier ? earlier : current, draw);
+        if (chosen === undefined) return EMPTY_READ;
+        const [f, inputs] = chosen;
+        return operationOf(isEarlier ? before! : spec, f, inputs(draw, seen));
+      },
+      learn(_, output) {
+        seen = [...new Set([...leavesOf(output).filter(isSmall), ...seen])].slice(0, MAX_SEEN);
+      },
+    };
+  };
+}
+
+/** Unlike commands, queries are not in the log, so one that nobody asks may be removed. */
+function withoutRemovedQueries(before: Spec, spec: Spec): Spec {
+  return { ...before, queries: new Map([...before.queries].filter(([f]) => spec.queries.has(f))) };
+}
+
+function menuOf(spec: Spec, prefix: string): Menu {
+  const list = (group: keyof Menu): Menu[keyof Menu] =>
+    Array.from(spec[group], ([f, one]) => [f, inputsOf(`${prefix}${group}.${f}`, one)]);
+  return { commands: list('commands'), queries: list('queries') };
+}
+
+function choose({ commands, queries }: Menu, draw: OwnDraw): Menu['commands'][number] | undefined {
+  const roll = draw.integer(0, 99);
+  if (roll < 50) return draw.pick(commands);
+  if (roll < 70) return commands[Math.floor(draw.id / PHASE) % commands.length];
+  if (queries.length > 0) return draw.pick(queries);
+  return roll < 90 ? draw.pick(commands) : undefined;
+}
+
+/** The strings and numbers in the JSON form of a result. */
+function leavesOf(json: unknown): unknown[] {
+  if (typeof json !== 'object' || json === null) return [json];
+  return '$rejected' in json ? [] : Object.values(json).flatMap(leavesOf);
+}
+
+export function ownWorkload(
+  spec: Spec,
+  before: Spec | undefined,
+  create: (client: number) => AnyClient,
+): Workload {
+  return (isUpgraded) => (number) => {
+    const client = create(number);
+    return {
+      next(draw) {
+        const { f, input, mode } = validated(spec, client.next(draw));
+        const isEarly = before !== undefined && !isUpgraded();
+        if (isEarly && !understands(operationNamed(before, f), input)) return EMPTY_READ;
+        return operationOf(spec, f, input, mode);
+      },
+      learn({ f, input: json }, output) {
+        if (f === EMPTY_READ.f) return;
+        const input = inputFromJson(spec, f, json);
+        const returned = outputFromJson(output);
+        const ending =
+          returned instanceof Rejection ? { rejection: returned } : { result: returned };
+        client.learn?.({ f, input, ...ending });
+      },
+    };
+  };
+}
+
+function validated<Call extends { readonly f: string; readonly input?: unknown }>(
+  spec: Spec,
+  call: Call,
+): Call {
+  const operation = operationNamed(spec, call?.f);
+  if (operation === undefined || 'command' in call || 'query' in call) {
+    const names = [...spec.commands.keys(), ...spec.queries.keys()].join(', ');
+    throw new OwnMistake(
+      `next of the workload must return { f, input }, where f is one of ${names}; it returned ${brief(call)}`,
+    );
+  }
+
+  const parsed = parseInput(operation.input, call.input);
+  if (parsed.ok) return call;
+  throw new OwnMistake(
+    `the workload's ${showCall(call.f, call.input)} is not valid: ${parsed.message}`,
+  );
+}
+
+function understands(operation: Operation | undefined, input: unknown): boolean {
+  const parsed = operation && parseInput(operation.input, input);
+  return parsed?.ok === true && !dropsKeys(input, parsed.value);
+}
+
+/** Schemas drop the keys that they do not know, such as an option of a later version. */
+function dropsKeys(input: unknown, parsed: unknown): boolean {
+  const areAlike = Array.isArray(input)
+    ? Array.isArray(parsed)
+    : isRecord(input) && isRecord(parsed);
+  if (!areAlike) return false;
+  const kept = parsed as Record<string, unknown>;
+  return Object.entries(input as object).some(([key, one]) =>
+    key in kept ? dropsKeys(one, kept[key]) : one !== undefined,
+  );
+}
+
+function operationOf(spec: Spec, f: string, input: unknown, mode?: ReadMode): OwnOperation {
+  const request = encodeRequest(f, input);
+  const common = {
+    f,
+    input: inputToJson(spec, f, input),
+    output: (answer: unknown) => outputToJson(decodeAnswer(answer)),
+  };
+  if (spec.commands.has(f)) return { ...common, command: request };
+  return mode === undefined ? { ...common, query: request } : { ...common, query: request, mode };
+}

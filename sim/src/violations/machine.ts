@@ -1,0 +1,52 @@
+/** The rule MACHINE: a machine of `defineMachine` checks itself, and reports in its own terms. */
+import { MachineError } from 'seedraft/replica';
+import type { CheckId } from './checks.ts';
+import { Text } from './text.ts';
+import { Violation } from './violation.ts';
+
+/** A mistake in a user's machine. Values are given as text. */
+export interface MachineFinding {
+  /** What happened, in one sentence. */
+  readonly problem: string;
+  /** The likely cause, or the remedy. */
+  readonly advice?: string;
+  /** What was running: `book({"seat":3})`, `the timer expire`, `state()`. */
+  readonly operation: string;
+  readonly invariant?: string;
+  /** The state that breaks the invariant. */
+  readonly state?: string;
+  /** The value that cannot be stored, or at which two outcomes differ: `state.seats.get(3)`. */
+  readonly path?: string;
+  readonly expected?: string;
+  readonly actual?: string;
+  /** The place in the user's code: `machine.ts:7:3`. */
+  readonly location?: string;
+}
+
+export type MachineCheck = Extract<CheckId, `MACHINE.${string}`>;
+
+/** Thrown by a checked machine. As a MachineError it passes through the replica unchanged. */
+export class MachineFailure extends MachineError {
+  readonly check: MachineCheck;
+  readonly finding: MachineFinding;
+  readonly sentence: string;
+
+  constructor(index: number, check: MachineCheck, finding: MachineFinding) {
+    const { problem, state, advice } = finding;
+    const parts = [problem, state && `State: ${state}`, advice];
+    const sentence = parts.filter((part) => part !== undefined).join(' ');
+    super(index, sentence);
+    this.check = check;
+    this.finding = finding;
+    this.sentence = sentence;
+  }
+}
+
+export class MachineViolation extends Violation {
+  readonly finding: MachineFinding;
+
+  constructor(member: string, { check, sentence, index, finding }: MachineFailure) {
+    super(check, new Text(sentence, { members: [member], indexes: [index] }));
+    this.finding = finding;
+  }
+}

@@ -1,0 +1,216 @@
+/** Proves: each kind of mistake in a machine is found, and its violation names the cause. */
+import * as fc from 'fast-check';
+import { defineMachine, reject } from 'seedraft';
+import { machineCommands, runCommands } from 'seedraft/fast-check';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { booking, runOf, SEATS, seatsWith } from './fixtures.ts';
+
+const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
+const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
+const invariants = {
+  'one seat a guest': ({ seats }) => new Set(seats.values()).size === seats.size,
+};
+
+function withModuleCounter() {
+  let next = 0;
+  return seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, ++next)));
+}
+
+function withModuleList() {
+  const waiting = [];
+  const wait = { input: z.string(), run: (_, guest) => void waiting.push(guest) };
+  return seatsWith({ wait }, { queries: { waiting: () => waiting.length } });
+}
+
+function withWeakMap() {
+  const counts = new WeakMap();
+  return seatsWith(booking((state) => counts.set(state, (counts.get(state) ?? 0) + 1).get(state)));
+}
+
+function withSharedState() {
+  const seats = new Map();
+  return seatsWith({}, { state: () => ({ seats }) });
+}
+
+const timers = (run) => ({ sweep: { at: ({ seats }) => (seats.size > 1 ? 0 : undefined), run } });
+
+test.each([
+  [
+    'a broken invariant',
+    () => seatsWith({}, { invariants }),
+    'invariant',
+    {
+      invariant: 'one seat a guest',
+      operation: BOOK,
+      state: expect.stringMatching(/Map \{\d+ => "/),
+    },
+    /^book\(.*\) broke the invariant "one seat a guest"\. State: \{"seats":Map/,
+  ],
+  [
+    'an invariant that a timer breaks',
+    () =>
+      seatsWith(
+        {},
+        {
+          timers: timers((state) => Object.assign(state, { seats: new Map([[0, 'nobody']]) })),
+          invariants: { 'seats count from 1': ({ seats }) => !seats.has(0) },
+        },
+      ),
+    'invariant',
+    { invariant: 'seats count from 1', operation: 'the timer sweep' },
+    /^the timer sweep broke/,
+  ],
+  [
+    'an invariant that never held',
+    () => seatsWith({}, { invariants: { full: ({ seats }) => void seats.size } }),
+    'invariant',
+    { invariant: 'full', operation: 'state()' },
+    /must return true or false, and this one returned undefined/,
+  ],
+  [
+    'a clock',
+    () => seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, Date.now()))),
+    'ambient',
+    { operation: BOOK, location: HERE },
+    /called Date\.now\(\) at mistakes\.test\.ts.* cluster time/,
+  ],
+  [
+    'randomness in a query',
+    () => seatsWith({}, { queries: { any: () => Math.random() } }),
+    'ambient',
+    { operation: 'any()', location: HERE },
+    /called Math\.random\(\)/,
+  ],
+  [
+    'a counter in the module',
+    withModuleCounter,
+    'module-state',
+    { operation: BOOK, path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
+    /Likely cause: module state/,
+  ],
+  [
+    'a list in the module, which only a query reads',
+    withModuleList,
+    'module-state',
+    { operation: 'waiting()' },
+    /^waiting\(\) returned \d+ at first, and \d+ when it is repeated.*module state/,
+  ],
+  ['an initial state that members share', withSharedState, 'module-state', {}, /module state/],
+  [
+    'state outside the snapshot',
+    withWeakMap,
+    'snapshot',
+    { operation: BOOK, expected: '1', actual: '2' },
+    /Likely cause: state outside the snapshot/,
+  ],
+  [
+    'an exception',
+    () => seatsWith(booking(({ seats }, { seat }) => seats.get(seat).length)),
+    'exception',
+    { operation: BOOK, location: HERE },
+    /threw TypeError: Cannot read properties of undefined .* at mistakes\.test\.ts/,
+  ],
+  [
+    'a timer that stays due',
+    () => seatsWith({}, { timers: timers(() => {}) }),
+    'exception',
+    { operation: 'the timer sweep' },
+    /stays due: its run must change what its at returns\. /,
+  ],
+  [
+    'a state that cannot be stored',
+    () => seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, new (class Guest {})()))),
+    'value',
+    { operation: BOOK, path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
+    /cannot be stored: it is an instance of Guest/,
+  ],
+  [
+    'a result that cannot be stored',
+    () => seatsWith({}, { queries: { all: ({ seats }) => ({ keys: seats.keys() }) } }),
+    'value',
+    { operation: 'all()', path: 'result.keys' },
+    /result\.keys cannot be stored/,
+  ],
+  [
+    'a change before a rejection',
+    () => seatsWith(booking(({ seats }, { seat }) => seats.set(seat, 'x') && reject('FULL'))),
+    'rejection',
+    { operation: BOOK, expected: 'absent', actual: '"x"' },
+    /was rejected with FULL, but changed state\.seats\.get\(\d+\) from absent to "x"/,
+  ],
+  [
+    'a query that changes the state',
+    () => seatsWith({}, { queries: { reset: ({ seats }) => seats.clear() } }),
+    'query',
+    { operation: 'reset()', actual: 'absent' },
+    /^The query reset\(\) changed state\.seats\.get/,
+  ],
+  [
+    'a changed meaning in an upgrade',
+    () => ({
+      before: seatsWith(),
+      machine: seatsWith(booking(({ seats }, { seat, guest }) => seats.set(seat, guest).size)),
+    }),
+    'upgrade',
+    { operation: BOOK, actual: expect.stringMatching(/^rejected: TAKEN/) },
+    /^The upgrade changes a meaning.*Give the new behaviour a new command/,
+  ],
+])('%s', (_, create, check, finding, sentence) => {
+  expect(runOf(create())).toMatchObject({
+    verdict: 'violation',
+    rule: 'MACHINE',
+    check: `MACHINE.${check}`,
+    finding,
+    sentence: expect.stringMatching(sentence),
+    subject: { members: [expect.stringMatching(/^n\d$/)] },
+  });
+});
+
+test('a wrong answer is found by an own model, and only by that', () => {
+  const machine = seatsWith({}, { queries: { free: ({ seats }) => 50 - Math.min(seats.size, 2) } });
+  const model = {
+    state: SEATS.state,
+    commands: { book: SEATS.commands.book.run, cancel: SEATS.commands.cancel.run },
+    queries: { free: ({ seats }) => 50 - seats.size },
+  };
+  expect(runOf(machine).verdict).toBe('pass');
+  expect(runOf({ machine, model })).toMatchObject({
+    rule: 'LIN',
+    sentence: expect.stringMatching(/free\(\).* 48\b/),
+  });
+});
+
+test('a run that finds module state keeps its hash, so that it can be replayed and shrunk', () => {
+  const machine = withModuleCounter();
+  expect(runOf(machine).hash).toBe(runOf(machine).hash);
+});
+
+test('what is harmless raises no alarm: a metric, a shared constant, an invariant that sorts', () => {
+  let calls = 0;
+  const LIMITS = { most: 5 };
+  const machine = defineMachine({
+    state: () => ({ limits: LIMITS, list: [] }),
+    commands: {
+      add: { input: z.int(), run: ({ list, limits }, n) => ++calls && list.push(n) > limits.most },
+    },
+    invariants: { sortable: ({ list }) => list.sort().length >= 0 },
+  });
+  expect(runOf(machine)).toMatchObject({ verdict: 'pass' });
+  expect(calls).toBeGreaterThan(100);
+});
+
+test('fast-check shrinks a failure to its operations, and prints them', () => {
+  const machine = seatsWith({}, { invariants });
+  const property = fc.property(machineCommands(), (all) => void runCommands(machine, all));
+  const details = fc.check(property);
+  expect(fc.defaultReportMessage(details)).toMatch(
+    /Counterexample: \[book\(\{"seat":\d+,"guest":("\w*")\}\), book\(\{"seat":\d+,"guest":\1\}\)\]/,
+  );
+  expect(details.errorInstance.message).toMatch(/broke the invariant "one seat a guest"/);
+
+  fc.assert(
+    fc.property(machineCommands(), (all) => void runCommands(seatsWith(), all)),
+    { numRuns: 20 },
+  );
+});
