@@ -128,6 +128,34 @@ test('without a log, warnings and errors go to stderr, and nothing else', async 
   expect(warn.mock.calls.join()).toMatch(/stopped \(MACHINE_ERROR\).*no command other/);
 });
 
+describe('a mistake in a definition', () => {
+  const commands = { add: (state) => void Object.assign(state, { n: () => 1 }) };
+
+  test('that cannot be stored is a problem in status, and stops the member at a snapshot', async () => {
+    const node = await startMember({ machine: counter({ commands }) });
+    await node.commands.add();
+    expect(node.status().problems).toContainEqual(
+      expect.objectContaining({ sentence: expect.stringContaining('state.n cannot be stored') }),
+    );
+    expect(await node.backup()).toMatchObject({ code: 'MACHINE_ERROR' });
+
+    node.snapshot().catch(() => {});
+    expect(await node.stopped).toMatchObject({ code: 'MACHINE_ERROR' });
+  });
+
+  test('such as a missing migrate is not called a bug of seedraft', async () => {
+    const data = temporaryFolder();
+    const first = await startMember({ data, machine: counter() });
+    await first.commands.add();
+    await first.snapshot();
+    await first.stop();
+
+    const second = await startMember({ data, machine: counter({ version: 2 }) });
+    const sentence = expect.stringContaining('add migrate');
+    expect(await second.stopped).toEqual({ code: 'MACHINE_ERROR', sentence });
+  });
+});
+
 describe('a file for --machine', () => {
   const CLASS = 'class M { apply(n: number) { return n; } query() {} snapshot() {} restore() {} }';
   function load(text) {

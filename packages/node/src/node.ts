@@ -22,7 +22,7 @@ import { describeBootstrap } from './driver/bootstrap-progress.ts';
 import { describeDamage } from './health/damage.ts';
 import { Monitor } from './health/monitor.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
-import { metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
+import { digestOf, metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { becomeVoter } from './join/become-voter.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
@@ -172,6 +172,7 @@ export class Member implements RunningNode {
   status({ digest = true } = {}): MemberStatus {
     const { options, clock, problems, machine } = this.#environment;
     const uptime = clock.now() - this.#startedAt;
+    const stateDigest = digest ? digestOf(this.#replica, problems) : '';
     return {
       ...statusOf(
         this.#storage.identity,
@@ -179,7 +180,7 @@ export class Member implements RunningNode {
         machine,
         this.#describeDamage(),
         uptime,
-        digest,
+        stateDigest,
       ),
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.
@@ -362,10 +363,13 @@ export class Member implements RunningNode {
 
   #report({ code, sentence }: StopReason, thrown: unknown): Record<string, unknown> {
     const stack = thrown instanceof Error ? thrown.stack : undefined;
+    // For an error of the state machine, this leads into the user's code.
+    const cause = thrown instanceof Error && thrown.cause instanceof Error && thrown.cause.stack;
     return {
       code,
       sentence,
       stack: stack ?? '',
+      ...(cause && { cause }),
       time: new Date().toISOString(),
       seed: this.#seed,
       status: this.#statusOrError(),

@@ -5,6 +5,7 @@ import { type Event, type MemberId, memberOf } from 'seedraft/core';
 import type { ReplicaOptions } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections } from './clients/clients.ts';
+import { blamed } from './driver/blamed-machine.ts';
 import { ReplicaDriver } from './driver/driver.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
@@ -151,7 +152,7 @@ function replicaOptions(context: WiringContext): Omit<ReplicaOptions, 'at' | 'tr
     raft: leasePromise.raft,
     recovered: leasePromise.recall(recovered),
     seed,
-    machine,
+    machine: blamed(machine),
     store,
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
     snapshot: settings.snapshot,

@@ -9,6 +9,7 @@ import { describeBootstrap } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import type { SocketMetrics } from '../net/frame-socket.ts';
 import type { Peers } from '../peers/peers.ts';
+import type { Problems } from '../runtime/problems.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
 import type { ResourceMetrics } from './resources.ts';
@@ -20,13 +21,12 @@ export function statusOf(
   machine: StateMachine,
   damaged: string | null,
   uptime: number,
-  hasDigest: boolean,
+  stateDigest: string,
 ): MemberStatus {
   const { clusterId, id, name, incarnation } = identity;
   const raft = replica.raft.status();
   const { members } = raft.configuration;
   const leader = members.find((member) => member.id === raft.leader);
-  const digest = hasDigest ? replica.digest() : null;
   const { machineInfo } = machine;
 
   return {
@@ -50,7 +50,7 @@ export function statusOf(
     firstIndex: raft.firstIndex,
     snapshotIndex: raft.snapshot?.lastIncludedIndex ?? 0,
     clusterTime: replica.clusterTime,
-    stateDigest: digest === null ? '' : hexOf(digest.hi) + hexOf(digest.lo),
+    stateDigest,
     stateBytes: machine.size?.() ?? 0,
     ...(machineInfo && { machine: machineInfo }),
     damaged,
@@ -68,6 +68,24 @@ export function statusOf(
     electionElapsed: raft.electionElapsed,
     uptime,
   };
+}
+
+/**
+ * The digest for `status`, or '' if the state machine cannot compute it. That is reported as a
+ * problem, since looking at a cluster must not stop it.
+ */
+export function digestOf(replica: Replica, problems: Problems): string {
+  try {
+    const { hi, lo } = replica.digest();
+    problems.clear('STATE_UNSTORABLE', '');
+    return hexOf(hi) + hexOf(lo);
+  } catch (thrown) {
+    const reason = thrown instanceof Error ? thrown.message : String(thrown);
+    const remedy =
+      'Correct the state machine and restart, or the next snapshot may stop this member.';
+    problems.raise('STATE_UNSTORABLE', '', `The state has no digest: ${reason}. ${remedy}`);
+    return '';
+  }
 }
 
 const MAX_ENTRIES = 1000;

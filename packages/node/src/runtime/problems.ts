@@ -76,6 +76,7 @@ export const PROBLEMS = {
     meaning: 'the state is near its size limit',
     worse: 'STATE_LIMIT',
   },
+  STATE_UNSTORABLE: { level: 'error', meaning: 'the state holds a value that cannot be stored' },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },
   // Members that start together find each other within a second.
   FOUNDING: {

@@ -95,7 +95,7 @@ function row({ leader }: ClusterView) {
     const behind = leader === null ? '?' : `${Math.max(0, leader.commitIndex - it.appliedIndex)}`;
     const log = it.lastIndex < it.firstIndex ? 'none' : `${it.firstIndex}..${it.lastIndex}`;
     const numbers = [it.term, log, it.commitIndex, it.appliedIndex, behind].map(String);
-    const state = it.damaged ? 'damaged' : it.stateDigest;
+    const state = it.damaged ? 'damaged' : it.stateDigest || '?';
     return [...who, it.role, vote, ...numbers, state, it.version, address];
   };
 }
