@@ -242,6 +242,7 @@ export {
   type Expected,
   expectedOf,
   expectedOfPrograms,
+  missingFaults,
   VACUITY_RUNS,
   vacuityGaps,
 } from './run/vacuity.ts';
@@ -253,6 +254,8 @@ export { formatPath } from './scenario/problems.ts';
 export { SWARM_GROUPS } from './scenario/schema.ts';
 /** @internal */
 export { variedSeed } from './scenario/variation.ts';
+/** @internal */
+export { startOf } from './shrink/shrink-plan.ts';
 /** @internal */
 export { formatStep, type ScheduleStep } from './steps/step.ts';
 /** @internal */

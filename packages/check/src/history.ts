@@ -82,6 +82,11 @@ export interface Model<State = unknown> {
    * output is unknown.
    */
   step(state: State, operation: Operation): State | null;
+  /**
+   * The output that the operation should have in this state, for messages. Undefined if there is no
+   * single one.
+   */
+  expects?(state: State, operation: Operation): unknown;
   /** A text that identifies the state: equal exactly for equal states. */
   key(state: State): string;
   /** Formats a state for display. Default: its key. */
@@ -135,6 +140,8 @@ export type Verdict =
       readonly blocking: Operation;
       /** The states possible before the blocking operation, formatted for display. */
       readonly states: readonly string[];
+      /** The outputs that it could have had in those states, if the model has `expects`. */
+      readonly expected: readonly unknown[];
       readonly steps: number;
     }
   | { readonly verdict: 'unknown'; readonly steps: number; readonly reason: string };

@@ -7,15 +7,16 @@
 import { canonical } from './canonical.ts';
 import type { HistoryEvent, Linearized, Model, Operation, Verdict } from './history.ts';
 import { pairHistory } from './pairing.ts';
-import { Automaton } from './search/automaton.ts';
+import { Automaton, OutOfRoom } from './search/automaton.ts';
 import { layOut, type Problem } from './search/problem.ts';
-import { Search, type StrategyName } from './search/search.ts';
+import { type Progress, Search, type StrategyName } from './search/search.ts';
 import { explainSearch } from './search/window.ts';
 
 export interface CheckOptions {
   /**
    * Gives up as `unknown` after about this many steps. The limit is not a time, so that verdicts do
-   * not depend on the machine. Default 100 million: some ten seconds, and well under 1 GB.
+   * not depend on the machine. Default 100 million: some ten seconds, and well under 1 GB. It
+   * also limits the total size of the states that the search keeps.
    */
   readonly maxSteps?: number;
   /** Steps spent on minimizing the window of an illegal history. Default 2 million. */
@@ -29,6 +30,9 @@ export interface CheckOptions {
 const MAX_STEPS = 100_000_000;
 const WINDOW_STEPS = 2_000_000;
 const FIRST_SLICE = 1024;
+/** Characters that all states may have together: a minimum, and a share for each step. */
+const MIN_ROOM = 64_000_000;
+const ROOM_PER_STEP = 16;
 
 interface Partition {
   readonly name: string | null;
@@ -66,16 +70,20 @@ export function checkLinearizability<S>(
 
   const all = split(operations, model as Model, options.strategy);
   const maxSteps = options.maxSteps ?? MAX_STEPS;
+  const room = { left: Math.max(MIN_ROOM, ROOM_PER_STEP * maxSteps) };
+  for (const { automaton } of all) automaton.room = room;
+
   let open = all;
   let steps = 0;
   for (let slice = FIRST_SLICE; open.length > 0; slice *= 2) {
     const undecided: Partition[] = [];
     for (const partition of open) {
-      if (steps >= maxSteps) return exhausted(partition, steps);
+      if (steps >= maxSteps) return exhausted('steps', partition, steps);
       const { search } = partition;
       const spent = search.steps;
-      const progress = search.run(Math.min(slice, maxSteps - steps));
+      const progress = runWithinRoom(search, Math.min(slice, maxSteps - steps));
       steps += search.steps - spent;
+      if (progress === null) return exhausted('memory', partition, steps);
       if (progress === 'illegal') return illegal(partition, steps, options);
       if (progress === 'running') undecided.push(partition);
     }
@@ -84,6 +92,16 @@ export function checkLinearizability<S>(
 
   const verdict: Verdict = { verdict: 'ok', operations: operations.length, steps };
   return options.linearization ? { ...verdict, linearization: linearize(all) } : verdict;
+}
+
+/** Returns null if the states have used up their room. */
+function runWithinRoom(search: Search, budget: number): Progress | null {
+  try {
+    return search.run(budget);
+  } catch (thrown) {
+    if (thrown instanceof OutOfRoom) return null;
+    throw thrown;
+  }
 }
 
 /** The independent object that an operation is about, by its key and by the model. */
@@ -144,10 +162,10 @@ function illegal(partition: Partition, steps: number, options: CheckOptions): Ve
   return { verdict: 'illegal', partition: name, ...found, steps };
 }
 
-function exhausted(partition: Partition, steps: number): Verdict {
+function exhausted(what: 'steps' | 'memory', partition: Partition, steps: number): Verdict {
   const { name, search, problem } = partition;
   const where = name === null ? '' : ` of partition ${name}`;
-  const reason = `out of steps: placed ${search.deepest} of ${problem.completed.length} operations${where}`;
+  const reason = `out of ${what}: placed ${search.deepest} of ${problem.completed.length} operations${where}`;
   return { verdict: 'unknown', steps, reason };
 }
 

@@ -27,6 +27,8 @@ export type ClaimedOrderVerdict =
       readonly second: Operation;
       /** For `output`: the key of the state at the claimed position. */
       readonly state: string | null;
+      /** For `output`: what the model gives there, if it has `expects`. */
+      readonly expected?: unknown;
       readonly sentence: string;
     }
   | { readonly verdict: 'unknown'; readonly reason: string };
@@ -125,7 +127,7 @@ function checkOutputs<S>(
           one.invoked < operation.returned,
       );
       if (other !== undefined) return undecided(operation, other, model);
-      return impossible(operation, writer, model.key(state), model);
+      return impossible(operation, writer, state, model);
     }
 
     const changed = after !== state && model.key(after) !== model.key(state);
@@ -149,12 +151,14 @@ function undecided<S>(
 function impossible<S>(
   second: Claimed,
   first: Claimed | null,
-  state: string,
+  before: S,
   model: Model<S>,
 ): ClaimedOrderVerdict {
+  const state = model.key(before);
+  const expected = model.expects?.(before, second);
   const since = first === null ? 'the initial state' : `left by ${label(model, first)}`;
   const sentence = `${label(model, second)} at ${positionOf(second)} is impossible in state ${brief(state)} (${since})`;
-  return { verdict: 'illegal', rule: 'output', first, second, state, sentence };
+  return { verdict: 'illegal', rule: 'output', first, second, state, expected, sentence };
 }
 
 function label<S>(model: Model<S>, operation: Operation): string {

@@ -69,7 +69,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     if (heal === undefined || planned.duration === 0) return;
     this.#engine.defer(planned.duration, EventKind.Heal, planned.id, () => {
       heal();
-      this.#engine.reportFault(planned.fault, `over: ${message}`, 'heal', facts);
+      this.#engine.reportFault(planned.fault, message, 'heal', facts);
     });
   }
 

@@ -21,7 +21,7 @@ export const clockDrift = memberFault({
   },
   hit: (world, { id, name }, { drift: ppm }) => ({
     ...described(
-      msg`the clock of ${{ name }} runs ${Math.abs(ppm)} ppm ${ppm < 0 ? 'slow' : 'fast'}`,
+      msg`the clock of ${{ name }} runs ${Math.abs(ppm) / 10_000} % ${ppm < 0 ? 'slow' : 'fast'}`,
     ),
     heal: world.clockDrift(id, ppm),
   }),

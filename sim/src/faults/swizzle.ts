@@ -49,7 +49,7 @@ export const swizzle = defineFault({
 
     return {
       ...described(
-        msg`${names(chosen)} are clogged one after another within ${parameters.spread / 1000} ms`,
+        msg`the links of ${names(chosen)} are clogged one after another within ${parameters.spread / 1000} ms`,
       ),
       heal: () => {
         healed = true;

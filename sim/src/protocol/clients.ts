@@ -57,7 +57,8 @@ export class ProtocolClients implements ClientHandlers {
     const { clients, rate } = world.plan.workload;
     this.#pace = new Pace(world, clients, rate);
     this.#tally = new Tally(clients);
-    for (let index = 0; rate > 0 && index < clients; index += 1) this.#add(index);
+    const hasLoad = rate > 0 && world.protocol.workload !== undefined;
+    for (let index = 0; hasLoad && index < clients; index += 1) this.#add(index);
   }
 
   get counts(): OperationCounts {
@@ -191,7 +192,7 @@ export class ProtocolClients implements ClientHandlers {
     const { protocol } = this.#world;
     client.draw.id = id;
     return usersOwn('next of the workload', () => {
-      client.user ??= protocol.workload(client.index);
+      client.user ??= protocol.workload!(client.index);
       const asked = client.user.next(client.draw);
       if (typeof asked?.f !== 'string') {
         throw new OwnMistake(

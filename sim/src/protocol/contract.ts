@@ -40,8 +40,12 @@ export function validateProtocol(value: unknown): string | null {
   if (typeof member !== 'function') {
     return `member of ${name} must be a function that boots one: member: (ports) => ({ step(input) { ... }, state() { ... } })`;
   }
-  if (typeof workload !== 'function') {
+  if (workload !== undefined && typeof workload !== 'function') {
     return `workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
+  }
+  const idle = OF_CLIENTS.find((key) => (value as Protocol)[key] !== undefined);
+  if (workload === undefined && idle !== undefined) {
+    return `${idle} of ${name} checks what clients see, but there are none: add workload: (client) => ({ next: (draw) => ... })`;
   }
 
   const [fewest, most] = sizesOf(value as Protocol);
@@ -61,6 +65,7 @@ export function validateProtocol(value: unknown): string | null {
   return null;
 }
 
+const OF_CLIENTS = ['model', 'history', 'recovers'] as const;
 const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
 /** The key of a message in flight has six bits for its type. */
 const MAX_TYPES = 60;

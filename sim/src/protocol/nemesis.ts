@@ -16,6 +16,7 @@ import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 import type { ProtocolClients } from './clients.ts';
+import { isProtocol } from './contract.ts';
 import type { SimProtocolMember } from './member.ts';
 import type { Protocol } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
@@ -51,6 +52,9 @@ const LOSSES: readonly string[] = ['bit-rot', 'amnesia'];
 const MESSAGES: readonly string[] = ['partition:by-type'];
 const LEADERS: readonly string[] = ['partition:isolate-leader'];
 
+/** Only if it has clients. */
+const OF_CLIENTS: readonly string[] = ['clients-cut', 'client-storm'];
+
 const KNOBS: readonly string[] = ['network', 'clock', 'disk'];
 
 /** The facts about members that the choice of faults depends on. */
@@ -66,19 +70,19 @@ export function peersOf({ machines }: SimulatedPrograms): Peers {
   return { members: machines.length, messages: [], without: ['crash:persist-pending'], faults };
 }
 
+export function hasClients(peers: Peers): boolean {
+  return !isProtocol(peers) || peers.workload !== undefined;
+}
+
 /** The classes that a seed may choose for these members. */
-export function classesFor({
-  faults = [],
-  without = [],
-  mayLose = 0,
-  leads,
-  messages,
-}: Peers): ReadonlySet<string> {
+export function classesFor(peers: Peers): ReadonlySet<string> {
+  const { faults = [], without = [], mayLose = 0, leads, messages } = peers;
   const named = (list: readonly string[], fault: string, name: string): boolean =>
     list.includes(fault) || list.includes(name);
   const usual = mayLose > 0 ? [...USUAL, ...LOSSES] : USUAL;
   const silent = messages.length === 0 ? MESSAGES : [];
-  const never = [...without, ...silent, ...(leads === undefined ? LEADERS : [])];
+  const unasked = hasClients(peers) ? [] : OF_CLIENTS;
+  const never = [...without, ...silent, ...unasked, ...(leads === undefined ? LEADERS : [])];
   const classes = new Set<string>();
   for (const knob of KNOB_CLASSES) {
     if (KNOBS.includes(KNOB_GROUPS[knob]) && !without.includes(knob)) classes.add(knob);

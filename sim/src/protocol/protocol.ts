@@ -156,7 +156,7 @@ export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = Protoc
    * Called after every event. Throws `violation(...)` if the rule is broken. Return false if there
    * was nothing to check, so that the call is not counted.
    */
-  check(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | undefined;
+  check?(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
 }
@@ -206,8 +206,11 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   /** Creates a member at each of its boots. */
   member(ports: ProtocolPorts): ProtocolMember<M, S>;
   readonly rules?: readonly ProtocolRule<S, M>[];
-  /** Creates a new client for each number, since a client's state must not outlive a run. */
-  workload(client: number): ProtocolClient;
+  /**
+   * Creates a new client for each number, since a client's state must not outlive a run. Without it
+   * there are no clients.
+   */
+  workload?(client: number): ProtocolClient;
   /** A sequential specification for which the clients' history must be linearizable. */
   // biome-ignore lint/suspicious/noExplicitAny: the model's state type is opaque here.
   readonly model?: Model<any>;
@@ -242,6 +245,9 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
 
 /** The name of the rule defined by `Protocol.recovers`. */
 export const RECOVERS = 'recovers';
+
+/** Counted in `sometimes` for each write. */
+export const WRITES = 'a member writes to its disk';
 
 /** Returns its argument, and infers its types. */
 export function defineProtocol<M extends ProtocolMessage, S>(

@@ -34,8 +34,10 @@ export class ProtocolRules {
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
         const watcher = usersOwn(`watch of the rule ${rule.name}`, () => rule.watch());
-        if (typeof watcher?.check === 'function') return { name: rule.name, watcher, checks: 0 };
-        throw new OwnMistake(`watch of the rule ${rule.name} must return { check(view, event) }`);
+        if (isWatcher(watcher)) return { name: rule.name, watcher, checks: 0 };
+        throw new OwnMistake(
+          `watch of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
+        );
       });
 
     const members = world.members.map(viewOf);
@@ -50,7 +52,8 @@ export class ProtocolRules {
   after(event: ProtocolEvent): void {
     for (const active of this.#rules) {
       const { name, watcher } = active;
-      const wasChecked = usersOwn(`the rule ${name}`, () => watcher.check(this.#view, event));
+      if (watcher.check === undefined) continue;
+      const wasChecked = usersOwn(`the rule ${name}`, () => watcher.check?.(this.#view, event));
       if (wasChecked !== false) active.checks += 1;
     }
   }
@@ -67,6 +70,11 @@ export class ProtocolRules {
   checks(): Record<string, number> {
     return Object.fromEntries(this.#rules.map(({ name, checks }) => [name, checks]));
   }
+}
+
+function isWatcher(watcher: ProtocolWatcher | undefined): boolean {
+  const given = [watcher?.check, watcher?.end].filter((method) => method !== undefined);
+  return given.length > 0 && given.every((method) => typeof method === 'function');
 }
 
 /** The view of a member. Its fields are computed when they are read. */

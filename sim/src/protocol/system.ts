@@ -16,7 +16,7 @@ import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
 import { sizesOf, validateProtocol } from './contract.ts';
 import { classesFor, ProtocolNemesis } from './nemesis.ts';
-import { type Protocol, RECOVERS } from './protocol.ts';
+import { type Protocol, RECOVERS, WRITES } from './protocol.ts';
 import { ProtocolTrace } from './trace.ts';
 import { ProtocolWorld } from './world.ts';
 
@@ -90,7 +90,7 @@ export class ProtocolSystem implements System {
 
     if (settles === undefined) return PASS;
     this.clients.retire();
-    world.reportFault('quiet', 'clients send no more requests');
+    if (hasLoad) world.reportFault('quiet', 'clients send no more requests');
     // The last requests are still in progress.
     yield { until: world.now + HEALED_LATENCY + settles * 1_000, isMet: null };
     return PASS;
@@ -134,7 +134,8 @@ export class ProtocolSystem implements System {
 
   counts(): ReturnType<System['counts']> {
     const { model, recovers, messages } = this.#protocol;
-    const { delivered } = this.world.network;
+    const { writes, network } = this.world;
+    const { delivered } = network;
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       rules: {
@@ -144,7 +145,7 @@ export class ProtocolSystem implements System {
       },
       // The list begins with the two types of the clients.
       messages: Object.fromEntries(messages.map((type, index) => [type, delivered[index + 2]!])),
-      sometimes: {},
+      sometimes: writes === 0 ? {} : { [WRITES]: writes },
     };
   }
 }

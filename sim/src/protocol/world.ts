@@ -35,6 +35,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   /** n1, n2, ... */
   readonly names: readonly string[];
   earlyObserver: ProtocolObserver | null = null;
+  /** The number of writes that members have begun. */
+  writes = 0;
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
@@ -89,6 +91,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
 
   /** Reports a member's step, before its effects are executed. */
   ran(member: SimProtocolMember, input: ProtocolInput, effects: ProtocolEffects): void {
+    if (effects.persist !== undefined) this.writes += 1;
     this.earlyObserver?.onStep(member.name, input, effects);
   }
 

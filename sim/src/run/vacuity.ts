@@ -10,7 +10,7 @@ import { RULES } from '../properties/index.ts';
 import { MESSAGE_TYPES } from '../properties/rulebook.ts';
 import { SOMETIMES } from '../properties/sometimes.ts';
 import { classesFor } from '../protocol/nemesis.ts';
-import { type Protocol, RECOVERS } from '../protocol/protocol.ts';
+import { type Protocol, RECOVERS, WRITES } from '../protocol/protocol.ts';
 import { LIVENESS_RULES } from '../raft/liveness.ts';
 
 /** The number of runs from which gaps count. */
@@ -32,6 +32,8 @@ export interface Expected {
   readonly rules: readonly string[];
   readonly messages: readonly string[];
   readonly sometimes: readonly string[];
+  /** For a protocol: the faults that it excludes. */
+  readonly without?: readonly string[];
 }
 
 /** All names, for campaigns with all shipped scenarios. */
@@ -44,12 +46,21 @@ export const EVERYTHING: Expected = {
   sometimes: SOMETIMES,
 };
 
+/** Faults that need a write to act on. */
+const OF_WRITES = /^(crash:|disk-|fsync-|bit-rot)/;
+
+/** The classes of faults that could have occurred, and never did. */
+export function missingFaults(counts: CampaignCounts, { faults, without }: Expected): string[] {
+  const isDiskless = without !== undefined && !counts.sometimes[WRITES];
+  return faults.filter((name) => !counts.faults[name] && !(isDiskless && OF_WRITES.test(name)));
+}
+
 /** Returns one message for each gap, in the order of `expected`. */
 export function vacuityGaps(counts: CampaignCounts, expected: Expected = EVERYTHING): string[] {
   const missing = (names: readonly string[], of: Counts): string[] =>
     names.filter((name) => (of[name] ?? 0) === 0);
   return [
-    ...missing(expected.faults, counts.faults).map((name) => `the fault ${name} never occurred`),
+    ...missingFaults(counts, expected).map((name) => `the fault ${name} never occurred`),
     ...missing(expected.rules, counts.rules).map((id) => {
       const met = antecedent(id);
       const why = met === null ? '' : `: its antecedent (${met}) never occurred`;
@@ -67,7 +78,7 @@ export function vacuityGaps(counts: CampaignCounts, expected: Expected = EVERYTH
  * rules, each of its messages.
  */
 export function expectedOf(protocol: Protocol): Expected {
-  const { rules = [], model, recovers, messages } = protocol;
+  const { rules = [], model, recovers, messages, without = [] } = protocol;
   return {
     faults: [...classesFor(protocol)],
     rules: [
@@ -77,6 +88,7 @@ export function expectedOf(protocol: Protocol): Expected {
     ],
     messages,
     sometimes: [],
+    without,
   };
 }
 

@@ -12,7 +12,7 @@ import { KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
 import { isProtocol, sizesOf } from '../protocol/contract.ts';
-import { classesFor, type Peers, peersOf } from '../protocol/nemesis.ts';
+import { classesFor, hasClients, type Peers, peersOf } from '../protocol/nemesis.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import type { OwnSystem } from '../workloads/own-system.ts';
@@ -225,7 +225,8 @@ function planProtocol(scenario: Scenario, seed: string, protocol: Peers, divisor
   const drawn = isDrawn('clients')
     ? drawWorkload(draw, switches, CALM_RAFT, network)
     : CALM_WORKLOAD;
-  const workload = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
+  const load = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
+  const workload = hasClients(protocol) ? load : { ...load, clients: 0, rate: 0 };
   const duration =
     scenario.workload.for ??
     Math.ceil((isDrawn('clients') ? drawDuration(draw) : DEFAULTS.duration) / divisor);

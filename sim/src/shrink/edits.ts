@@ -126,6 +126,8 @@ const OF_CLIENTS = [
   'watchers',
   'valueBytes',
   'retries',
+  'timeout',
+  'sessionTimeout',
 ] as const;
 const GONE = Symbol('names the member that goes');
 
@@ -202,14 +204,19 @@ function fieldsOf<G extends Group>(group: G, calm: Plan[G]): Edit[] {
 
 // --- workload
 
+/** Resets the settings that only the clients of the key-value store read. */
+export function withoutStoreSettings(plan: Plan): Plan {
+  if (!isUsersSystem(plan.workload.kind)) return plan;
+  const { mix, valueBytes } = CALM_WORKLOAD;
+  return { ...plan, workload: { ...plan.workload, mix, valueBytes } };
+}
+
 export function workloadEdits(plan: Plan): Edit[] {
   const { workload } = plan;
   const change = (what: string, fields: Partial<Plan['workload']>): Edit =>
     edit(what, (now) => ({ ...now, workload: { ...now.workload, ...fields } }));
   const isUsers = isUsersSystem(workload.kind);
-  // Only the built-in machine and state machines of users know these operations.
-  const mixes =
-    isUsers && workload.kind !== 'own'
+  const mixes = isUsers
       ? []
       : Object.entries(workload.mix).filter(([, weight]) => (weight ?? 0) > 0);
   const none = { get: 0, put: 0, cas: 0, delete: 0, expire: 0, batch: 0 };

@@ -22,6 +22,7 @@ import {
   modeEdits,
   seedEdits,
   timingEdits,
+  withoutStoreSettings,
   workloadEdits,
 } from './edits.ts';
 import { planSize } from './measure.ts';
@@ -32,6 +33,8 @@ export interface ShrinkBudget {
   readonly runs: number;
   /** Called before each run; true stops the search and keeps the best result so far. */
   readonly stop?: () => boolean;
+  /** @internal Called with each new best plan, for a caller that may end the search in mid-run. */
+  readonly onBest?: (plan: Plan, events: number) => void;
 }
 
 export interface ShrinkProgress {
@@ -72,7 +75,7 @@ export function shrinkPlan(
   onProgress: (progress: ShrinkProgress) => void = () => {},
 ): PlanShrink {
   const tried = new Set<string>();
-  let best = derived({ ...plan, swarm: [], expect: 'pass' });
+  let best = startOf(plan);
   const first = sameFailure(best, Infinity);
   if (first === null) throw new Error('a plan that does not fail cannot be shrunk');
 
@@ -106,6 +109,7 @@ export function shrinkPlan(
     if (smaller === 0 && !shorter && !(found.events <= events && sooner)) return false;
     best = candidate;
     trial = found;
+    budget.onBest?.(best, found.events);
     return true;
   };
 
@@ -169,6 +173,11 @@ export function shrinkPlan(
     }
   }
   return { plan: best, before: first.events, events: trial.events, runs, finished: !isSpent };
+}
+
+/** The plan with which shrinking begins. It gives the same run. */
+export function startOf(plan: Plan): Plan {
+  return derived({ ...withoutStoreSettings(plan), swarm: [], expect: 'pass' });
 }
 
 /** Whether a scenario file can express the plan. Edits for which none can are refused. */

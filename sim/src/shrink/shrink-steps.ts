@@ -55,7 +55,10 @@ export function shrinkSchedule(
     const candidate = derived(edited);
     if (!isExpressible(candidate)) return false;
     runs += 1;
-    if (sameFailure(withSteps(candidate, fewer), Infinity) === null) return false;
+    const scheduled = withSteps(candidate, fewer);
+    const trial = sameFailure(scheduled, Infinity);
+    if (trial === null) return false;
+    budget.onBest?.(scheduled, trial.events);
     best = candidate;
     steps = fewer;
     return true;

@@ -100,6 +100,11 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
         // An operation that only reads returns the same box.
         return Object.is(outcome.state, before.state) ? before : { state: outcome.state };
       }),
+    expects: ({ state }, { f, input }) =>
+      guarded(name, `operation ${f}`, () => {
+        const outcome = rules.get(f)!.apply(state, input as never);
+        return outcome === null ? undefined : (outcome.output ?? null);
+      }),
     key: (box) => {
       const known = keys.get(box);
       if (known !== undefined) return known;

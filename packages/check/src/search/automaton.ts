@@ -9,12 +9,27 @@ import type { Model, Operation } from '../history.ts';
 /** The result of `next` for a transition that the model forbids. */
 export const IMPOSSIBLE = -1;
 
+/**
+ * How many more characters the keys of new states may have. Steps do not bound memory: one step can
+ * create a state for every crashed operation, and a model's states may be of any size.
+ */
+export interface Room {
+  left: number;
+}
+
+/** Thrown by `next` when the room is used up. */
+export class OutOfRoom extends Error {}
+
+/** What a state costs beside its key, in characters. */
+const STATE_OVERHEAD = 64;
+
 const EMPTY = -1;
 const STRIDE = 3;
 
 export class Automaton<S = unknown> {
   readonly model: Model<S>;
   readonly initial: number;
+  room: Room = { left: Infinity };
   private readonly states: S[] = [];
   private readonly keys: string[] = [];
   private readonly stateIds = new Map<string, number>();
@@ -33,6 +48,11 @@ export class Automaton<S = unknown> {
   /** Formats a state for display. */
   show(state: number): string {
     return this.model.show?.(this.states[state]!) ?? this.keys[state]!;
+  }
+
+  /** The output that the model gives for the operation in a state, or undefined. */
+  expected(state: number, operation: Operation): unknown {
+    return this.model.expects?.(this.states[state]!, operation);
   }
 
   /** The class of an operation as the model sees it. */
@@ -83,6 +103,8 @@ export class Automaton<S = unknown> {
     const key = this.model.key(state);
     let id = this.stateIds.get(key);
     if (id === undefined) {
+      this.room.left -= key.length + STATE_OVERHEAD;
+      if (this.room.left < 0) throw new OutOfRoom();
       id = this.states.length;
       this.stateIds.set(key, id);
       this.states.push(state);

@@ -9,8 +9,9 @@
  * The window holds the operations that cannot be relaxed (1-minimal, by delta debugging), plus the
  * relaxed ones without which a part of it would be illegal by itself.
  */
+import { canonical } from '../canonical.ts';
 import type { Operation } from '../history.ts';
-import type { Automaton } from './automaton.ts';
+import { type Automaton, OutOfRoom } from './automaton.ts';
 import { layOut, type Problem } from './problem.ts';
 import { type Progress, Search } from './search.ts';
 
@@ -19,6 +20,7 @@ export interface Contradiction {
   readonly before: readonly string[];
   readonly blocking: Operation;
   readonly states: readonly string[];
+  readonly expected: readonly unknown[];
 }
 
 /**
@@ -28,6 +30,8 @@ export interface Contradiction {
 const MIN_RETURNS_TO_CUT = 48;
 const FIRST_CUT = 8;
 const CUT_FACTOR = 4;
+/** Characters of new states for each step of the budget. */
+const ROOM_PER_STEP = 8;
 
 /** A part of the history, with the states that it may start from. */
 interface Cut {
@@ -49,13 +53,20 @@ export function explainSearch(
   const cut = chooseCut(automaton, problem, search, trial);
   const full = shrink(cut, blocking, trial);
   const needed = background(cut, full, trial);
+  const possible = search.statesAt(search.deepest);
+  const outputs = possible.map((state) => automaton.expected(state, blocking));
   const keys = (states: readonly number[]) => states.map((state) => automaton.show(state)).sort();
   return {
     window: [...full, ...needed].sort((a, b) => a.invoked - b.invoked),
     before: keys(cut.starts),
     blocking,
-    states: keys(search.statesAt(search.deepest)),
+    states: keys(possible),
+    expected: distinct(outputs.filter((output) => output !== undefined)),
   };
+}
+
+function distinct(values: readonly unknown[]): unknown[] {
+  return [...new Map(values.map((value) => [canonical(value), value])).values()];
 }
 
 /**
@@ -70,6 +81,7 @@ class Trial {
   constructor(automaton: Automaton, budget: number) {
     this.automaton = automaton;
     this.remaining = budget;
+    automaton.room = { left: ROOM_PER_STEP * budget };
   }
 
   isIllegal(starts: readonly number[], full: readonly Operation[], relaxed: readonly Operation[]) {
@@ -95,11 +107,17 @@ class Trial {
     const size = full.length + relaxed.length;
     if (this.remaining < size) return { progress: 'running', search: null };
     const operations = [...full, ...relaxed.map((operation) => this.relax(operation))];
-    const search = new Search(this.automaton, layOut(this.automaton, operations), starts);
-    // Half of what is left at most, so that one hard trial does not starve the rest.
-    const progress = search.run(this.remaining / 2);
-    this.remaining -= search.steps + size;
-    return { progress, search };
+    try {
+      const search = new Search(this.automaton, layOut(this.automaton, operations), starts);
+      // Half of what is left at most, so that one hard trial does not starve the rest.
+      const progress = search.run(this.remaining / 2);
+      this.remaining -= search.steps + size;
+      return { progress, search };
+    } catch (thrown) {
+      if (!(thrown instanceof OutOfRoom)) throw thrown;
+      this.remaining = 0;
+      return { progress: 'running', search: null };
+    }
   }
 
   private relax(operation: Operation): Operation {

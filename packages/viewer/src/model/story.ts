@@ -19,7 +19,7 @@ export function storyOf({ events }: RunModel): readonly StoryLine[] {
 function describeAction(action: Action, isStart: boolean): string | null {
   switch (action.type) {
     case 'fault':
-      return action.phase === 'heal' ? action.line.replace(/^(over: )?/, 'over: ') : action.line;
+      return action.phase === 'heal' ? `over: ${action.line}` : action.line;
     case 'down':
       return `${action.member} goes down and loses its memory`;
     case 'wiped':

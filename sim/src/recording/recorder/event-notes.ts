@@ -61,7 +61,7 @@ export class EventNotes implements Observer {
 
   onFault(fault: string, phase: 'inject' | 'heal', message: string): void {
     this.recordStatuses();
-    this.input(message);
+    this.input(phase === 'heal' ? `over: ${message}` : message);
     this.did({ type: 'fault', member: null, line: message, fault, phase });
   }
 

@@ -8,6 +8,7 @@ import { wholeNumber } from '../../support/whole-number.ts';
 import { ownOf, systemOf } from '../../testbed/config/define.ts';
 import type { ActiveConfig } from '../../testbed/config/load.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
+import { plural } from '../../testbed/reporters/layout.ts';
 import { type ShrunkReport, shrunkJson, shrunkText } from '../../testbed/reporters/shrunk.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
 import { readRunFolder } from '../../testbed/run-folder/read.ts';
@@ -23,6 +24,7 @@ import {
   type ShrinkInWorkerOptions,
   shrinkInWorker,
 } from '../../testbed/shrink/shrink-in-worker.ts';
+import { shrunkRunOf } from '../../testbed/shrink/shrink-run.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';
@@ -162,15 +164,18 @@ function shrinkWithProgress({
   const began = performance.now();
   const status = statusLine(quiet);
   return interruptible(async (signal) => {
-    const shrunk = await shrinkInWorker({
+    const { bundle, config } = activeConfig;
+    const smallest = await shrinkInWorker({
       ...budget,
       plan,
       raw: result,
-      config: activeConfig.bundle,
-      origin: originOf(plan, folder, activeConfig.bundle),
+      config: bundle,
       signal,
       onProgress: (progress) => status.update(() => progressText(progress)),
     }).finally(status.stop);
+
+    const origin = originOf(plan, folder, bundle);
+    const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config), origin });
     const interrupted = signal.aborted && !shrunk.finished;
     return { shrunk, seconds: (performance.now() - began) / 1000, interrupted };
   });
@@ -238,5 +243,6 @@ function nothingToShrink(name: string, one: SelectedRun, result: RunResult): num
   return exitCodeWithoutViolation(one, result);
 }
 
-const progressText = ({ runs, events, faults, members, trying }: ShrinkProgress): string =>
-  `run ${runs}: smallest failure so far: ${events} events, ${members} members, faults: ${faults}; next change: ${trying}`;
+/** Shows no events: a plan with fewer parts may need a few more. */
+const progressText = ({ runs, faults, members, trying }: ShrinkProgress): string =>
+  `run ${runs}: down to ${plural(members, 'member')} and ${plural(faults, 'fault')}; now changing: ${trying}`;

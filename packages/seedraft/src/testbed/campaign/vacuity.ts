@@ -9,6 +9,7 @@ import {
   expectedOfPrograms,
   isPrograms,
   isProtocol,
+  missingFaults,
   type RunOptions,
   type Scenario,
   SWARM_GROUPS,
@@ -24,6 +25,8 @@ export interface Vacuity {
   readonly isEnforced: boolean;
   /** One message for each thing that never occurred. Empty if there were no such runs. */
   readonly gaps: readonly string[];
+  /** For a protocol: the option that excludes the faults among the gaps. */
+  readonly remedy?: string;
 }
 
 /** True if the scenario leaves every group to the seed, and fixes no part of it. */
@@ -65,5 +68,11 @@ export function checkVacuity(
   const runs = (randomScenarios * tally.units) / scenarios;
   const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
   const due = isCluster && runs < RARE_RUNS ? { ...expected, faults: [], sometimes: [] } : expected;
-  return { runs, isEnforced: runs >= VACUITY_RUNS, gaps: runs > 0 ? vacuityGaps(tally, due) : [] };
+  const gaps = runs > 0 ? vacuityGaps(tally, due) : [];
+  const vacuity = { runs, isEnforced: runs >= VACUITY_RUNS, gaps };
+
+  const excludable = missingFaults(tally, due).filter((name) => !name.startsWith('own:'));
+  if (due.without === undefined || excludable.length === 0) return vacuity;
+  const names = [...due.without, ...excludable].map((name) => `'${name}'`);
+  return { ...vacuity, remedy: `without: [${names.join(', ')}]` };
 }

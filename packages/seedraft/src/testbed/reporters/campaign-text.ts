@@ -77,8 +77,12 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-function vacuityLines({ isEnforced, gaps, runs }: Vacuity): string[] {
-  if (isEnforced) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
+function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
+  if (isEnforced) {
+    const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
+    if (remedy === undefined) return lines;
+    return [...lines, 'If these faults cannot occur in your protocol, give defineProtocol:', `  ${sanitizeLine(remedy)}`];
+  }
   if (gaps.length === 0) return [];
   return [
     `${gaps.length} kinds of faults, rules and messages did not occur; they must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,

@@ -22,7 +22,7 @@ export function recordStory(): Story {
     const name = (id: number): string => world.member(id).name;
     return [
       {
-        onFault: (_fault, phase, message) => add(phase === 'heal' ? `healed: ${message}` : message),
+        onFault: (_fault, phase, message) => add(phase === 'heal' ? `over: ${message}` : message),
         onCrash: (member) => add(`${member.name} goes down and loses its memory`),
         onWipe: (member) => add(`${member.name} loses its disk`),
         onBoot: (member, recovered) => {

@@ -76,8 +76,11 @@ function verify(
   own: RunOptions['own'],
 ): void {
   const plan = scenarioToPlan(scenario, shrunk.seed, planOptionsFor(shrunk, own));
-  const again = run(plan, own === undefined ? {} : { own });
+  const options = own === undefined ? {} : { own };
+  const again = run(plan, options);
   if (again.rule === result.rule && again.hash === result.hash) return;
+  // The user's code keeps something from run to run, which is the failure itself.
+  if (own !== undefined && run(shrunk, options).hash !== result.hash) return;
   throw new Error(
     `${file} gives ${again.rule ?? again.verdict} (hash ${again.hash}), the shrunk run ${result.rule} (hash ${result.hash})`,
   );
@@ -98,10 +101,12 @@ function scenarioText(input: object, seed: string): string {
 
 /** Returns the test's imports. Programs need `loadConfig`, which bundles them. */
 function importsOf(kind: Plan['workload']['kind'], config: string): string[] {
+  const types = "import type { ScenarioInput } from 'seedraft/sim';";
   if (kind !== 'programs')
-    return ["import { simulate } from 'seedraft';", `import config from ${config};`];
+    return ["import { simulate } from 'seedraft';", types, `import config from ${config};`];
   return [
     "import { loadConfig, simulate } from 'seedraft';",
+    types,
     '',
     `const config = await loadConfig(new URL(${config}, import.meta.url));`,
   ];
@@ -118,7 +123,7 @@ function testText(
   const isOwn = isUsersSystem(workload.kind);
   const imports = isOwn
     ? importsOf(workload.kind, JSON.stringify(config))
-    : ["import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';"];
+    : ["import { defineScenario, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';"];
   const act = isOwn
     ? `simulate(config, scenario, ${JSON.stringify(seed)})`
     : `run(scenarioToPlan(defineScenario(scenario), ${JSON.stringify(seed)}))`;
@@ -130,7 +135,7 @@ function testText(
 import { expect, test } from 'vitest';
 ${imports.join('\n')}
 
-const scenario = ${literal};
+const scenario: ScenarioInput = ${literal};
 
 test(${JSON.stringify(title)}, () => {
   const { verdict, rule, sentence } = ${act};

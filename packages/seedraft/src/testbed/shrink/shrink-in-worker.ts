@@ -1,51 +1,60 @@
 /**
- * Runs shrinking in a worker thread. Shrinking never yields, so in this thread it would block
- * timers and Ctrl-C.
+ * Searches for the smallest run in a worker thread. A candidate never yields, and the user's code
+ * may loop or allocate without end in it. So the worker reports each improvement at once, and is
+ * terminated wherever it is when the search has to end.
  */
 import { Worker } from 'node:worker_threads';
-import type { ShrinkProgress } from 'seedraft/sim';
+import { failureOf, type RunResult, type ShrinkProgress } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';
-import type { ShrunkRun } from './shrink-run.ts';
+import { type Smallest, unshrunk } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
-export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'stop'> {
+export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'failure'> {
+  /** The result of the plan, which broke a rule. */
+  readonly raw: RunResult;
   /** After this time, or when the signal is aborted, the smallest run so far is the result. */
   readonly milliseconds: number;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: ShrinkProgress) => void;
 }
 
-/** Shrinks a run in a worker. Rejects with the worker's error. */
-export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<ShrunkRun> {
-  const { milliseconds, signal, onProgress, ...given } = options;
-  const stop = new Int32Array(new SharedArrayBuffer(4));
-  const requestStop = (): void => void Atomics.store(stop, 0, 1);
-  const timer = setTimeout(requestStop, timerDelay(milliseconds));
-  signal.addEventListener('abort', requestStop);
-  if (signal.aborted) requestStop();
+/** A candidate that needs a larger heap ends the search. */
+const MAX_HEAP_MEGABYTES = 768;
 
-  try {
-    const work: ShrinkWork = { ...given, stop };
-    return await resultOf(
-      new Worker(new URL('./worker.js', import.meta.url), { workerData: work }),
-      onProgress,
-    );
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', requestStop);
-  }
-}
+/** Rejects with the worker's error, unless it ran out of memory. */
+export function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest> {
+  const { raw, milliseconds, signal, onProgress, plan, runs, config } = options;
+  const workerData: ShrinkWork = { plan, runs, config, failure: failureOf(raw)! };
+  const worker = new Worker(new URL('./worker.js', import.meta.url), {
+    workerData,
+    resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MEGABYTES },
+  });
 
-function resultOf(
-  worker: Worker,
-  onProgress: ShrinkInWorkerOptions['onProgress'],
-): Promise<ShrunkRun> {
+  let isOver = false;
+  const stop = (): void => {
+    isOver = true;
+    void worker.terminate();
+  };
+  const timer = setTimeout(stop, timerDelay(milliseconds));
+  signal.addEventListener('abort', stop);
+  if (signal.aborted) stop();
+
+  let best = unshrunk(plan, raw);
+  worker.on('message', ({ progress, smallest, isLast }: ShrinkMessage) => {
+    best = { ...best, ...smallest };
+    if (progress !== undefined) onProgress(progress);
+    if (isLast) stop();
+  });
   return new Promise((resolve, reject) => {
-    worker.on('message', (message: ShrinkMessage) => {
-      if ('shrunk' in message) resolve(message.shrunk);
-      else onProgress(message.progress);
+    worker.once('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'ERR_WORKER_OUT_OF_MEMORY') isOver = true;
+      else reject(error);
     });
-    worker.once('error', reject);
-    worker.once('exit', (code) => reject(new Error(`the shrinking thread exited (${code})`)));
+    worker.once('exit', (code) => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', stop);
+      if (isOver) resolve(best);
+      else reject(new Error(`the shrinking thread exited (${code})`));
+    });
   });
 }

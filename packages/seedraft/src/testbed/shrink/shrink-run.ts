@@ -19,6 +19,7 @@ import {
   sameFailureAs,
   shrinkPlan,
   shrinkSchedule,
+  startOf,
 } from 'seedraft/sim';
 import { recordStory } from '../reporters/story.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
@@ -46,6 +47,9 @@ export interface ShrinkRunOptions {
   readonly onProgress: (progress: ShrinkProgress) => void;
 }
 
+/** The smallest failing plan so far. */
+export type Smallest = Pick<ShrunkRun, 'plan' | 'planEvents' | 'runs' | 'finished'>;
+
 /**
  * Finds the smallest run that fails in the same way. `raw` is the result of `plan`. Returns null if
  * it did not break a rule.
@@ -53,29 +57,57 @@ export interface ShrinkRunOptions {
 export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions): ShrunkRun | null {
   const failure = failureOf(raw);
   if (failure === null) return null;
+  return shrunkRunOf(findSmallest(plan, failure, options), raw, options);
+}
 
-  const own = options.own === undefined ? {} : { own: options.own };
-  const oracle = sameFailureAs(failure, own);
-  const shrunk = shrinkPlan(plan, oracle, options.budget, options.onProgress);
+/** The result of a search that has not begun. */
+export function unshrunk(plan: Plan, raw: RunResult): Smallest {
+  return { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
+}
+
+/** `onSmaller` gets each result that the search would return if it ended then. */
+export function findSmallest(
+  plan: Plan,
+  failure: Failure,
+  { own, budget, onProgress }: Omit<ShrinkRunOptions, 'origin'>,
+  onSmaller: (smaller: Pick<Smallest, 'plan' | 'planEvents'>) => void = () => {},
+): Smallest {
+  const oracle = sameFailureAs(failure, own === undefined ? {} : { own });
+  const onPlan = (best: Plan, planEvents: number): void => onSmaller({ plan: best, planEvents });
+  const shrunk = shrinkPlan(plan, oracle, { ...budget, onBest: onPlan }, onProgress);
+
+  const planEvents = shrunk.events;
+  const onSchedule = (best: Plan, events: number): void => {
+    if (events <= planEvents) onPlan(best, planEvents);
+  };
   const stepwise =
     failure.verdict === 'liveness' || isUnschedulable(plan)
       ? null
-      : shrinkAsSchedule(shrunk, oracle, options.budget);
-  const final = stepwise?.plan ?? shrunk.plan;
-
-  const recorder = recordStory();
-  const record = { choices: true, history: true };
-  const result = run(final, { record, observers: recorder.observers, ...own });
+      : shrinkAsSchedule(shrunk, oracle, { ...budget, onBest: onSchedule });
   return {
-    failure,
-    plan: final,
+    plan: stepwise?.plan ?? shrunk.plan,
+    planEvents,
+    runs: shrunk.runs + (stepwise?.runs ?? 0),
+    finished: shrunk.finished && stepwise?.finished !== false,
+  };
+}
+
+/** Runs the smallest plan once more, and creates its files. `raw` must have broken a rule. */
+export function shrunkRunOf(
+  smallest: Smallest,
+  raw: RunResult,
+  { own, origin }: Pick<ShrinkRunOptions, 'own' | 'origin'>,
+): ShrunkRun {
+  const { observers, lines } = recordStory();
+  const record = { choices: true, history: true };
+  const result = run(smallest.plan, { record, observers, ...(own !== undefined && { own }) });
+  return {
+    ...smallest,
+    failure: failureOf(raw)!,
     result,
     rawEvents: raw.events,
-    runs: shrunk.runs + (stepwise?.runs ?? 0),
-    planEvents: shrunk.events,
-    finished: shrunk.finished && stepwise?.finished !== false,
-    story: recorder.lines(),
-    artifacts: artifactsOf(final, result, options.origin, options.own),
+    story: lines(),
+    artifacts: artifactsOf(smallest.plan, result, origin, own),
   };
 }
 
