@@ -74,7 +74,7 @@ const LAYERS = {
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
   'sim/src': `time violations plan disk properties engine faults workloads clients raft steps
     protocol scenario explore run shrink recording`,
-  'sim/src/recording': 'format explanation recorder',
+  'sim/src/recording': 'format explanation diagnosis recorder',
 };
 
 const layerRules = Object.entries(LAYERS).flatMap(([parent, names]) => {

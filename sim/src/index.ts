@@ -225,7 +225,10 @@ export { type Waiting, whoWaits } from './recording/explanation/waiting.ts';
 /** @internal */
 export type {
   Deed,
+  Diagnosis,
+  HistoryBar,
   RECORDING_FORMAT,
+  StateComparison,
 } from './recording/format/recording.ts';
 /** @internal */
 export { thinned } from './recording/format/thinned.ts';

@@ -2,6 +2,7 @@ import type { Operation } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
 import type { OperationCounts } from './tally.ts';
@@ -44,7 +45,9 @@ export interface RunResult {
   readonly summary?: string;
   /** The definition of that rule, if it belongs to a user's protocol. */
   readonly definition?: string;
-  /** The fields of a violation of the rule MACHINE. */
+  /** @internal The fields of a violation of LIN. */
+  readonly impossible?: ImpossibleHistory;
+  /** The fields of a mistake in the user's machine. */
   readonly finding?: MachineFinding;
   /** Describes the violation. */
   readonly sentence: string | null;

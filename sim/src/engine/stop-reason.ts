@@ -4,7 +4,8 @@
  */
 
 import type { Plan } from '../plan/plan.ts';
-import { MachineViolation } from '../violations/machine.ts';
+import { NotLinearizable } from '../violations/impossible.ts';
+import { BrokenMachine, MachineViolation } from '../violations/machine.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { LimitReached } from './engine.ts';
@@ -12,7 +13,7 @@ import type { RunResult } from './result.ts';
 
 export type RunOutcome = Pick<
   RunResult,
-  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'finding' | 'sentence' | 'reason'
+  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'finding' | 'impossible' | 'sentence' | 'reason'
 >;
 
 export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };
@@ -31,6 +32,8 @@ export function outcomeOfError(
       ...(subject !== null && { subject }),
       ...(summary !== message && { summary }),
       ...(thrown instanceof MachineViolation && { finding: thrown.finding }),
+      ...(thrown.cause instanceof BrokenMachine && { finding: thrown.cause.finding }),
+      ...(thrown instanceof NotLinearizable && { impossible: thrown.impossible }),
       sentence: message,
       reason: null,
     };

@@ -11,14 +11,18 @@ import {
   type ClaimedOrderVerdict,
   checkClaimedOrder,
   checkLinearizability,
+  describe,
   explain,
   kv,
   type Model,
   type Operation,
+  partitionOf,
   type Verdict,
 } from 'seedraft/check';
+import { NotLinearizable } from '../violations/impossible.ts';
+import { shown } from '../violations/shown.ts';
 import { Text } from '../violations/text.ts';
-import { Violation } from '../violations/violation.ts';
+import type { Violation } from '../violations/violation.ts';
 import type { RuleDefinition } from './rule.ts';
 
 export const LINEARIZABILITY: RuleDefinition = {
@@ -65,7 +69,7 @@ export function assertHistory(
   const model = options.model ?? (kv() as Model);
   const claimed = checkClaimedOrder(operations, model);
   if (claimed.verdict === 'illegal') {
-    throw new Violation('LIN', describeWrongClaim(claimed));
+    throw wrongClaim(claimed, operations, model);
   }
 
   const decided = claimed.verdict === 'ok';
@@ -90,16 +94,58 @@ type Illegal<V> = Extract<V, { readonly verdict: 'illegal' }>;
 
 /** The violation for a history that has no legal order. */
 export function notLinearizable(verdict: Illegal<Verdict>, model: Model): Violation {
-  const operations = verdict.window.map(({ invoked }) => ({ invoked }));
-  return new Violation('LIN', new Text(explain(verdict, model), { operations }));
+  const { window, blocking, expected, states, partition } = verdict;
+  const operations = window.map(({ invoked }) => ({ invoked }));
+  return new NotLinearizable(new Text(explain(verdict, model), { operations }), {
+    failing: blocking.invoked,
+    f: blocking.f,
+    isOutput: true,
+    expected,
+    states,
+    partition,
+    related: window.map(({ invoked }) => invoked),
+  });
 }
 
-function describeWrongClaim({ rule, first, second, sentence }: Illegal<ClaimedOrderVerdict>): Text {
+/** How many operations of the same partition are shown before a wrong answer. */
+const PREDECESSORS = 7;
+
+function wrongClaim(
+  verdict: Illegal<ClaimedOrderVerdict>,
+  operations: readonly Operation[],
+  model: Model,
+): Violation {
+  const { rule, first, second, expected, state, sentence } = verdict;
+  const isOutput = rule === 'output';
   const pair = first === null ? [second] : [second, first];
-  const positions = (rule === 'output' ? [second] : pair).map(({ witness }) => witness!.index);
-  return new Text(`the order that the log claims is impossible: ${sentence}`, {
+  const positions = (isOutput ? [second] : pair).map(({ witness }) => witness!.index);
+  const wrong =
+    expected === undefined
+      ? 'the order that the log claims is impossible'
+      : `${describe(model, second)}, but the model expects ${shown(expected)}`;
+  const message = new Text(`${wrong}: ${sentence}`, {
     // The writes of a batch have fractional positions just below the index of their entry.
     indexes: positions.map(Math.ceil),
     operations: pair.map(({ invoked }) => ({ invoked })),
   });
+
+  const partition = partitionOf(second, model);
+  const earlier = operations
+    .filter((one) => isOutput && one !== second && placeOf(one) <= placeOf(second))
+    .filter((one) => partitionOf(one, model) === partition)
+    .sort((one, other) => placeOf(one) - placeOf(other));
+  return new NotLinearizable(message, {
+    failing: second.invoked,
+    f: second.f,
+    isOutput,
+    expected: expected === undefined ? [] : [expected],
+    states: state === null ? [] : [state],
+    partition,
+    related: [...earlier.slice(-PREDECESSORS), ...pair].map(({ invoked }) => invoked),
+  });
+}
+
+/** A read comes after the write at its index. */
+function placeOf({ witness }: Operation): number {
+  return witness === undefined ? Infinity : witness.index + (witness.read ? 1e-6 : 0);
 }

@@ -25,6 +25,16 @@ export interface MachineFinding {
 
 export type MachineCheck = Extract<CheckId, `MACHINE.${string}`>;
 
+/** Thrown for a class that broke its contract, which is a violation of S22. */
+export class BrokenMachine extends MachineError {
+  readonly finding: MachineFinding;
+
+  constructor(index: number, message: string, finding: MachineFinding) {
+    super(index, message);
+    this.finding = finding;
+  }
+}
+
 /** Thrown by a checked machine. As a MachineError it passes through the replica unchanged. */
 export class MachineFailure extends MachineError {
   readonly check: MachineCheck;

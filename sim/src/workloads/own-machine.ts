@@ -9,11 +9,12 @@
 import { encode, Hash64, tryEncode } from 'seedraft/codec';
 import {
   type ApplyContext,
-  MachineError,
   type MachineOnDisk,
   type StateMachine,
 } from 'seedraft/replica';
-import { describeThrown, OwnMistake } from '../engine/stop-reason.ts';
+import { describeThrown, locationOf, OwnMistake } from '../engine/stop-reason.ts';
+import { BrokenMachine } from '../violations/machine.ts';
+import { shown } from '../violations/shown.ts';
 import { frozen, isFrozenWrite, usersOwn } from './own-system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
@@ -53,6 +54,9 @@ class CheckedMachine implements StateMachine {
   readonly machine: StateMachine;
   readonly disk?: MachineOnDisk;
   #index = 0;
+  /** The method that runs, and its command or query. */
+  #method = '';
+  #request: unknown;
   #digest: Digest | null = null;
 
   constructor(machine: StateMachine) {
@@ -63,12 +67,12 @@ class CheckedMachine implements StateMachine {
   apply(command: unknown, context: ApplyContext): unknown {
     this.#index = context.index;
     this.#digest = null;
-    return this.#answer('apply', () => this.machine.apply(command, context));
+    return this.#answer('apply', command, () => this.machine.apply(command, context));
   }
 
   query(query: unknown, context: QueryContext): unknown {
     this.#index = 0;
-    return this.#answer('query', () => this.machine.query(query, context));
+    return this.#answer('query', query, () => this.machine.query(query, context));
   }
 
   snapshot(): Iterator<unknown> {
@@ -127,8 +131,8 @@ class CheckedMachine implements StateMachine {
     return chunk;
   }
 
-  #answer(method: 'apply' | 'query', ask: () => unknown): unknown {
-    const answer = this.#call(method, ask);
+  #answer(method: 'apply' | 'query', request: unknown, ask: () => unknown): unknown {
+    const answer = this.#call(method, ask, request);
     if (answer !== undefined) this.#assertPlain(`what ${method} returned`, answer);
     return frozen(answer);
   }
@@ -139,13 +143,17 @@ class CheckedMachine implements StateMachine {
     throw this.#error(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
   }
 
-  #call<T>(method: string, action: () => T): T {
+  #call<T>(method: string, action: () => T, request?: unknown): T {
+    this.#method = method;
+    this.#request = request;
     let result: T;
     try {
       result = action();
     } catch (thrown) {
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
-      throw this.#error(`${method} threw ${describeThrown(thrown)}${hint}`);
+      const threw = `threw ${describeThrown(thrown)}${hint}`;
+      const location = thrown instanceof Error ? locationOf(thrown) : null;
+      throw this.#error(`${method} ${threw}`, `${this.#operation()} ${threw}`, location);
     }
     if (isPromise(result)) {
       throw this.#error(
@@ -155,8 +163,17 @@ class CheckedMachine implements StateMachine {
     return result;
   }
 
-  #error(message: string): MachineError {
-    return new MachineError(this.#index, `the machine broke its contract: ${message}`);
+  #operation(): string {
+    return `${this.#method}(${this.#request === undefined ? '' : shown(this.#request, 100)})`;
+  }
+
+  #error(
+    message: string,
+    problem = `in ${this.#operation()}, ${message}`,
+    location: string | null = null,
+  ): BrokenMachine {
+    const finding = { problem, operation: this.#operation(), ...(location !== null && { location }) };
+    return new BrokenMachine(this.#index, `the machine broke its contract: ${message}`, finding);
   }
 }
 

@@ -2,9 +2,12 @@
 import { Command, type Help } from 'commander';
 import pc from 'picocolors';
 import { commandLine } from '../support/shell.ts';
+import { fit, terminalWidth } from '../testbed/reporters/layout.ts';
 import { columns } from '../testbed/reporters/table.ts';
 
 export type Example = readonly [command: string, purpose: string];
+
+const MIN_DESCRIPTION = 20;
 
 export class CliCommand extends Command {
   override createCommand(name?: string): CliCommand {
@@ -19,6 +22,10 @@ export class CliCommand extends Command {
       describe(option)
         .replace(' (default: "")', '')
         .replace(/\(default: "(.*)"\)/, '(default: $1)');
+    // Commander's default leaves descriptions unwrapped in a narrow terminal.
+    help.minWidthToWrap = MIN_DESCRIPTION;
+    const format = help.formatHelp.bind(help);
+    help.formatHelp = (command, helper) => fit(format(command, helper), terminalWidth(), 0);
     return help;
   }
 

@@ -8,6 +8,7 @@ import pc from 'picocolors';
 import { sanitize, sanitizeJson } from '../support/escape.ts';
 import { EXIT } from '../support/exit-codes.ts';
 import { writeProblem } from '../support/write-problem.ts';
+import { fit, terminalWidth } from '../testbed/reporters/layout.ts';
 
 const STDOUT = 1;
 
@@ -42,8 +43,11 @@ export const note = (text: string): void => {
   process.stderr.write(`${text}\n`);
 };
 
+/** Prints a note that is wrapped to the terminal. */
+export const remark = (text: string): void => note(fit(text, terminalWidth(process.stderr)));
+
 /** Prints a warning that does not affect the result. */
-export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${sanitize(text)}`);
+export const warn = (text: string): void => remark(`${pc.yellow('warning:')} ${sanitize(text)}`);
 
 /**
  * Returns the exit code. If output was lost, success becomes an error; failures keep their code.

@@ -1,9 +1,13 @@
 /** All commands of `seedraft`, in the groups of --help. */
 import { version } from '../support/installation.ts';
 import { commandLine } from '../support/shell.ts';
+import { terminalWidth } from '../testbed/reporters/layout.ts';
 import { CliCommand } from './command.ts';
 
+/** Help is no wider than this, even if the terminal is. */
 const WIDTH = 100;
+
+const helpWidth = (stream: NodeJS.WriteStream) => (): number => Math.min(WIDTH, terminalWidth(stream));
 
 const operate = () => import('./commands/operate.ts');
 
@@ -107,7 +111,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
     )
     .version(version())
     .helpCommand('help [command]', 'show the help of a command')
-    .configureOutput({ getOutHelpWidth: () => WIDTH, getErrHelpWidth: () => WIDTH })
+    .configureOutput({ getOutHelpWidth: helpWidth(process.stdout), getErrHelpWidth: helpWidth(process.stderr) })
     .showSuggestionAfterError(true)
     .showHelpAfterError(`(${commandLine('--help')} lists the commands)`)
     .exitOverride();

@@ -5,7 +5,7 @@
  */
 import type { RecordedMessage } from 'seedraft/sim';
 import { countWhile } from './count-while.ts';
-import type { Position, RunModel } from './run-model.ts';
+import type { Lane, Position, RunModel } from './run-model.ts';
 
 export type Row = number;
 
@@ -25,6 +25,8 @@ export interface PlacedArrow {
 export interface Layout {
   /** Position of each row, ascending. */
   readonly rows: readonly Position[];
+  /** The lanes in which one of these rows happens, and those of the violation's members. */
+  readonly lanes: readonly Lane[];
   /** The row of this position, or the nearest one before it; 0 if there is none. */
   rowOf(position: Position): Row;
   /** Messages that cross rows [first, last]. */
@@ -39,10 +41,19 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
   const rowOf = (position: Position): Row =>
     exact.get(position) ?? Math.max(0, countWhile(rows, (row) => row <= position) - 1);
 
+  const busy = new Set(model.run.recording.header.about.members);
+  for (const position of rows) {
+    const { where, did } = model.events[position]!;
+    for (const name of [where, ...did.map(({ member }) => member ?? where)]) busy.add(name);
+  }
+  // A message to an idle member is still drawn, if all events are.
+  if (filter === 'all') for (const { to } of model.run.recording.messages) busy.add(to);
+  const lanes = model.lanes.filter(({ name }) => busy.has(name));
+
   const buckets: PlacedArrow[][] = [];
   for (const message of model.run.recording.messages) {
     const arrow = placed(message, model, exact, rowOf);
-    if (arrow === null) continue;
+    if (arrow === null || !busy.has(message.from) || !busy.has(message.to)) continue;
     const [first, last] = [Math.floor(arrow.from / BUCKET), Math.floor(arrow.to / BUCKET)];
     for (let bucket = first; bucket <= last; bucket += 1) {
       const known = buckets[bucket] ?? [];
@@ -60,7 +71,7 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
     }
     return [...found];
   };
-  return { rows, rowOf, arrowsIn };
+  return { rows, lanes, rowOf, arrowsIn };
 }
 
 function rowsOf({ events, past, steps }: RunModel, filter: Filter): readonly Position[] {

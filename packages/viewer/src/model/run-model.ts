@@ -41,7 +41,7 @@ export interface RunModel {
   /** Messages, by the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
   /**
-   * The event that broke the rule, or the last one if the rule is checked at the end. Null if no
+   * The failing step: the event that broke the rule, or that a check at the end blames. Null if no
    * rule was broken.
    */
   readonly violation: Position | null;
@@ -71,7 +71,8 @@ export function modelOf(run: ReportedRun): RunModel {
     if (position !== null) steps.set(position, why);
   }
 
-  const violation = header.violation === null ? null : positionOf(header.violation);
+  const failing = header.diagnosis?.event ?? header.violation;
+  const violation = failing === null ? null : positionOf(failing);
   const starts = run.steps.map(({ event }) => event);
   if (header.violation !== null && !header.isJudgedAtEnd) starts.push(header.violation);
   const past = new Set(

@@ -10,6 +10,7 @@ import { readAddress, writeAddress } from './address.ts';
 import { Diagram } from './diagram.tsx';
 import { Headline } from './headline.tsx';
 import { Help } from './help.tsx';
+import { History } from './history.tsx';
 import { type Actions, useKeys } from './keys.ts';
 import { Panel } from './panel.tsx';
 import { Scrubber } from './scrubber.tsx';
@@ -19,15 +20,17 @@ const FILTERS: readonly Filter[] = ['all', 'past', 'steps'];
 
 export function App({ report }: { readonly report: Report }) {
   const [address, setAddress] = useState(() => readAddress(location.hash, report));
-  const [filter, setFilter] = useState<Filter>('all');
+  const [chosen, setFilter] = useState<Filter | null>(null);
   const [isHighlighted, setHighlighted] = useState(true);
   const [isHelpOpen, setHelpOpen] = useState(false);
   const [tooltip, setTooltip] = useState<TooltipContent | null>(null);
 
   const run = report.runs[address.run]!;
   const model = useMemo(() => modelOf(run), [run]);
-  const layout = useMemo(() => layoutOf(model, filter), [model, filter]);
   const position = positionIn(model, address.event);
+  // Until the user chooses, what mattered is shown, unless the selected event is not part of it.
+  const filter = chosen ?? (model.steps.has(position) ? 'steps' : 'all');
+  const layout = useMemo(() => layoutOf(model, filter), [model, filter]);
 
   // Moves relative to the latest state, since key presses can arrive faster than renders.
   const go = useCallback(
@@ -40,6 +43,9 @@ export function App({ report }: { readonly report: Report }) {
   );
   const select = useCallback((to: Position) => go(() => to), [go]);
 
+  useEffect(() => {
+    if (filter === 'all' && model.steps.size > 0) setFilter('all');
+  }, [filter, model]);
   useEffect(() => {
     const onHash = () => setAddress(readAddress(location.hash, report));
     addEventListener('hashchange', onHash);
@@ -63,7 +69,7 @@ export function App({ report }: { readonly report: Report }) {
     jump: (direction) => go((from) => nextAmong(layout, model.interesting, from, direction)),
     violation: () => model.violation !== null && select(model.violation),
     goToEnd: (end) => go((from) => layout.rows.at(end === 'first' ? 0 : -1) ?? from),
-    filter: () => setFilter(nextFilter),
+    filter: () => setFilter((was) => nextFilter(was ?? filter)),
     toggleHighlight: () => setHighlighted((was) => !was),
     run: () => showRun((address.run + 1) % report.runs.length),
     help: () => setHelpOpen((was) => !was),
@@ -76,6 +82,8 @@ export function App({ report }: { readonly report: Report }) {
       <Headline report={report} chosen={address.run} onChoose={showRun} onHelp={actions.help} />
       <Scrubber model={model} position={position} actions={actions} onSelect={select} />
       <main class="main">
+        <div class="drawings">
+        <History model={model} onSelect={select} />
         <Diagram
           {...{ model, layout, position, isHighlighted, filter }}
           onSelect={select}
@@ -83,6 +91,7 @@ export function App({ report }: { readonly report: Report }) {
           onFilter={setFilter}
           onHighlight={setHighlighted}
         />
+        </div>
         <Panel model={model} position={position} onSelect={select} />
       </main>
       {tooltip !== null && <Tooltip content={tooltip} />}

@@ -9,6 +9,7 @@ import type { Position, RunModel } from '../model/run-model.ts';
 import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
 import { type Geometry, geometryOf, heightOf, ROW } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
+import { Prose } from './prose.tsx';
 import type { SetTooltip } from './tooltip.tsx';
 
 interface Props {
@@ -47,7 +48,7 @@ export function Diagram(props: Props) {
     return () => sizes.disconnect();
   }, []);
 
-  const geometry = useMemo(() => geometryOf(model, viewport.width), [model, viewport.width]);
+  const geometry = useMemo(() => geometryOf(model, layout, viewport.width), [model, layout, viewport.width]);
   const row = layout.rowOf(position);
   useLayoutEffect(() => follow(scroller.current!, row), [layout, row]);
 
@@ -70,7 +71,7 @@ export function Diagram(props: Props) {
         role="listbox"
         aria-label="Events"
       >
-        <LaneNames model={model} geometry={geometry} position={position} />
+        <LaneNames {...{ model, layout, geometry, position }} />
         <div
           class="canvas"
           style={{ height: px(heightOf(layout)), minWidth: px(geometry.textFrom + 200) }}
@@ -145,10 +146,10 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
       <span class="number">{event.number}</span>
       <span class="time">{timeText(event.time, header)}</span>
       <span class="what" style={{ left: px(geometry.textFrom) }}>
-        {why === undefined ? null : <b class="why">{why}</b>}
+        {why === undefined ? null : <b class="why"><Prose text={why} /></b>}
         {event.what}
         {event.did.map(({ line }) => (
-          <i key={line}> · {line}</i>
+          <i key={line}> · <Prose text={line} /></i>
         ))}
       </span>
     </div>
@@ -158,17 +159,18 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
 /** The names above the lanes, with role and term at the selected event. */
 function LaneNames(props: {
   readonly model: RunModel;
+  readonly layout: Layout;
   readonly geometry: Geometry;
   readonly position: Position;
 }) {
-  const { model, geometry, position } = props;
+  const { model, layout, geometry, position } = props;
   const { header } = model.run.recording;
   const states = model.timeline.at(model.events[position]?.number ?? -1);
   return (
     <div class="lane-names" style={{ minWidth: px(geometry.textFrom + 200) }}>
       <span class="number">event</span>
       <span class="time">{header.isSchedule ? '' : 'time'}</span>
-      {model.lanes.map(({ name }) => {
+      {layout.lanes.map(({ name }) => {
         const state = states.get(name);
         const label = state === undefined ? '' : statusLabel(state, geometry.isNarrow, header);
         return (

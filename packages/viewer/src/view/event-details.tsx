@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import type { EventNumber, RecordedMessage } from 'seedraft/sim';
 import { fateText, messageTitle, timeText } from './format.ts';
 import type { PanelProps } from './panel.tsx';
+import { Prose } from './prose.tsx';
 
 export function EventDetails({ model, position, onSelect }: PanelProps) {
   const event = model.events[position];
@@ -36,20 +37,20 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
       {event.did.length > 0 && (
         <ul class="did">
           {event.did.map(({ line }) => (
-            <li key={line}>{line}</li>
+            <li key={line}><Prose text={line} /></li>
           ))}
         </ul>
       )}
       {sent.length > 0 && <Sent sent={sent} link={link} />}
       {event.causes.length > 0 && <p class="causes">follows from {event.causes.map(link)}</p>}
-      {why !== undefined && <p class="why">{why}</p>}
+      {why !== undefined && <p class="why"><Prose text={why} /></p>}
       {isViolation && (
         <p class="broken">
           <b>
             ★ {model.run.rule?.id}{' '}
             {header.isJudgedAtEnd ? 'checked at the end of the run' : 'broken here'}
           </b>
-          : {header.sentence}
+          : <Prose text={header.sentence ?? ''} />
         </p>
       )}
     </section>

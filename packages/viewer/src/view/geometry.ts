@@ -2,7 +2,7 @@
 import { barColumns, type PlacedFault } from '../model/faults.ts';
 import type { Layout, Row } from '../model/layout.ts';
 import { type PlacedOperation, placedOperations } from '../model/operations.ts';
-import type { RunModel } from '../model/run-model.ts';
+import type { Lane, RunModel } from '../model/run-model.ts';
 
 export const ROW = 22;
 /** Half the width of a member's band. */
@@ -10,7 +10,12 @@ export const HALF_BAND = 11;
 
 const GUTTER = 122;
 const FAULT_WIDTH = 9;
-const MIN_TEXT = 380;
+/** Below this width the times are hidden (styles.css). */
+const PHONE = 600;
+const PHONE_GUTTER = 56;
+const MIN_TEXT = 460;
+/** The width of a client's lane, as a share of a member's. */
+const CLIENT_SHARE = 0.6;
 const NARROW = 92;
 const LANE = { min: 40, max: 104 } as const;
 
@@ -27,23 +32,30 @@ export interface Geometry {
 }
 
 /** Computes the geometry. The lanes share the width that the text leaves. */
-export function geometryOf(model: RunModel, width: number): Geometry {
-  const { lanes } = model;
+export function geometryOf(model: RunModel, { lanes }: Layout, width: number): Geometry {
   const faults = barColumns(model);
   const columns = 1 + Math.max(0, ...faults.map(({ column }) => column));
-  const lanesFrom = GUTTER + columns * FAULT_WIDTH + 10;
-  const share = (width - lanesFrom - MIN_TEXT) / Math.max(1, lanes.length);
+  const gutter = width < PHONE ? PHONE_GUTTER : GUTTER;
+  const lanesFrom = gutter + columns * FAULT_WIDTH + 10;
+
+  const sizeOf = ({ kind }: Lane): number => (kind === 'member' ? 1 : CLIENT_SHARE);
+  const sizes = lanes.reduce((sum, lane) => sum + sizeOf(lane), 0);
+  const share = (width - lanesFrom - MIN_TEXT) / Math.max(1, sizes);
   const laneWidth = Math.max(LANE.min, Math.min(LANE.max, share));
-  const middle = new Map(
-    lanes.map(({ name }, n) => [name, lanesFrom + laneWidth * (n + 0.5)] as const),
-  );
-  const faultX = (column: number) => GUTTER + column * FAULT_WIDTH;
+  const middle = new Map<string, number>();
+  let left = lanesFrom;
+  for (const lane of lanes) {
+    middle.set(lane.name, left + (laneWidth * sizeOf(lane)) / 2);
+    left += laneWidth * sizeOf(lane);
+  }
+
+  const faultX = (column: number) => gutter + column * FAULT_WIDTH;
   return {
     faults,
-    operations: placedOperations(model),
+    operations: placedOperations(model).filter(({ operation }) => middle.has(operation.client)),
     isNarrow: laneWidth < NARROW,
-    textFrom: lanesFrom + laneWidth * lanes.length + 8,
-    x: (endpoint) => middle.get(endpoint) ?? GUTTER + 3,
+    textFrom: left + 8,
+    x: (endpoint) => middle.get(endpoint) ?? gutter + 3,
     faultX,
   };
 }

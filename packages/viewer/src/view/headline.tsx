@@ -1,6 +1,7 @@
 /** The headline: verdict, violation, likely cause and rule, with tabs if there are several runs. */
 import type { RecordingHeader } from 'seedraft/sim';
 import type { Report } from '../report.ts';
+import { Prose } from './prose.tsx';
 
 const VERDICTS: Record<RecordingHeader['verdict'], string> = {
   pass: 'no rule was broken',
@@ -23,6 +24,7 @@ export function Headline(props: {
   const isBroken = run.rule !== null;
   // A scenario that should have failed is not a finding about the cluster.
   const verdict = header.rule === 'EXPECT' ? 'not as expected' : VERDICTS[header.verdict];
+  const { headline = header.sentence ?? header.reason ?? 'Every rule held.', details = [] } = header.diagnosis ?? {};
   return (
     <header class="headline">
       <div class="titles">
@@ -35,11 +37,13 @@ export function Headline(props: {
           ?
         </button>
       </div>
-      <p class="sentence">{header.sentence ?? header.reason ?? 'Every rule held.'}</p>
-      {header.cause !== undefined && <p class="cause">{header.cause}</p>}
+      <p class="sentence"><Prose text={headline} /></p>
+      {details.map((detail) => (
+        <p key={detail} class="cause"><Prose text={detail} /></p>
+      ))}
       {run.rule !== null && (
         <p class="rule">
-          <b>{`${run.rule.id} ${run.rule.name}`.trimEnd()}</b>: {run.rule.definition}
+          <b>{`${run.rule.id} ${run.rule.name}`.trimEnd()}</b>: <Prose text={run.rule.definition} />
         </p>
       )}
       <LeftOut header={header} />

@@ -36,7 +36,7 @@ export function Lanes(props: Props) {
       style={{ top: px(first * ROW) }}
     >
       <Patterns />
-      {model.lanes.map(({ name, kind }) => (
+      {layout.lanes.map(({ name, kind }) => (
         <line
           key={name}
           class={`lane ${kind}`}
@@ -98,10 +98,10 @@ function spanOf(
 }
 
 function Bands(props: Props) {
-  const { model, geometry } = props;
+  const { model, layout, geometry } = props;
   return (
     <g class="bands">
-      {model.lanes.flatMap(({ name }) =>
+      {layout.lanes.flatMap(({ name }) =>
         (model.bands.get(name) ?? []).map((band) => (
           <BandMark key={`${name} ${band.from}`} x={geometry.x(name)} band={band} all={props} />
         )),

@@ -7,6 +7,8 @@ import { EventDetails } from './event-details.tsx';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
 import { OwnMembers } from './own-members.tsx';
+import { Prose } from './prose.tsx';
+import { States } from './states.tsx';
 
 export interface PanelProps {
   readonly model: RunModel;
@@ -21,6 +23,7 @@ export function Panel(props: PanelProps) {
   const before = model.timeline.at(number - 1);
   return (
     <aside class="panel" aria-label="Selected event">
+      {position === model.violation && <States comparisons={model.run.recording.header.diagnosis?.states ?? []} />}
       <EventDetails {...props} />
       {model.run.recording.header.protocol === undefined ? (
         <>
@@ -112,7 +115,7 @@ function EventList(
           <button type="button" class="moment-link" onClick={() => onSelect(at)}>
             #{model.events[at]?.number}
           </button>
-          <span>{text}</span>
+          <span><Prose text={text} /></span>
         </li>
       ))}
       {from + VISIBLE_LINES < lines.length && (

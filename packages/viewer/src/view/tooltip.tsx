@@ -1,5 +1,6 @@
 /** The tooltip. */
 import { px } from './format.ts';
+import { Prose } from './prose.tsx';
 
 export interface TooltipContent {
   readonly x: number;
@@ -34,7 +35,7 @@ export function Tooltip({ content }: { readonly content: TooltipContent }) {
     >
       <b>{content.title}</b>
       {content.lines.map((line) => (
-        <div key={line}>{line}</div>
+        <div key={line}><Prose text={line} /></div>
       ))}
     </div>
   );

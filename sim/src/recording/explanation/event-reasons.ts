@@ -10,7 +10,7 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { shown } from '../format/shown.ts';
+import { shown } from '../../violations/shown.ts';
 import type { Weighed } from './relevant-past.ts';
 
 export abstract class EventReasons {

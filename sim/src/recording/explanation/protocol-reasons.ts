@@ -51,7 +51,8 @@ export class ProtocolReasons extends EventReasons {
   }
 
   of(event: RecordedEvent): Weighed | null {
-    const repeated = this.#repeated(event.number);
+    const change = event.did.find(({ type }) => type === 'change');
+    const repeated = change === undefined ? this.#repeated(event.number) : null;
     if (repeated !== null) return repeated;
     const found = [
       this.#ofTaken(event.number),
@@ -60,10 +61,15 @@ export class ProtocolReasons extends EventReasons {
     ];
     const sent = this.#ofSent(event.number);
     const isRelevant = sent !== null || found.some((one) => one !== null);
-    return isRelevant ? combined([...found, ...this.#ofWrites(event), sent]) : null;
+    if (!isRelevant) return null;
+
+    const changed = change === undefined ? null : { why: change.line, weight: 0 };
+    const { why, weight } = combined([...found, ...this.#ofWrites(event), sent, changed])!;
+    const messages = [this.taken.get(event.number), ...(this.#sent.get(event.number) ?? [])];
+    return { why, weight: weight + (changed === null ? 0 : 0.5), content: messages.map(payloadOf).join() };
   }
 
-  /** Folds a periodic message that only repeats the named values. */
+  /** Folds a periodic message that neither brings one of the named values nor changes a state. */
   #repeated(event: EventNumber): Weighed | null {
     const message = this.taken.get(event);
     if (message === undefined || !this.#carriers.has(message.type)) return null;
@@ -100,7 +106,7 @@ export class ProtocolReasons extends EventReasons {
     const operation = this.#subject.operations.get(facts.operation ?? 0);
     if (operation !== undefined)
       return { why: `${to} receives ${this.named(operation)}`, weight: 4 };
-    const content = detail === '' ? '' : ` ${clip(detail)}`;
+    const content = detail === '' ? '' : ` ${detail}`;
     return { why: `${to} receives ${type}${content} from ${from}`, weight: 2 + about };
   }
 
@@ -193,6 +199,8 @@ function targetOf({ to, lost, deliveredAt, arrivesAt }: RecordedMessage): string
     : `${to} (due at ${seconds(arrivesAt)} s, not delivered yet)`;
 }
 
-function clip(text: string): string {
-  return text.length <= 60 ? text : `${text.slice(0, 58)}…`;
+/** Identifies the whole content of a message between members. */
+function payloadOf(message: RecordedMessage | undefined): string {
+  if (message === undefined || message.facts.operation !== undefined) return '';
+  return `${message.facts.checksum ?? message.detail}`;
 }

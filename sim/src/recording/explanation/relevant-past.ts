@@ -7,7 +7,7 @@
  * committed. So the search starts from the subject as well as from the violation.
  */
 
-import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
+import type { Diagnosis, EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
 import { causalPast, numbered } from './causal-past.ts';
 import { contextOf } from './context.ts';
 import type { EventReasons } from './event-reasons.ts';
@@ -25,7 +25,7 @@ export interface RelevantStep {
 }
 
 export interface RelevantPast {
-  /** Ascending by event; the last one is the violation. */
+  /** Ascending by event; the failing step is among them. */
   readonly steps: readonly RelevantStep[];
   /** The number of steps that were left out because of `limit`. */
   readonly leftOut: number;
@@ -35,6 +35,8 @@ export interface RelevantPast {
 export interface Weighed extends Omit<RelevantStep, 'event'> {
   /** Steps of one kind count as repetitions. Without a kind, steps with the same text do. */
   readonly kind?: string;
+  /** What must be equal too in a repetition, beside the text. */
+  readonly content?: string;
 }
 
 /** This many steps of one kind are folded into one. */
@@ -45,8 +47,36 @@ const LIMIT = 40;
 
 /** Returns at most `limit` relevant steps, or none for a run that broke no rule. */
 export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
-  const { violation } = recording.header;
+  const { violation, diagnosis } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
+  const weighed = diagnosis?.isComplete ? new Map<EventNumber, Weighed>() : causesOf(recording, violation);
+
+  for (const [event, why] of diagnosedSteps(diagnosis)) {
+    const known = weighed.get(event);
+    const weight = event === diagnosis!.event ? Infinity : Math.max(DIAGNOSED, known?.weight ?? 0);
+    weighed.set(event, { why: known === undefined ? why : `${known.why}; ${why}`, weight });
+  }
+  if (diagnosis?.isComplete && !weighed.has(diagnosis.event)) {
+    weighed.set(diagnosis.event, { why: BROKEN, weight: Infinity });
+  }
+  return heaviest(weighed, limit);
+}
+
+/** The weight of a step that the diagnosis names. */
+const DIAGNOSED = 7;
+const BROKEN = 'here the rule is broken';
+
+/** Joins the steps of one event. */
+function diagnosedSteps(diagnosis: Diagnosis | undefined): ReadonlyMap<EventNumber, string> {
+  const whys = new Map<EventNumber, string>();
+  for (const { event, why } of diagnosis?.steps ?? []) {
+    whys.set(event, whys.has(event) ? `${whys.get(event)}; ${why}` : why);
+  }
+  return whys;
+}
+
+/** Follows the violation back through messages, writes and elections. */
+function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber, Weighed> {
   const isRaft = recording.header.protocol === undefined;
   const subject = isRaft ? null : subjectOf(recording);
   const starts = [...startsOf(recording), ...(subject?.events ?? [])];
@@ -69,7 +99,7 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
     const known = weighed.get(event);
     if (known === undefined) weighed.set(event, found);
   }
-  return heaviest(weighed, limit);
+  return weighed;
 }
 
 /** Folds repetitions into their first step, which states their number. */
@@ -78,9 +108,9 @@ function folded(
   reasons: EventReasons,
 ): Map<EventNumber, Weighed> {
   const kinds = new Map<string, EventNumber[]>();
-  for (const [event, { why, kind }] of found) {
+  for (const [event, { why, kind, content = '' }] of found) {
     // Only the first reason describes the operation in full.
-    const key = kind ?? reasons.shortened(why);
+    const key = kind ?? reasons.shortened(why) + content;
     kinds.set(key, [...(kinds.get(key) ?? []), event]);
   }
 
@@ -102,7 +132,7 @@ function lastStep(
 ): Weighed {
   const text = header.isJudgedAtEnd
     ? 'the last event; the rule is checked after it'
-    : 'here the rule is broken';
+    : BROKEN;
   const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
   return { why: event.number === header.violation ? `${text}${also}` : text, weight: Infinity };
 }

@@ -49,6 +49,8 @@ export interface RecordingHeader {
   readonly summary?: string;
   /** The likely cause of the violation, if one is known. */
   readonly cause?: string;
+  /** @internal Present if a rule was broken. */
+  readonly diagnosis?: Diagnosis;
   /** Why the run is inconclusive, or an error. */
   readonly reason: string | null;
   /** The hash of the whole run, even in a cut recording. */
@@ -87,6 +89,49 @@ export interface RecordingHeader {
   };
   /** What was cut, or null if this is the whole run. */
   readonly leftOut: LeftOut | null;
+}
+
+/** A failure in the user's terms. In its texts, code is between backticks. */
+export interface Diagnosis {
+  /** What went wrong, in one sentence. */
+  readonly headline: string;
+  /** A few more sentences, the most telling first. */
+  readonly details: readonly string[];
+  /** Equal for failures that most likely come from one mistake. */
+  readonly kind: string;
+  /** The failing step. A rule that is checked at the end may blame an earlier event. */
+  readonly event: EventNumber;
+  /** The key, or the part of the state, that the steps are about. */
+  readonly subject: string | null;
+  /** The operations and faults that touched it, ascending by event. */
+  readonly steps: readonly { readonly event: EventNumber; readonly why: string }[];
+  /** True if the steps are all that matters, and the way of messages and entries does not. */
+  readonly isComplete: boolean;
+  readonly states: readonly StateComparison[];
+  /** The operations that have no legal order, by invocation. */
+  readonly history: readonly HistoryBar[];
+}
+
+/** Two states side by side: before and after a step, or on two members. */
+export interface StateComparison {
+  readonly title: string;
+  readonly labels: readonly [string, string];
+  readonly rows: readonly {
+    readonly path: string;
+    readonly values: readonly [string, string];
+    readonly isChanged: boolean;
+  }[];
+  /** The number of further rows. */
+  readonly leftOut: number;
+}
+
+export interface HistoryBar extends Pick<RecordedOperation, 'client' | 'invoked' | 'returned'> {
+  /** The call with its result. */
+  readonly text: string;
+  /** The event in which it took effect, or else its last one. */
+  readonly event: EventNumber;
+  /** True for the operation that cannot be placed. */
+  readonly isFailing: boolean;
 }
 
 /** Describes a cut recording. */
@@ -167,6 +212,8 @@ export type Action = AnyAction &
         readonly fate: 'durable' | 'kept' | 'torn' | 'undone' | null;
       }
     | { readonly type: 'answer'; readonly operation: number }
+    /** The result of `state()` has changed. */
+    | { readonly type: 'change'; readonly changes: string }
     /** Anything else worth a line. */
     | { readonly type: 'note' }
   );
@@ -229,6 +276,8 @@ export interface MessageFacts {
   readonly round?: number;
   /** A user's protocol: the scalar fields at any depth, as `tx=2`. */
   readonly marks?: readonly string[];
+  /** A user's protocol: the checksum of the whole message, if `detail` is shortened. */
+  readonly checksum?: number;
   /** Values that the violation mentions, and that are new to the receiver. */
   readonly brings?: readonly string[];
   /** A client's request or its answer; absent when a session is opened. */

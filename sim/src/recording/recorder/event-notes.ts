@@ -16,7 +16,7 @@ import type {
   RecordedOperation,
   RecordingHeader,
 } from '../format/recording.ts';
-import { shown } from '../format/shown.ts';
+import { shown } from '../../violations/shown.ts';
 import type { Moment } from './message-log.ts';
 
 type AnyOperation = ClientOperation | Invocation;

@@ -1,8 +1,10 @@
 /** Describes the messages of a user's protocol. */
+import { crc32c, encode } from 'seedraft/codec';
 import { wireOf } from '../../protocol/contract.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
-import { contentOf, marksOf, shown } from '../format/shown.ts';
+import { shown } from '../../violations/shown.ts';
+import { contentOf, marksOf } from '../format/shown.ts';
 import type { Contents } from './message-log.ts';
 
 export function protocolContents(protocol: Protocol): Contents {
@@ -10,7 +12,10 @@ export function protocolContents(protocol: Protocol): Contents {
     types: wireOf(protocol).types,
     member: (message) => {
       const marks = marksOf(message);
-      return { detail: contentOf(message as object), facts: marks.length === 0 ? {} : { marks } };
+      const detail = contentOf(message as object);
+      const isWhole = !/…|\d bytes"/.test(detail);
+      const checksum = isWhole ? null : { checksum: crc32c(encode(message)) };
+      return { detail, facts: { ...(marks.length > 0 && { marks }), ...checksum } };
     },
     client: (message) => {
       const sent = message as Submission | Answered;

@@ -9,12 +9,13 @@ import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';
 import type { ProtocolWorld } from '../../protocol/world.ts';
+import type { ProtocolLog } from '../diagnosis/protocol-log.ts';
 import type { Action, EventNumber } from '../format/recording.ts';
-import { shown } from '../format/shown.ts';
+import { shown } from '../../violations/shown.ts';
 import { EventNotes } from './event-notes.ts';
 import type { FaultLog } from './fault-log.ts';
 import type { Moment } from './message-log.ts';
-import { changeOf } from './protocol-state.ts';
+import { changeOf, stateOf } from './protocol-state.ts';
 import type { StateLog } from './state-log.ts';
 
 type WriteAction = Extract<Action, { type: 'write' }>;
@@ -36,6 +37,7 @@ export class ProtocolNotes extends EventNotes {
   readonly #states: StateLog;
   readonly #world: ProtocolWorld;
   readonly #faults: FaultLog;
+  readonly #log: ProtocolLog;
   /** By member: its pending writes, in order. */
   readonly #writes = new Map<string, PendingWrite[]>();
   /** By request: its operation. */
@@ -43,11 +45,12 @@ export class ProtocolNotes extends EventNotes {
   /** By member that has just gone down: the writes that were pending. */
   readonly #pendingAtCrash = new Map<string, PendingWrite[]>();
 
-  constructor(moment: Moment, states: StateLog, world: ProtocolWorld, faults: FaultLog) {
+  constructor(moment: Moment, states: StateLog, world: ProtocolWorld, faults: FaultLog, log: ProtocolLog) {
     super(moment);
     this.#states = states;
     this.#world = world;
     this.#faults = faults;
+    this.#log = log;
   }
 
   #member(name: string): SimProtocolMember {
@@ -82,6 +85,9 @@ export class ProtocolNotes extends EventNotes {
       const line = `${name} answers operation ${operation}: ${what}`;
       this.did({ type: 'answer', member: name, line, operation });
     }
+
+    const changes = this.#log.note(this.moment.event, name, input, stateOf(member.instance!));
+    if (changes !== null) this.did({ type: 'change', member: name, line: `${name}: ${changes}`, changes });
     this.#recordState(member, input.type === 'Start' || input.type === 'Persisted');
   }
 

@@ -4,7 +4,8 @@ import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
 import { ownPatch } from '../format/own-state.ts';
 import type { MemberState, Texts } from '../format/recording.ts';
-import { fieldsOf, shown } from '../format/shown.ts';
+import { shown } from '../../violations/shown.ts';
+import { fieldsOf } from '../format/shown.ts';
 import type { Change } from './state-log.ts';
 
 /** Returns what changed. `isDisk` is true if durable records may have changed too. */
@@ -49,7 +50,7 @@ function isLeading(leads: Protocol['leads'], state: unknown): boolean {
 }
 
 /** Returns the state, or the error if `state()` throws. The run itself reports that error. */
-function stateOf(instance: NonNullable<SimProtocolMember['instance']>): unknown {
+export function stateOf(instance: NonNullable<SimProtocolMember['instance']>): unknown {
   try {
     return instance.state();
   } catch (thrown) {

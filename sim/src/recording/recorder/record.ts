@@ -12,9 +12,14 @@ import type { RunOptions } from '../../run/run.ts';
 import { run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
+import type { OwnSystem } from '../../workloads/own-system.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import type { Evidence } from '../diagnosis/evidence.ts';
+import { MachineLog } from '../diagnosis/machine-log.ts';
+import { ProtocolLog } from '../diagnosis/protocol-log.ts';
+import { PLAIN_TERMS, termsOfDefinition, termsOfStore } from '../diagnosis/terms.ts';
 import { repeatedRefusal } from '../explanation/refusals.ts';
 import type { Recording } from '../format/recording.ts';
-import { explained, MachineLog } from './disagreement.ts';
 import { EventNotes } from './event-notes.ts';
 import { recordEvents } from './events.ts';
 import { FaultLog } from './fault-log.ts';
@@ -24,7 +29,6 @@ import { protocolContents } from './protocol-contents.ts';
 import { ProtocolNotes } from './protocol-notes.ts';
 import { RAFT_CONTENTS } from './raft-contents.ts';
 import { RaftNotes } from './raft-notes.ts';
-import { comparedWithReference } from './reference.ts';
 import { StateLog } from './state-log.ts';
 
 export interface Recorded {
@@ -45,11 +49,11 @@ export function record(
   options: Omit<RunOptions, 'earlyObservers' | 'witnesses'> = {},
 ): Recorded {
   const { own } = options;
+  const recorder = new RunRecorder(plan);
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
-    return (own as RecordingPrograms).record(plan);
+    return diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder);
   }
 
-  const recorder = new RunRecorder(plan);
   const { trace: _, ...asked } = options.record ?? {};
   const result = run(plan, {
     ...options,
@@ -57,32 +61,56 @@ export function record(
     earlyObservers: (world) => recorder.watch(world as AnyWorld),
   });
   const recording = recorder.recording(result);
-  const again = (watch: (world: AnyWorld) => readonly Observer[]) =>
-    run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) });
-  let { disagreement } = recorder.machines;
-  if (result.rule === 'LIN' && options.own !== undefined && 'machine' in options.own) {
-    const { about } = recording.header;
-    const named = recording.operations.filter(({ id }) => about.operations.includes(id));
-    disagreement = comparedWithReference(named, options.own.machine, again);
-  }
-
-  let cause: string | null = null;
-  if (result.verdict === 'liveness') cause = repeatedRefusal(recording);
-  else if (disagreement !== null && OF_MACHINES.has(result.rule ?? '')) {
-    cause = explained(disagreement, again);
-  }
-  if (cause === null) return { result, recording };
-  return { result, recording: { ...recording, header: { ...recording.header, cause } } };
+  const cause = result.verdict === 'liveness' ? repeatedRefusal(recording) : null;
+  const header = { ...recording.header, ...(cause !== null && { cause }) };
+  return diagnosed({ result, recording: { ...recording, header } }, plan, options, recorder);
 }
 
-/** Rules that a state machine breaks if members compute different states. */
-const OF_MACHINES: ReadonlySet<string> = new Set(['S18', 'S19', 'S20', 'LIN']);
+/** Adds the diagnosis if a rule was broken. It may run the plan again. */
+function diagnosed(
+  { result, recording }: Recorded,
+  plan: Plan,
+  { observers: _, ...options }: RunOptions,
+  { machines, protocol }: RunRecorder,
+): Recorded {
+  if (recording.header.violation === null) return { result, recording };
+
+  const own = plan.workload.kind === 'own' ? (options.own as OwnSystem) : null;
+  const evidence: Evidence = {
+    ...systemOf(plan, own, machines),
+    result,
+    recording,
+    machines,
+    again: (watch) =>
+      run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) }),
+  };
+  const create = evidence.system === 'class' ? own!.machine : null;
+  const diagnosis = diagnose(evidence, { create, protocol });
+
+  const { headline, details } = diagnosis;
+  const isNews = headline !== (result.summary ?? result.sentence);
+  const cause = [`${headline}.`, ...details].join(' ');
+  const header = { ...recording.header, diagnosis, ...(isNews && { cause }) };
+  return { result, recording: { ...recording, header } };
+}
+
+function systemOf(
+  { workload: { kind } }: Plan,
+  own: OwnSystem | null,
+  { entries }: MachineLog,
+): Pick<Evidence, 'system' | 'terms'> {
+  if (own?.view !== undefined) return { system: 'definition', terms: termsOfDefinition(own.view) };
+  if (own !== null) return { system: 'class', terms: PLAIN_TERMS };
+  if (kind === 'protocol' || kind === 'programs') return { system: 'protocol', terms: PLAIN_TERMS };
+  return { system: 'store', terms: termsOfStore(() => [...entries.values()]) };
+}
 
 class RunRecorder implements Moment {
   readonly #plan: Plan;
   readonly #states = new StateLog(this);
   readonly #faults: FaultLog;
   readonly machines = new MachineLog(this);
+  readonly protocol = new ProtocolLog();
   /** Null if the run ended before it had a world. */
   #world: AnyWorld | null = null;
   #messages = new MessageLog(this, RAFT_CONTENTS);
@@ -104,16 +132,14 @@ class RunRecorder implements Moment {
     this.#world = world;
     if (world instanceof ProtocolWorld) {
       this.#messages = new MessageLog(this, protocolContents(world.protocol));
-      const notes = new ProtocolNotes(this, this.#states, world, this.#faults);
+      const notes = new ProtocolNotes(this, this.#states, world, this.#faults, this.protocol);
       world.earlyObserver = notes.witness;
       this.#notes = notes;
     } else this.#notes = new RaftNotes(this, this.#states, world);
 
     if (world instanceof ScheduleWorld) world.mail = this.#messages;
     else world.network.trace = this.#messages;
-    // Only a user's state machine is explained.
-    const isOwn = world.plan.workload.kind === 'own';
-    return [this.#notes, this.#faults, ...(isOwn ? [this.machines] : [])];
+    return [this.#notes, this.#faults, this.machines];
   }
 
   recording(result: RunResult): Recording {

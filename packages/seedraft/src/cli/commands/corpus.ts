@@ -15,6 +15,7 @@ import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts'
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
+import { addVerboseFlag } from '../shared/scenario-flags.ts';
 
 interface MergeFlags extends PublishFlags {
   readonly seeds?: string;
@@ -36,6 +37,7 @@ export function addCorpus(program: CliCommand): void {
     .option('--seeds <N|A..B>', 'expected seeds: 1..N, or A..B (default: any range without gaps)')
     .option('--results <file>', 'write the merged results to this new file')
     .option('--junit <file>', 'also write JUnit XML')
+    .use(addVerboseFlag)
     .option('--json', 'print one JSON object on stdout')
     .examples(
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three machines'],

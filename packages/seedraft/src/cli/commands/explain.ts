@@ -17,7 +17,7 @@ import {
 import { shivizLog } from '../../testbed/reporters/shiviz.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
-import { addScenarioFlags } from '../shared/scenario-flags.ts';
+import { addScenarioFlags, addVerboseFlag } from '../shared/scenario-flags.ts';
 import {
   addRunArgument,
   compareWithRecorded,
@@ -41,7 +41,7 @@ export function addExplain(program: CliCommand): void {
     .command('explain')
     .description(
       'Reruns a failure and traces the violation back through messages, writes and elections. ' +
-        'Prints a summary, the broken rule and the relevant events. Exits with the code of the run.',
+        'Prints its cause, the relevant events and the broken rule. Exits with the code of the run.',
     )
     .use(addRunArgument)
     .option(
@@ -50,6 +50,7 @@ export function addExplain(program: CliCommand): void {
       'text',
     )
     .option('--all', 'show every causal predecessor of the violation, not only the relevant ones')
+    .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
       ['explain runs/swarm-seed-17/shrunk', 'why the smallest run fails'],
@@ -76,7 +77,7 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   if (!isBroken && format === 'text') return nothingToExplain(name, one, result);
   const explanation = isBroken ? explain(recording, flags.all === true) : wholeRun(recording);
   if (flags.json) outObject(explanationJson(explanation));
-  else out(formatExplanation(format, explanation, result));
+  else out(formatExplanation(format, explanation, result, flags.verbose === true));
   return verdictExit(result);
 }
 
@@ -91,10 +92,10 @@ function parseFormat({ format, json }: ExplainFlags): Format {
   return known;
 }
 
-function formatExplanation(format: Format, explanation: Explanation, result: RunResult): string {
+function formatExplanation(format: Format, explanation: Explanation, result: RunResult, isVerbose: boolean): string {
   switch (format) {
     case 'text':
-      return explanationText(explanation);
+      return explanationText(explanation, isVerbose);
     case 'ndjson':
       return explanationNdjson(explanation);
     case 'shiviz':

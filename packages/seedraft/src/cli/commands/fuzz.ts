@@ -7,8 +7,7 @@ import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
 import {
   type DetailedFailure,
-  detailFailure,
-  listFailure,
+  detailFailures,
 } from '../../testbed/campaign/failure-detail.ts';
 import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
@@ -29,10 +28,10 @@ import { Learning } from '../../testbed/steering/learning.ts';
 import { Steering } from '../../testbed/steering/steering.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
-import { note, warn } from '../output.ts';
+import { note, remark, warn } from '../output.ts';
 import { parseWorkers, seedRange } from '../shared/arguments.ts';
 import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
-import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import {
   addSteeringFlags,
   assertNoConflicts,
@@ -53,8 +52,6 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
   readonly shrink?: boolean;
 }
 
-/** Number of failures that get a run folder and a list of events. The others are only listed. */
-const DETAILED_FAILURES = 10;
 /** The largest run takes a few seconds, or up to two minutes on a very slow machine. */
 const DEFAULT_UNIT_TIMEOUT = '5m';
 
@@ -62,8 +59,8 @@ export function addFuzz(program: CliCommand): void {
   program
     .command('fuzz')
     .description(
-      'Runs scenarios under many seeds and checks every rule after every event. Prints each ' +
-        'failure with the command that replays it. The same seeds give the same campaign hash on ' +
+      'Runs scenarios under many seeds and checks every rule after every event. Prints the ' +
+        'cause of each distinct failure, with the command that replays it. The same seeds give the same campaign hash on ' +
         'any machine, with any number of workers.',
     )
     .argument(
@@ -88,6 +85,7 @@ export function addFuzz(program: CliCommand): void {
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
     .option('--results <file>', 'append the results as NDJSON, for `corpus merge`')
     .option('--junit <file>', 'also write JUnit XML')
+    .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
       ['fuzz', `every shipped scenario for ${CAMPAIGN_TIME}`],
@@ -188,7 +186,7 @@ async function tryShrink(
   { flags, activeConfig }: Request,
 ): Promise<string | null> {
   try {
-    return await shrinkFolder(folder, activeConfig, flags.json === true);
+    return await shrinkFolder(folder, activeConfig, flags);
   } catch (error) {
     warn(`${folder} could not be shrunk: ${error instanceof Error ? error.message : error}`);
     return null;
@@ -221,7 +219,7 @@ function execute(
   const status = statusLine(quiet);
 
   return interruptible(async (signal) => {
-    if (!quiet) note(firstLine(request));
+    if (!quiet) remark(firstLine(request));
     try {
       return await runCampaign({
         ...options,
@@ -279,18 +277,13 @@ function recorderFor({
 function reportOf(request: Request, result: CampaignResult): CampaignReport {
   const { scenarios, flags, activeConfig, root, seeds } = request;
   const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
-  const failures = [...result.tally.failures, ...result.beyond].map(
-    (unit, index): DetailedFailure =>
-      index < DETAILED_FAILURES
-        ? detailFailure(sourceOf(unit.unit), unit, flags.out, activeConfig)
-        : listFailure(sourceOf(unit.unit), unit, activeConfig),
-  );
+  const units = [...result.tally.failures, ...result.beyond];
+  const failures = detailFailures(units, sourceOf, flags.out, activeConfig);
 
   const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(activeConfig.config));
   const vacuity = checkVacuity(free, scenarios.length, result.tally, expected);
-  const units = failures.map(({ unit }) => unit);
-  const verdict = campaignVerdict(result, units, vacuity);
+  const verdict = campaignVerdict(result, failures.map(({ unit }) => unit), vacuity);
 
   const rest = { first: result.seeds.last + 1, last: seeds.last };
   return {

@@ -7,15 +7,17 @@ import pc from 'picocolors';
 import { type RunResult, run } from 'seedraft/sim';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import { ownOf } from '../../testbed/config/define.ts';
+import { ownOf, systemOf } from '../../testbed/config/define.ts';
 import { findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { recordFailure } from '../../testbed/report/record-run.ts';
+import { fit } from '../../testbed/reporters/layout.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
 import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
 import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
-import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import { verdictExit } from './run.ts';
 
 interface ReplayFlags extends ScenarioFlags {
@@ -31,6 +33,7 @@ export function addReplay(program: CliCommand): void {
     )
     .argument('<folder>', 'a run folder')
     .option('--trace', 'print every event')
+    .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
       ['replay runs/swarm-seed-17', 'the same failure again, event for event'],
@@ -83,8 +86,13 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const report = { plan: kept.plan, subject, result, story: story.lines(), folder, replay: again };
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
-    out(runText(report));
-    out(agrees ? pc.green(`replayed: ${message}`) : pc.red(`NOT the recorded run: ${message}`));
+    const isVerbose = flags.verbose === true;
+    const diagnosis = recordFailure(kept.plan, result, systemOf(config))?.header.diagnosis;
+    // The user has just named the folder.
+    const shown = result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };
+    out(runText(shown, isVerbose));
+    if (!agrees) out(fit(pc.red(`NOT the recorded run: ${message}`)));
+    else if (isVerbose || result.verdict !== 'pass') out(fit(pc.green(`replayed: ${message}`)));
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;
 }

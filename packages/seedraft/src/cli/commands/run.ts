@@ -6,6 +6,7 @@ import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
 import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
@@ -13,7 +14,7 @@ import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
 import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
-import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 
 interface RunFlags extends ScenarioFlags {
   readonly seed: string;
@@ -35,6 +36,7 @@ export function addRun(program: CliCommand): void {
     .option('--plan', 'print the plan of this seed, and do not run it')
     .option('--save', 'write a run folder even when the run passes')
     .option('--out <dir>', 'directory for the run folder', 'runs')
+    .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
       ['run paper/figure-8 --seed 1 --trace', 'figure 8 of the Raft paper, event by event'],
@@ -94,28 +96,17 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const picture =
-    folder === null ? null : writeFailurePage(plan, result, folder, replay, activeConfig);
+  const recording = recordFailure(plan, result, systemOf(config));
+  const runs = [{ name: 'raw', plan, replay, recording }] as const;
+  const isDrawn = folder !== null && result.rule !== null;
+  const picture = isDrawn ? drawFailure(folder, runs, result.events, systemOf(config), words) : null;
 
   const subject = subjectOf(activeConfig);
   const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };
   if (flags.json) outObject(runJson(report));
-  else out(runText(report));
+  else out(runText({ ...report, diagnosis: recording?.header.diagnosis }, flags.verbose === true));
   if (note !== null) warn(note);
   return exitWith(verdictExit(result), note !== null);
-}
-
-/** Writes the report page of a failure. Returns null if no rule was broken. */
-function writeFailurePage(
-  plan: Plan,
-  result: RunResult,
-  folder: string,
-  replay: string,
-  { config, words }: ActiveConfig,
-): string | null {
-  if (result.rule === null) return null;
-  const runs = [{ name: 'raw', plan, replay }] as const;
-  return drawFailure(folder, runs, result.events, systemOf(config), words);
 }
 
 interface Saved {

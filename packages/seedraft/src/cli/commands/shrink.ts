@@ -7,6 +7,7 @@ import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { ownOf, systemOf } from '../../testbed/config/define.ts';
 import type { ActiveConfig } from '../../testbed/config/load.ts';
+import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
 import { plural } from '../../testbed/reporters/layout.ts';
 import { type ShrunkReport, shrunkJson, shrunkText } from '../../testbed/reporters/shrunk.ts';
@@ -28,7 +29,7 @@ import { shrunkRunOf } from '../../testbed/shrink/shrink-run.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';
-import { addScenarioFlags } from '../shared/scenario-flags.ts';
+import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import {
   addRunArgument,
   compareWithRecorded,
@@ -66,6 +67,7 @@ export function addShrink(program: CliCommand): void {
     .option('--for <time>', 'stop after this much real time', DEFAULT_TIME)
     .option('--out <dir>', 'for a scenario: directory for its run folder', 'runs')
     .option('--quiet', 'do not show progress')
+    .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
       ['shrink runs/swarm-seed-17', 'the smallest run that fails in the same way'],
@@ -96,7 +98,7 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
     quiet: flags.quiet === true,
   });
   const saved = saveShrunk(outcome, plan, folder, activeConfig);
-  printResult(outcome, folder, saved, flags.json === true);
+  printResult(outcome, folder, saved, flags);
   return outcome.interrupted ? EXIT.interrupted : verdictExit(result);
 }
 
@@ -114,14 +116,15 @@ function assertSavable({ folder }: SelectedRun, flags: ShrinkFlags): void {
 }
 
 /**
- * Shrinks the failed run in a folder with the default budget, and prints the result unless `quiet`.
+ * Shrinks the failed run in a folder with the default budget, and prints the result unless it goes into JSON.
  * Returns the new folder as shown to the user, or null (with a warning) if it could not be saved.
  */
 export async function shrinkFolder(
   name: string,
   activeConfig: ActiveConfig,
-  quiet: boolean,
+  flags: ScenarioFlags,
 ): Promise<string | null> {
+  const quiet = flags.json === true;
   const { plan } = readRunFolder(name, activeConfig.bundle);
   const result = run(plan, ownOf(activeConfig.config));
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
@@ -134,7 +137,7 @@ export async function shrinkFolder(
     quiet,
   });
   const saved = saveShrunk(outcome, plan, name, activeConfig);
-  if (!quiet) printResult(outcome, name, saved, false);
+  if (!quiet) printResult(outcome, name, saved, flags, true);
   else if (saved.note !== null) warn(saved.note);
   return saved.folder;
 }
@@ -196,7 +199,7 @@ function importPath(folder: string, file: string): string {
   return relative.startsWith('.') ? relative : `./${relative}`;
 }
 
-type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note'>;
+type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note' | 'diagnosis'>;
 
 /** Saves the shrunk run and its page. A write error becomes a note beside the result. */
 function saveShrunk(
@@ -207,24 +210,26 @@ function saveShrunk(
 ): Saved {
   try {
     const folder = shownPath(writeShrunkFolder(raw, shrunk, bundle));
+    const recording = recordFailure(shrunk.plan, shrunk.result, systemOf(config));
     const replay = commandLine('replay', folder, ...words);
     const rawReplay = commandLine('replay', shownPath(raw), ...words);
     const runs = [
-      { name: 'shrunk', plan: shrunk.plan, replay },
+      { name: 'shrunk', plan: shrunk.plan, replay, recording },
       { name: 'raw', plan: rawPlan, replay: rawReplay },
     ] as const;
     const picture = drawFailure(raw, runs, shrunk.rawEvents, systemOf(config), words);
-    return { folder, replay, picture, note: null };
+    return { folder, replay, picture, note: null, diagnosis: recording?.header.diagnosis };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return { folder: null, replay: null, picture: null, note: error.message };
   }
 }
 
-function printResult(outcome: Outcome, raw: string, saved: Saved, json: boolean): void {
+/** `isTold` is true if the cause has been printed already. */
+function printResult(outcome: Outcome, raw: string, saved: Saved, { json, verbose = false }: ScenarioFlags, isTold = false): void {
   const report = { ...outcome, ...saved, raw: shownPath(raw) };
   if (json) outObject(shrunkJson(report));
-  else out(shrunkText(report));
+  else out(shrunkText(report, { isVerbose: verbose, isTold }));
   if (saved.note !== null) warn(saved.note);
 }
 

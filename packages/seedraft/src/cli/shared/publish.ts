@@ -12,6 +12,7 @@ import { exitWith, note, out, outObject, warn } from '../output.ts';
 
 export interface PublishFlags {
   readonly json?: boolean;
+  readonly verbose?: boolean;
   readonly junit?: string;
 }
 
@@ -48,7 +49,7 @@ export async function publish(
 ): Promise<number> {
   if (process.env.GITHUB_ACTIONS === 'true') toGithub(report);
   if (flags.json === true) outObject(campaignJson(report));
-  else out(campaignText(report));
+  else out(campaignText(report, flags.verbose === true));
 
   const problems = [...lost];
   if (flags.junit !== undefined) {

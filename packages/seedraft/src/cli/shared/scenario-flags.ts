@@ -4,8 +4,13 @@ import type { CliCommand } from '../command.ts';
 
 export interface ScenarioFlags {
   readonly json?: boolean;
+  readonly verbose?: boolean;
   /** The config file, or false for `--no-config`. */
   readonly config?: string | boolean;
+}
+
+export function addVerboseFlag(command: CliCommand): CliCommand {
+  return command.option('--verbose', 'also print the rule, the events before a failure, and statistics');
 }
 
 export function addScenarioFlags(command: CliCommand): CliCommand {

@@ -6,12 +6,14 @@ import { type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { ownOf, planOptions, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
+import { recordFailure } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
+import type { Cause } from '../reporters/failure.ts';
 import { recordStory } from '../reporters/story.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
-import { notReproduced, type UnitResult } from './unit.ts';
+import { kindOf, notReproduced, type UnitResult } from './unit.ts';
 
 export interface DetailedFailure {
   readonly unit: UnitResult;
@@ -26,6 +28,8 @@ export interface DetailedFailure {
   readonly note: string | null;
   /** The folder of the shrunk run, if there is one. */
   readonly shrunk?: string | null;
+  /** Only the first failure of each kind has one. */
+  readonly diagnosis?: Cause | undefined;
 }
 
 /** Describes a failure without rerunning it. */
@@ -38,12 +42,33 @@ export function listFailure(
   return { unit, story: [], folder: null, replay, picture: null, note: null };
 }
 
-/** Reruns and saves a failure. Never throws, since an error here must not hide the failure. */
-export function detailFailure(
+/** Number of failures that get a run folder and a list of events. The others are only listed. */
+const DETAILED_FAILURES = 10;
+
+/** Reruns and saves the first failure of each kind, and then the earliest of the others. */
+export function detailFailures(
+  units: readonly UnitResult[],
+  sourceOf: (unit: number) => ScenarioSource,
+  out: string,
+  activeConfig: ActiveConfig,
+): DetailedFailure[] {
+  const firsts = new Set(new Map(units.toReversed().map((unit) => [kindOf(unit), unit])).values());
+  const byPriority = [...units.filter((unit) => firsts.has(unit)), ...units];
+  const detailed = new Set([...new Set(byPriority)].slice(0, DETAILED_FAILURES));
+  return units.map((unit) =>
+    detailed.has(unit)
+      ? detailFailure(sourceOf(unit.unit), unit, out, activeConfig, firsts.has(unit))
+      : listFailure(sourceOf(unit.unit), unit, activeConfig),
+  );
+}
+
+/** Never throws, since an error here must not hide the failure. */
+function detailFailure(
   source: ScenarioSource,
   unit: UnitResult,
   out: string,
   activeConfig: ActiveConfig,
+  isFirst: boolean,
 ): DetailedFailure {
   const plain = listFailure(source, unit, activeConfig);
   // A run that crashed or hung its worker would do the same to this process.
@@ -58,13 +83,26 @@ export function detailFailure(
 
     const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
     const replay = commandLine('replay', folder, ...words);
-    const runs = [{ name: 'raw', plan, replay }] as const;
-    const picture = drawFailure(folder, runs, result.events, systemOf(config), words);
-    const story = recorder.lines();
-    return { ...plain, unit: checkReproduced(unit, result), story, folder, replay, picture };
+    const recording = isFirst ? recordFailure(plan, result, systemOf(config)) : undefined;
+    const runs = [{ name: 'raw', plan, replay, recording }] as const;
+    const picture = isFirst
+      ? drawFailure(folder, runs, result.events, systemOf(config), words)
+      : commandLine('report', folder, ...words);
+
+    const checked = checkReproduced(unit, result);
+    const found = recording?.header.diagnosis;
+    const diagnosis = found && checked !== unit ? unrepeatable(found) : found;
+    return { ...plain, unit: checked, story: recorder.lines(), folder, replay, picture, diagnosis };
   } catch (error) {
     return { ...plain, note: error instanceof Error ? error.message : String(error) };
   }
+}
+
+const UNREPEATABLE =
+  'The same seed gave another run the second time, so something keeps its value from run to run, such as a variable of the module.';
+
+function unrepeatable(cause: Cause): Cause {
+  return { ...cause, details: [...cause.details, UNREPEATABLE] };
 }
 
 function checkReproduced(unit: UnitResult, again: RunResult): UnitResult {

@@ -149,7 +149,8 @@ export const seedOf = (work: CampaignWork, unit: number): string =>
 
 function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
-  const { faults, rules, messages, sometimes } = result;
+  const { faults, rules, messages, sometimes, finding, impossible } = result;
+  const culprit = finding?.invariant ?? finding?.location ?? impossible?.f;
   return {
     unit,
     scenario: plan.scenario,
@@ -159,6 +160,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     ...(check !== undefined && { check }),
     ...(definition !== undefined && { definition }),
     sentence: result.sentence ?? result.reason,
+    ...(culprit !== undefined && { culprit }),
     hash,
     events,
     simulatedMicros,

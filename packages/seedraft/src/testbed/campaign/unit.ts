@@ -20,6 +20,8 @@ export interface UnitResult
   readonly verdict: UnitVerdict;
   /** Describes the failure, or why the run was inconclusive. */
   readonly sentence: string | null;
+  /** What failed in the user's machine: an invariant, a line, or an operation. */
+  readonly culprit?: string;
   readonly acknowledged: number;
   /** Whether this unit also ran a second time, after others, for a comparison. */
   readonly twice: boolean;
@@ -34,6 +36,13 @@ export interface MeasuredResult extends UnitResult {
 
 export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
+
+/** Failures of one kind are told once. */
+export function kindOf({ verdict, rule, check, culprit, sentence }: UnitResult): string {
+  // Without a rule the message is all that tells failures apart, and its numbers vary.
+  const what = rule === null ? sentence?.replaceAll(/\d+/g, '') : culprit;
+  return [verdict, check ?? rule, what].join(' ');
+}
 
 const CAUSES =
   'Usual causes in your own code: a variable outside the class, such as a module-level counter, which keeps its value from run to run; ' +

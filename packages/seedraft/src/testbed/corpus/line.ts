@@ -93,6 +93,7 @@ const failure = z.strictObject({
   check: z.string().exactOptional(),
   definition: z.string().exactOptional(),
   sentence: z.string().nullable(),
+  culprit: z.string().exactOptional(),
   hash: z.string(),
   events: count,
   simulatedMicros: count,
@@ -143,7 +144,7 @@ const campaign = z
      * Everything that a sufficient number of such runs must have covered. For a user's protocol
      * only the config defines it, and a machine that merges results may not have the config.
      */
-    expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names }),
+    expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names, without: names.exactOptional() }),
     /** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
   })

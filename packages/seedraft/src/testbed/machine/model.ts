@@ -16,7 +16,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import type { AnySpecification } from './config.ts';
 import { snapshotOf, takeStep } from './reference.ts';
 import { brief, show, sorted } from './values.ts';
-import { inputFromJson, operationNamed, outputFromJson, viewOf } from './view.ts';
+import { inputFromJson, operationNamed, outputFromJson, outputToJson, viewOf } from './view.ts';
 
 interface TimedInput {
   readonly input: unknown;
@@ -53,6 +53,7 @@ export function copyModel(spec: Spec): Model<State> {
       if (output !== undefined && !agree(returned, outputFromJson(output))) return null;
       return spec.commands.has(f) ? stateOf(machine!) : state;
     },
+    expects: (state, operation) => outputToJson(run(state, operation)),
     key: ({ value }) => show(value),
     show: ({ value }) => brief(value),
     isReadOnly: ({ f }) => !spec.commands.has(f),
@@ -126,6 +127,10 @@ export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
     name: model.name,
     initial: (partition) => model.initial(partition),
     step: (state, operation) => model.step(state, real(operation)),
+    expects(state, operation) {
+      const expected = model.expects?.(state, real(operation));
+      return expected === undefined ? undefined : outputToJson(expected);
+    },
     key: (state) => model.key(state),
     show: (state) => model.show?.(state) ?? model.key(state),
     isReadOnly: (operation) => model.isReadOnly(real(operation)),

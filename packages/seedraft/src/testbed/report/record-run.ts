@@ -2,7 +2,7 @@
  * Creates a report from plans: repeats and records each run, and finds its relevant events. Reads
  * and writes no files.
  */
-import { type Plan, type Recorded, type RunOptions, record, relevantPast } from 'seedraft/sim';
+import { type Plan, type Recorded, type Recording, type RunOptions, type RunResult, record, relevantPast } from 'seedraft/sim';
 import type { ReportedRun } from '#viewer';
 import { recordedRule } from '../rules.ts';
 
@@ -12,6 +12,8 @@ export interface ShownRun {
   readonly plan: Plan;
   /** The command that runs it again. */
   readonly replay: string;
+  /** Its recording, if there is one already. */
+  readonly recording?: Recording | undefined;
 }
 
 export interface RecordedRun {
@@ -20,9 +22,28 @@ export interface RecordedRun {
 }
 
 /** Reruns and records a plan. `own` is the system of the current config. */
-export function recordRun({ name, plan, replay }: ShownRun, own: RunOptions['own']): RecordedRun {
-  const { result, recording } = record(plan, own === undefined ? {} : { own });
+export function recordRun(shown: ShownRun, own: RunOptions['own']): RecordedRun {
+  const { result, recording } = record(shown.plan, own === undefined ? {} : { own });
+  return { run: reportedRun(shown, recording), result };
+}
+
+export function reportedRun({ name, replay }: ShownRun, recording: Recording): ReportedRun {
   const rule = recordedRule(recording.header);
   const steps = relevantPast(recording).steps.map(({ event, why }) => ({ event, why }));
-  return { run: { name, recording, rule: rule ?? null, steps, replay }, result };
+  return { name, recording, rule: rule ?? null, steps, replay };
+}
+
+/**
+ * Records a run that broke a rule, for its diagnosis. Returns undefined if it broke none, or does
+ * not break the same again. Never throws, since an error here must not hide the failure.
+ */
+export function recordFailure(plan: Plan, { rule }: RunResult, own: RunOptions['own']): Recording | undefined {
+  if (rule === null) return undefined;
+  try {
+    const { result, recording } = record(plan, own === undefined ? {} : { own });
+    return result.rule === rule ? recording : undefined;
+  } catch {
+    // `explain` shows the error.
+    return undefined;
+  }
 }

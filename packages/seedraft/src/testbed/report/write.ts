@@ -9,7 +9,7 @@ import { replaceFile } from '../../support/replace-file.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
 import { pageOf, readTemplate } from './page.ts';
-import { recordRun, type ShownRun } from './record-run.ts';
+import { recordRun, reportedRun, type ShownRun } from './record-run.ts';
 
 /** The name of the page in a run folder. */
 export const REPORT_FILE = 'report.html';
@@ -58,7 +58,9 @@ export function drawFailure(
   if (events > MAX_AUTO_REPORT_EVENTS) return later;
   try {
     const file = path.join(folder, REPORT_FILE);
-    const drawn = runs.map((run) => recordRun(run, own).run);
+    const drawn = runs.map((run) =>
+      run.recording === undefined ? recordRun(run, own).run : reportedRun(run, run.recording),
+    );
     writeReport(file, drawn);
     return shownPath(file);
   } catch {

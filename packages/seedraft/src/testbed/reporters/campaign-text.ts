@@ -1,4 +1,4 @@
-/** The text that `fuzz` prints: progress, then failures, statistics, and the verdict. */
+/** The text that `fuzz` prints: progress, then each distinct failure, and the verdict. */
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
@@ -7,60 +7,95 @@ import { EXIT } from '../../support/exit-codes.ts';
 import { shellWord } from '../../support/shell.ts';
 import type { CampaignProgress } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { kindOf } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
-import { compact } from './status-line.ts';
+import { fit, plural } from './layout.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
-/** Number of failures that are described in full. */
+/** Number of failures that `--verbose` describes in full. */
 const FAILURES_IN_FULL = 3;
-
-const plural = (count: number, word: string): string =>
-  `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
 
 /**
  * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
  * the number of runs that complete regardless of the time limit.
  */
 export function campaignProgress(current: CampaignProgress, runs: number, least: number): string {
-  const { units, events, simulatedMicros, failed, wallSeconds } = current;
-  const perSecond = (count: number): string => compact(count / Math.max(wallSeconds, 1e-3));
+  const { units, failed, wallSeconds } = current;
   const atLeast = units < least ? ` of at least ${least}` : '';
   const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
-  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${perSecond(units)} runs/s, ${perSecond(events)} events/s, ${compact(simulatedMicros / 1e6)}s simulated, ${failed} failed`;
+  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
 }
 
-export function campaignText(report: CampaignReport): string {
-  const { result, failures, vacuity, verdict } = report;
-  const passed = verdict.exit === EXIT.pass;
+export function campaignText(report: CampaignReport, isVerbose: boolean): string {
+  const { exit, message } = report.verdict;
+  const verdict = `${exit === EXIT.pass ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(message)}`;
+  const lines = isVerbose
+    ? [...verboseLines(report), `${verdict} (exit ${exit})`]
+    : [...briefLines(report), `${verdict}; ${briefCounts(report)}`];
+  return fit(lines.join('\n'));
+}
+
+function briefLines(report: CampaignReport): string[] {
+  const { failures, vacuity, verdict } = report;
+  const blocks = distinct(failures).map(([{ unit, ...detail }, ...others]) => {
+    return `${failureText({ ...unit, ...detail, others: others.length }, false)}\n`;
+  });
+  if (verdict.exit === EXIT.inconclusive) return [...blocks, ...undecidedLines(report)];
+  return verdict.exit === EXIT.vacuity ? [...blocks, ...vacuityLines(vacuity)] : blocks;
+}
+
+function briefCounts(report: CampaignReport): string {
+  const { units, inconclusive } = report.result.tally;
+  const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
+  return `${plural(units, 'run')}${undecided}, ${seedsText(report)}`;
+}
+
+type Group = [DetailedFailure, ...DetailedFailure[]];
+
+/** Groups the failures by their likely mistake. One mistake may break several rules. */
+function distinct(failures: readonly DetailedFailure[]): Group[] {
+  const causes = new Map<string, string>();
+  const groups = new Map<string, Group>();
+  for (const failure of failures) {
+    const kind = kindOf(failure.unit);
+    const cause = causes.get(kind) ?? failure.diagnosis?.kind ?? kind;
+    causes.set(kind, cause);
+    if (groups.has(cause)) groups.get(cause)!.push(failure);
+    else groups.set(cause, [failure]);
+  }
+  return [...groups.values()];
+}
+
+function verboseLines(report: CampaignReport): string[] {
+  const { result, failures, vacuity, scenarios } = report;
   return [
     ...failures.map(failureLines),
-    seedsLine(report),
+    `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
     ...statisticsLines(result, failures.length),
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
-    `${passed ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(verdict.message)} (exit ${verdict.exit})`,
-  ].join('\n');
+  ];
 }
 
 /** The first failures are described in full, the others in one line each. */
 function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
-  if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail })}\n`;
+  if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail }, true)}\n`;
   const { rule, check, verdict, scenario, seed } = unit;
   return `${pc.red('also failed:')} ${sanitizeLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
-function seedsLine(report: CampaignReport): string {
-  const { scenarios, seeds, missing, result } = report;
+function seedsText(report: CampaignReport): string {
+  const { seeds, missing } = report;
   const flags = (['learn', 'steer', 'root'] as const).map((flag) =>
     report[flag] ? `--${flag} ${shellWord(report[flag])} ` : '',
   );
   const range = seeds === null ? 'no complete seed' : `${flags.join('')}--seeds ${seeds}`;
   const left = missing === null ? '' : ` (not reached: --seeds ${missing})`;
-  return `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${range}${left}`;
+  return range + left;
 }
 
 function statisticsLines(result: CampaignReport['result'], failed: number): string[] {
@@ -85,7 +120,7 @@ function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
   }
   if (gaps.length === 0) return [];
   return [
-    `${gaps.length} kinds of faults, rules and messages did not occur; they must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
+    `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
   ];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Explains a failed run: a summary in plain English, the broken rule, and the events that led to
+ * Explains a failed run: its cause, the broken rule, and the events that led to
  * it, each with its relevance. The simulator selects the events (relevantPast); this code describes
  * them.
  */
@@ -17,6 +17,8 @@ import {
 } from 'seedraft/sim';
 import { sanitize, sanitizeLine } from '../../support/escape.ts';
 import { checkJson, recordedRule } from '../rules.ts';
+import { causeLines } from './failure.ts';
+import { fit, plural, terminalWidth, withCode } from './layout.ts';
 import { table } from './table.ts';
 
 export interface Explanation {
@@ -46,70 +48,71 @@ export function wholeRun(recording: Recording): Explanation {
 
 const seconds = (micros: number): string => (micros / 1e6).toFixed(3);
 
-/** Formats the summary, the rule, the waiting members, and the events. */
-export function explanationText(explanation: Explanation): string {
-  const { recording, past, waiting } = explanation;
-  const { scenario, seed, rule, check, cause } = recording.header;
-  const definition = recordedRule(recording.header);
-  const heading = pc.red(pc.bold(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`)));
-  const lines = [heading];
-  if (cause !== undefined) lines.push(...wrapped(sanitize(cause), WIDTH), '');
-  lines.push(...wrapped(sanitize(paragraph(explanation)), WIDTH));
-  if (definition !== undefined) {
-    const { name, definition: text } = definition;
-    const title = sanitizeLine(`${definition.id} ${name}`.trimEnd());
-    lines.push('', pc.bold(`${title}:`), ...wrapped(sanitize(text), WIDTH));
+/** The width of explanations in files and pipes. */
+const WIDTH = 100;
+
+/**
+ * Formats the cause, the history of its subject, the other relevant events, and the rule. The
+ * verbose form adds a summary, and the input of each event.
+ */
+export function explanationText(explanation: Explanation, isVerbose = false): string {
+  const { recording, past, waiting, events } = explanation;
+  const { header } = recording;
+  const { scenario, seed, rule, check, diagnosis } = header;
+  const width = terminalWidth(process.stdout, WIDTH);
+  const sections = [causeLines(header).join('\n')];
+  const add = (title: string, body: string): void => void sections.push(`${pc.bold(title)}\n${body}`);
+
+  if (isVerbose) {
+    const summary = withCode(sanitize(paragraph(explanation)));
+    add(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`), fit(summary, width, 0));
+  }
+  if (waiting.length > 0) add('State of each member and client:', waitingTable(waiting, width));
+
+  const { subject = null, steps = [], isComplete = false } = diagnosis ?? {};
+  const hasHistory = subject !== null && steps.length > 0 && !isComplete;
+  if (hasHistory) {
+    const rows = steps.map(({ event, why }) => ({ event: recording.events[event]!, why }));
+    add(`History of ${sanitizeLine(subject)}:`, stepTable(rows, width, false));
   }
 
-  if (waiting.length > 0)
-    lines.push('', pc.bold('State of each member and client:'), waitingTable(waiting));
-  lines.push('', pc.bold('Events that led to it:'), stepTable(explanation));
-  if (past.leftOut > 0) lines.push('', `${past.leftOut} less relevant events are not shown.`);
+  const rows = events.map((event) => ({ event, why: explanation.whys.get(event.number) }));
+  const others = rows.filter(({ why }) => !hasHistory || !steps.some((step) => step.why === why));
+  add('Events that led to it:', stepTable(others, width, isVerbose));
+  if (past.leftOut > 0) sections.push(`${past.leftOut} less relevant events are not shown.`);
 
-  const text = lines.join('\n');
+  const definition = recordedRule(header);
+  if (definition !== undefined) {
+    const title = sanitizeLine(`${definition.id} ${definition.name}`.trimEnd());
+    add(`${title}:`, fit(sanitize(definition.definition), width, 0));
+  }
+
+  const text = fit(sections.join('\n\n'), width);
   return /\d@\d/.test(text) ? `${text}\n\n7@3 means entry 7 of the log, of term 3.` : text;
 }
 
-function waitingTable(waiting: readonly Waiting[]): string {
+function waitingTable(waiting: readonly Waiting[], width: number): string {
   const rows = waiting.map(({ who, what, event }) => [
     sanitizeLine(who),
     event === null ? '' : `since #${event}`,
     sanitizeLine(what),
   ]);
-  return table(['who', '', 'what'], rows);
+  return table(['who', '', 'what'], rows, width);
 }
 
-function stepTable({ events, whys }: Explanation): string {
-  const rows = events.flatMap(({ number, time, where, what }) => {
-    const [first = '', ...more] = wrapped(sanitizeLine(whys.get(number) ?? ''), WHY_WIDTH);
-    const row = [`#${number}`, seconds(time), where, clip(sanitizeLine(what), WHAT_WIDTH), first];
-    return [row, ...more.map((line) => ['', '', '', '', line])];
+interface StepRow {
+  readonly event: RecordedEvent;
+  /** Absent for an event that is only a causal predecessor. */
+  readonly why: string | undefined;
+}
+
+function stepTable(steps: readonly StepRow[], width: number, hasInputs: boolean): string {
+  const rows = steps.map(({ event: { number, time, what }, why }) => {
+    const reason = why === undefined ? [] : [withCode(sanitizeLine(why))];
+    const input = why === undefined || hasInputs ? [pc.dim(sanitizeLine(what))] : [];
+    return [`#${number}`, seconds(time), [...input, ...reason].join('\n')];
   });
-  return table(['event', 't (s)', 'who', 'what came in', 'why it mattered'], rows);
-}
-
-const WIDTH = 100;
-const WHAT_WIDTH = 44;
-const WHY_WIDTH = 64;
-
-/** Wraps text at `width` columns between words; a longer word gets its own line. */
-function wrapped(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const paragraph of text.split('\n')) {
-    let line = '';
-    for (const word of paragraph.split(' ')) {
-      if (line !== '' && line.length + 1 + word.length > width) {
-        lines.push(line);
-        line = word;
-      } else line = line === '' ? word : `${line} ${word}`;
-    }
-    lines.push(line);
-  }
-  return lines;
-}
-
-function clip(text: string, length: number): string {
-  return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
+  return table(['event', 't (s)', 'what happened'], rows, width);
 }
 
 /** Maximum number of events in the summary. */
@@ -123,9 +126,9 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
   const moment = (event: number): string =>
     isSchedule ? `In event ${event}` : `At ${seconds(times.get(event) ?? 0)} s`;
 
-  const clientText = clients > 0 ? ` and ${count(clients, 'client')}` : '';
+  const clientText = clients > 0 ? ` and ${plural(clients, 'client')}` : '';
   const subject = header.protocol?.name === 'programs' ? 'machine' : 'member';
-  const sentences = [`${count(members.length, subject)}${isSchedule ? '' : clientText}.`];
+  const sentences = [`${plural(members.length, subject)}${isSchedule ? '' : clientText}.`];
   for (const { event, why } of relevantPast(recording, MAX_SUMMARY_EVENTS).steps) {
     if (event !== violation) sentences.push(`${moment(event)} ${why}.`);
   }
@@ -134,10 +137,6 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
     ? `At the end it shows: ${header.summary === undefined ? header.sentence : `${header.summary}.`}`
     : `${moment(violation ?? 0)} ${header.sentence}: that breaks ${header.check ?? header.rule}.`;
   return [...sentences, end].join(' ');
-}
-
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? '' : 's'}`;
 }
 
 /** Returns the explanation as one JSON object. */

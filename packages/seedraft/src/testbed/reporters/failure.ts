@@ -1,14 +1,17 @@
 /**
- * Describes a failed run: the violation, the rule with its definition, the events before it, and
- * the command that replays it.
+ * Describes a failed run: its cause, and the commands that replay and explain it. The verbose form
+ * adds the rule's own message, its definition and the events before it.
  */
 
 import pc from 'picocolors';
-import type { Divergence } from 'seedraft/sim';
+import type { Diagnosis, Divergence } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule } from '../rules.ts';
 import { lastEvent } from './last-event.ts';
+import { plural, withCode } from './layout.ts';
+
+export type Cause = Pick<Diagnosis, 'headline' | 'details' | 'kind'>;
 
 export interface FailureReport {
   readonly scenario: string;
@@ -32,6 +35,9 @@ export interface FailureReport {
   readonly divergence?: Divergence | null;
   /** Explains why there is no run folder. */
   readonly note?: string | null;
+  readonly diagnosis?: Cause | undefined;
+  /** How many other runs failed in the same way. */
+  readonly others?: number;
 }
 
 const HEADINGS: Record<string, string> = {
@@ -50,34 +56,57 @@ function headingOf(report: FailureReport): string {
   return HEADINGS[report.verdict] ?? report.verdict;
 }
 
-export function failureText(report: FailureReport): string {
-  const { scenario, seed, note } = report;
-  const definition = brokenRule(report);
-  const heading = headingOf(report);
-  const lines = [
-    pc.red(pc.bold(`${heading}: ${sanitizeLine(`${scenario}, seed ${seed}`)}`)),
-    `At ${lastEvent(report)}: ${sanitizeBlock(report.sentence ?? 'no reason was given')}`,
-  ];
+export function failureText(report: FailureReport, isVerbose: boolean): string {
+  const { verdict, rule, folder, note, picture } = report;
+  const isFinding = (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
+  const lines = isFinding ? causeLines(report) : [];
+  if (isVerbose) lines.push(...(isFinding ? [''] : []), ...detailLines(report), '');
+  else if (isFinding) lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
+  else lines.push(headingLine(report), `  ${sanitizeBlock(report.sentence ?? NO_REASON)}`);
 
-  if (definition !== undefined) {
-    lines.push(
-      '',
-      `${pc.bold(sanitizeLine(`${definition.id} ${definition.name}`.trim()))}: ${sanitizeBlock(definition.definition)}`,
-    );
-  }
-  if (report.divergence && report.verdict === 'nondeterminism')
-    lines.push('', ...divergenceLines(report.divergence));
-  if (report.story.length > 0) {
-    lines.push('', pc.bold('Events before it:'), ...report.story.map(indented));
-  }
-
-  lines.push('');
-  if (report.folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(report.folder)}`);
+  if (isVerbose && folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(folder)}`);
   if (note) lines.push(`${pc.bold('No run folder:')} ${sanitizeBlock(note)}`);
-  lines.push(`${pc.bold('Replay it:')}  ${report.replay}`);
-  if (report.picture) lines.push(`${pc.bold('See it:')}     ${sanitizeLine(report.picture)}`);
-  lines.push(...nextCommands(report));
+  lines.push(`${pc.bold('Replay it:')}  ${report.replay}`, ...nextCommands(report));
+  if (picture) lines.push(`${pc.bold('See it:')}     ${sanitizeLine(picture)}`);
   return lines.join('\n');
+}
+
+const NO_REASON = 'no reason was given';
+
+/** Says what went wrong: by the diagnosis if there is one, and else by the rule's message. */
+export function causeLines({ sentence, diagnosis }: Pick<FailureReport, 'sentence' | 'diagnosis'>): string[] {
+  const { headline = sentence ?? NO_REASON, details = [] } = diagnosis ?? {};
+  // The message of a user's rule keeps its backticks.
+  const first = headline === sentence ? sanitizeBlock(headline) : withCode(sanitizeBlock(headline));
+  return [
+    `${pc.red(pc.bold('FAIL'))} ${first}`,
+    ...details.map((detail) => `  ${withCode(sanitizeBlock(detail))}`),
+  ];
+}
+
+export function ruleText(report: Parameters<typeof brokenRule>[0]): string {
+  const { id = report.rule, name = '' } = brokenRule(report) ?? {};
+  return sanitizeLine(`${id} ${name}`.trim());
+}
+
+function runsOf({ scenario, seed, others = 0 }: FailureReport): string {
+  const more = others === 0 ? '' : `, and ${plural(others, 'more run')}`;
+  return sanitizeLine(`${scenario}, seed ${seed}${more}`);
+}
+
+const headingLine = (report: FailureReport): string =>
+  pc.red(pc.bold(`${headingOf(report)}: ${runsOf(report)}`));
+
+function detailLines(report: FailureReport): string[] {
+  const { sentence, divergence, verdict, story } = report;
+  const definition = brokenRule(report);
+  const lines = [headingLine(report), `At ${lastEvent(report)}: ${sanitizeBlock(sentence ?? NO_REASON)}`];
+  if (definition !== undefined) {
+    lines.push('', `${pc.bold(ruleText(report))}: ${sanitizeBlock(definition.definition)}`);
+  }
+  if (divergence && verdict === 'nondeterminism') lines.push('', ...divergenceLines(divergence));
+  if (story.length > 0) lines.push('', pc.bold('Events before it:'), ...story.map(indented));
+  return lines;
 }
 
 const indented = (line: string): string => `  ${sanitizeLine(line)}`;

@@ -64,7 +64,7 @@ function addScenarioSuite(
     const { unit } = failure;
     const type = unit.rule ?? unit.verdict;
     const message = `${type}: ${unit.sentence ?? 'no reason was given'}`;
-    const text = failureText({ ...unit, ...failure }).replaceAll(COLOUR, '');
+    const text = failureText({ ...unit, ...failure }, true).replaceAll(COLOUR, '');
     test(`seed ${unit.seed}`).ele('failure', { type, message }, text);
   }
 }

@@ -5,7 +5,8 @@ import type { Plan, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { checkJson } from '../rules.ts';
-import { failureText } from './failure.ts';
+import { type Cause, failureText } from './failure.ts';
+import { fit, plural } from './layout.ts';
 
 export interface RunReport {
   readonly plan: Plan;
@@ -19,6 +20,7 @@ export interface RunReport {
   readonly picture?: string | null;
   /** Explains why a folder is missing. */
   readonly note?: string | null;
+  readonly diagnosis?: Cause | undefined;
 }
 
 /** Returns the JSON object of a run, including the trace if it was requested. */
@@ -30,7 +32,7 @@ export function runJson({
   picture = null,
   note = null,
 }: RunReport): Record<string, unknown> {
-  const { choices: _c, history: _h, checkpoints: _p, subject: _s, summary: _m, ...rest } = result;
+  const { choices: _c, history: _h, checkpoints: _p, subject: _s, summary: _m, impossible: _i, ...rest } = result;
   return {
     scenario: plan.scenario,
     seed: plan.seed,
@@ -43,26 +45,29 @@ export function runJson({
   };
 }
 
-export function runText(report: RunReport): string {
-  const { plan, result, story, folder, replay, picture = null, note = null } = report;
+export function runText(report: RunReport, isVerbose: boolean): string {
+  const { plan, result, ...rest } = report;
   const trace = (result.trace ?? []).map((line) => `${sanitizeLine(line)}\n`).join('');
-  if (result.verdict === 'pass') return trace + passText(report);
+  if (result.verdict === 'pass') return fit(trace + passText(report, isVerbose));
   const sentence = result.sentence ?? result.reason;
   const { scenario, seed } = plan;
-  return (
-    trace +
-    failureText({ ...result, sentence, scenario, seed, story, folder, replay, picture, note })
-  );
+  return fit(trace + failureText({ ...result, ...rest, sentence, scenario, seed }, isVerbose));
 }
 
-function passText({ plan, subject, result, folder }: RunReport): string {
-  const checks = Object.values(result.rules).reduce((sum, count) => sum + count, 0);
-  const lines = [
-    `${pc.green('pass')}  ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}: ${result.events} events, ${(result.simulatedMicros / 1e6).toFixed(1)} simulated seconds, ` +
-      `${result.operations.acknowledged} acknowledged operations, ${checks.toLocaleString('en')} rule checks`,
+function passText({ plan, subject, result, folder }: RunReport, isVerbose: boolean): string {
+  const { events, simulatedMicros, operations, rules, sentence, hash } = result;
+  const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
+  const counts = [
+    `${events} events`,
+    `${(simulatedMicros / 1e6).toFixed(1)} simulated seconds`,
+    `${operations.acknowledged} acknowledged operations`,
+    ...(isVerbose ? [plural(checks, 'rule check')] : []),
   ];
-  if (result.sentence !== null) lines.push(sanitizeBlock(result.sentence));
-  lines.push(`hash ${result.hash}`);
-  if (folder !== null) lines.push(`run folder ${shellWord(folder)}`);
-  return lines.join('\n');
+  return [
+    `${pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
+    ...(sentence === null || isVerbose ? [`  ${counts.join(', ')}`] : []),
+    ...(sentence === null ? [] : [`  ${sanitizeBlock(sentence)}`]),
+    ...(isVerbose ? [`hash ${hash}`] : []),
+    ...(folder === null ? [] : [`run folder ${shellWord(folder)}`]),
+  ].join('\n');
 }

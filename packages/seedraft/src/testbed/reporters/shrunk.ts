@@ -1,13 +1,15 @@
 /**
- * The output of `shrink`: the size before and after, the events, the two created files, and the
- * command that replays the result.
+ * The output of `shrink`: the cause, the size before and after, the created test, and the commands
+ * that replay and explain the result.
  */
 import pc from 'picocolors';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule, checkJson } from '../rules.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
+import { type Cause, causeLines, ruleText } from './failure.ts';
 import { lastEvent } from './last-event.ts';
+import { fit, plural } from './layout.ts';
 
 export interface ShrunkReport {
   readonly shrunk: ShrunkRun;
@@ -19,6 +21,7 @@ export interface ShrunkReport {
   readonly picture: string | null;
   /** Explains why there is no folder. */
   readonly note: string | null;
+  readonly diagnosis?: Cause | undefined;
   readonly seconds: number;
   /** Ended early by Ctrl-C. */
   readonly interrupted: boolean;
@@ -53,53 +56,51 @@ export function shrunkJson(report: ShrunkReport): Record<string, unknown> {
   };
 }
 
-export function shrunkText(report: ShrunkReport): string {
-  const { shrunk, raw, folder, replay, picture, seconds } = report;
-  const { failure, plan, result, rawEvents, runs, story, artifacts } = shrunk;
-  const rule = brokenRule(result);
-  const count = (n: number, what: string): string => `${n} ${what}${n === 1 ? '' : 's'}`;
-  const subject = plan.workload.kind === 'programs' ? 'machine' : 'member';
-  const left =
-    plan.schedule === undefined
-      ? [
-          count(plan.members.length, subject),
-          count(plan.workload.clients, 'client'),
-          count(plan.faults.length, 'fault'),
-        ]
-      : [count(plan.members.length, 'member'), count(plan.schedule.length, 'step')];
-
+/** `isTold` leaves out the cause. */
+export function shrunkText(
+  report: ShrunkReport,
+  { isVerbose, isTold }: { readonly isVerbose: boolean; readonly isTold: boolean },
+): string {
+  const { shrunk, diagnosis, seconds } = report;
+  const { result, rawEvents, runs } = shrunk;
   const lines = [
-    pc.red(
-      pc.bold(
-        `${sanitizeLine(`${failure.check ?? failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
-      ),
-    ),
-    `${left.join(', ')}; ${count(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
+    ...(isTold ? [''] : causeLines({ sentence: result.sentence, diagnosis })),
+    `${pc.bold('Shrunk:')}     ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
+    `            ${sizeOf(shrunk)}; ${plural(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
+  ];
+  return fit([...lines, ...(isVerbose ? detailLines(report) : []), ...fileLines(report)].join('\n'));
+}
+
+function sizeOf({ plan: { members, workload, faults, schedule } }: ShrunkRun): string {
+  const who = plural(members.length, workload.kind === 'programs' ? 'machine' : 'member');
+  if (schedule !== undefined) return `${who}, ${plural(schedule.length, 'step')}`;
+  return `${who}, ${plural(workload.clients, 'client')}, ${plural(faults.length, 'fault')}`;
+}
+
+function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkReport): string[] {
+  const lines = [
     '',
     `At ${lastEvent(result)}: ${sanitizeBlock(result.sentence ?? '')}`,
-    sanitizeBlock(rule?.definition ?? ''),
+    sanitizeBlock(brokenRule(result)?.definition ?? ''),
   ];
   if (story.length > 0) {
     lines.push('', pc.bold('Events before it:'), ...story.map((line) => `  ${sanitizeLine(line)}`));
   }
 
   const named = folder === null ? '' : ` (${shellWord(`${folder}/scenario.yaml`)})`;
-  lines.push(
-    '',
-    pc.bold(`As a scenario${named}, which fails in the same way:`),
-    `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`,
-    '',
-  );
-  if (folder === null)
-    return [...lines, `Run folder before shrinking: ${shellWord(raw)}`].join('\n');
+  lines.push('', pc.bold(`As a scenario${named}, which fails in the same way:`));
+  return [...lines, `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`, ''];
+}
 
-  lines.push(
-    `${pc.bold('As a test:')}    ${shellWord(`${folder}/${artifacts.testFile}`)} (vitest; fails until the bug is gone)`,
-    `${pc.bold('Run folders:')}  ${shellWord(folder)} (before shrinking: ${shellWord(raw)})`,
-    `${pc.bold('Replay it:')}    ${replay}`,
-  );
-  if (picture !== null) lines.push(`${pc.bold('See both:')}     ${sanitizeLine(picture)}`);
-  return lines.join('\n');
+function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): string[] {
+  if (folder === null || replay === null) return [`Run folder before shrinking: ${shellWord(raw)}`];
+  const test = shellWord(`${folder}/${shrunk.artifacts.testFile}`);
+  return [
+    `${pc.bold('As a test:')}  ${test} (vitest; fails until the bug is gone)`,
+    `${pc.bold('Replay it:')}  ${replay}`,
+    `${pc.bold('Explain it:')} ${replay.replace(' replay ', ' explain ')}`,
+    ...(picture === null ? [] : [`${pc.bold('See both:')}   ${sanitizeLine(picture)}`]),
+  ];
 }
 
 /** Explains why a smaller run may exist, if that is possible. */

@@ -1,4 +1,6 @@
 /** Shows progress on stderr: one updated line on a terminal, a line every ten seconds in a log. */
+import { fit, terminalWidth } from './layout.ts';
+
 export interface StatusLine {
   /** `text` is called only when a new line is due. */
   update(text: () => string): void;
@@ -15,10 +17,11 @@ export function statusLine(isQuiet: boolean): StatusLine {
     update: (text) => {
       if (isQuiet || performance.now() < next) return;
       next = performance.now() + every;
-      shown = text();
+      // A line that wraps could not be replaced.
+      shown = stderr.isTTY ? text().slice(0, terminalWidth(stderr) - 1) : text();
       stderr.write(clear + shown + end);
     },
-    print: (line) => void stderr.write(`${clear}${line}\n${clear && shown}`),
+    print: (line) => void stderr.write(`${clear}${fit(line, terminalWidth(stderr))}\n${clear && shown}`),
     stop: () => {
       if (shown !== '') stderr.write(clear);
       shown = '';

@@ -8,10 +8,12 @@ import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replic
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';
 import type { RecordedOperation } from '../format/recording.ts';
-import { shown } from '../format/shown.ts';
-import { type Disagreement, haveSameAnswer, type Side, type Watch } from './disagreement.ts';
+import { callText } from '../../violations/shown.ts';
+import type { Watch } from './evidence.ts';
+import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
+import { code, PLAIN_TERMS } from './terms.ts';
 
-type Asked = Pick<RecordedOperation, 'index' | 'input' | 'member' | 'readOnly'>;
+type Asked = Pick<RecordedOperation, 'f' | 'index' | 'input' | 'member' | 'readOnly'>;
 
 /**
  * Returns the first of these operations that the reference answers differently, or null. `again`
@@ -59,6 +61,7 @@ class ReferenceLog implements Observer {
       const answer = this.#answer(this.#machine, given);
       const name = 'a machine that applied every entry';
       this.#right = { member: name, event: -1, digest, restored: 0, ...answer };
+      if (index === this.#asked.index) this.#right = { ...this.#right, held: PLAIN_TERMS.held(this.#machine) };
     }
     this.#reached(member, index, digest, value);
   }
@@ -69,7 +72,7 @@ class ReferenceLog implements Observer {
   }
 
   #reached(member: MemberView, index: Index, digest: Digest, value: unknown): void {
-    const { index: wanted, input, member: written } = this.#asked;
+    const { index: wanted, f, input, member: written } = this.#asked;
     const { machine } = member as SimMember;
     const { name } = member;
     if (index !== wanted || name !== written || machine === null || this.#right === null) return;
@@ -77,7 +80,7 @@ class ReferenceLog implements Observer {
     const answer = this.#answer(machine, value);
     const side = { member: name, event: this.#event(), digest, restored, ...answer };
     if (haveSameAnswer(this.#right, side)) return;
-    this.disagreement = { index, request: `\`${shown(input, 80)}\``, sides: [this.#right, side] };
+    this.disagreement = { index, request: code(callText(f, input)), sides: [this.#right, side] };
   }
 
   /**

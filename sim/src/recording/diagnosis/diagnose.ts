@@ -1,0 +1,93 @@
+/** Finds out what a violation means in the user's terms. Each kind of failure has its own file. */
+import type { StateMachine } from 'seedraft/replica';
+import type { MachineFinding } from '../../violations/machine.ts';
+import { relevantOperations } from '../explanation/named-operations.ts';
+import type { Diagnosis } from '../format/recording.ts';
+import { fateOf, faultsOf, keysOf, onSameKey, operationSteps } from './circumstances.ts';
+import { divergence } from './divergence.ts';
+import type { Evidence, Findings } from './evidence.ts';
+import type { ProtocolLog } from './protocol-log.ts';
+import { comparedWithReference } from './reference.ts';
+import { code } from './terms.ts';
+import { lastChange, stepsToLastChange, trailOf } from './trail.ts';
+import { wrongAnswer } from './wrong-answer.ts';
+
+/** What only some systems have. */
+export interface Sources {
+  /** Creates the machine of a class. */
+  readonly create: (() => StateMachine) | null;
+  readonly protocol: ProtocolLog | null;
+}
+
+/** Rules that are broken if members compute different states. */
+const OF_MACHINES: ReadonlySet<string> = new Set(['S5', 'S18', 'S19', 'S20']);
+
+/** The run must have broken a rule. */
+export function diagnose(evidence: Evidence, sources: Sources): Diagnosis {
+  const { rule, check, summary, sentence, violation, cause } = evidence.recording.header;
+  const plain: Diagnosis = {
+    headline: summary ?? sentence!,
+    details: cause === undefined ? [] : [cause],
+    kind: check ?? rule!,
+    event: violation!,
+    subject: null,
+    steps: [],
+    isComplete: false,
+    states: [],
+    history: [],
+  };
+  const found = { ...plain, ...(evidence.result.verdict === 'violation' && findingsOf(evidence, sources)) };
+  return { ...found, steps: found.steps.toSorted((one, other) => one.event - other.event) };
+}
+
+function findingsOf(evidence: Evidence, { create, protocol }: Sources): Findings {
+  const { result, recording, machines, system, again } = evidence;
+  const { rule, finding, impossible, definition } = result;
+  if (finding !== undefined) return machineMistake(evidence, finding);
+
+  if (impossible !== undefined) {
+    const wrong = wrongAnswer(evidence, impossible);
+    const named = recording.operations.filter(({ id }) => recording.header.about.operations.includes(id));
+    const disagreement = create === null ? null : comparedWithReference(named, create, again);
+    if (disagreement === null) return wrong;
+    // The machine answers correctly unless it has lost state, and that is the news.
+    const { headline, details = [], ...lost } = divergence(evidence, disagreement);
+    return { ...wrong, ...lost, details: [`${headline}.`, ...details], steps: [...(wrong.steps ?? []).slice(-1), ...(lost.steps ?? [])] };
+  }
+
+  if (system === 'protocol') return protocol?.findings(recording, definition !== undefined) ?? {};
+  const { disagreement } = machines;
+  if (disagreement !== null && OF_MACHINES.has(rule!)) return divergence(evidence, disagreement);
+  return ofCluster(evidence);
+}
+
+/** A machine threw, or broke its contract or an invariant. */
+function machineMistake(evidence: Evidence, finding: MachineFinding): Findings {
+  const { terms, recording, result } = evidence;
+  const { problem, state, advice, operation, invariant, location } = finding;
+  const { about, violation } = recording.header;
+  const [member = ''] = about.members;
+  const trail = trailOf(evidence, { member, event: violation! });
+  return {
+    headline: problem.replace(/\.$/, ''),
+    details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
+    kind: `${result.check} ${invariant ?? location ?? ''}`,
+    steps: [...stepsToLastChange(trail, terms), { event: violation!, why: `${member} runs ${code(operation)}` }],
+    isComplete: true,
+    states: lastChange(trail, `${member} runs ${code(operation)}`, terms),
+  };
+}
+
+/** A rule about Raft, the storage or the clients: its operations, their key, and the faults. */
+function ofCluster(evidence: Evidence): Findings {
+  const { recording, system } = evidence;
+  const operations = relevantOperations(recording);
+  const details = [
+    ...operations.slice(-2).map((one) => `${fateOf(evidence, one)}.`),
+    ...faultsOf(evidence, recording.header.about.members),
+  ];
+  const named = operations.findLast(({ id }) => recording.header.about.operations.includes(id));
+  if (named === undefined || system !== 'store' || keysOf(named).length === 0) return { details };
+  const steps = operationSteps(evidence, onSameKey(evidence, named));
+  return { details, subject: String(keysOf(named)[0]), steps };
+}

@@ -1,0 +1,134 @@
+/** Shows operations, results and states in the terms of whoever wrote the machine. */
+import type { Entry } from 'seedraft/core';
+import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
+import { callText, clipped, shown } from '../../violations/shown.ts';
+import { machineBehind } from '../../workloads/own-machine.ts';
+import type { MachineView } from '../../workloads/own-system.ts';
+import { compare, copyOf, type Part, pathText } from '../format/differences.ts';
+import type { RecordedOperation, StateComparison } from '../format/recording.ts';
+
+/** Copies of what a machine holds, by the name of their root. The first is the official one. */
+export type Held = ReadonlyMap<string, unknown>;
+
+export interface Terms extends Omit<MachineView, 'state'> {
+  /** Empty if the state cannot be read. */
+  held(machine: StateMachine): Held;
+}
+
+const VALUE = 100;
+const ROW = 200;
+const MAX_ROWS = 30;
+
+/** For classes, protocols and programs. */
+export const PLAIN_TERMS: Terms = {
+  call: callText,
+  result: (output) => shown(output, VALUE),
+  request: (command) => `apply(${shown(command, VALUE)})`,
+  answer: (answer) => shown(answer, VALUE),
+  show: shown,
+  held: (machine) =>
+    heldOf([
+      ['', () => snapshotOf(machine)],
+      // Public fields show what a snapshot leaves out.
+      ['this', () => machineBehind(machine)],
+    ]),
+};
+
+export function termsOfDefinition(view: MachineView): Terms {
+  return { ...view, held: (machine) => heldOf([['state', () => view.state(machine)]]) };
+}
+
+/** The store may keep its state on disk, so it is asked for the keys that `entries` mention. */
+export function termsOfStore(entries: () => readonly Entry[]): Terms {
+  const stateOf = (machine: StateMachine): object => {
+    const state: Record<string, unknown> = {};
+    for (const command of entries().flatMap(commandsOf)) {
+      const [, namespace, key] = Array.isArray(command) ? command : [];
+      if (typeof namespace !== 'string' || typeof key !== 'string') continue;
+      const name = namespace === 'default' ? key : `${namespace}/${key}`;
+      state[name] ??= machine.query(['get', namespace, key], { index: 0, time: 0 });
+    }
+    return state;
+  };
+  return {
+    ...PLAIN_TERMS,
+    request: (command) => callText(String((command as unknown[] | null)?.[0]), command),
+    held: (machine) => heldOf([['', () => stateOf(machine)]]),
+  };
+}
+
+function heldOf(sources: readonly (readonly [root: string, read: () => unknown])[]): Held {
+  const held = new Map<string, unknown>();
+  for (const [root, read] of sources) {
+    try {
+      held.set(root, copyOf(read()));
+    } catch {
+      // The machine is broken, which the run reports.
+    }
+  }
+  return held;
+}
+
+function snapshotOf(machine: StateMachine): unknown {
+  const chunks = machine.snapshot();
+  const all: unknown[] = [];
+  for (let chunk = chunks.next(); !chunk.done; chunk = chunks.next()) all.push(chunk.value);
+  const isEntry = Array.isArray(all[0]) && typeof all[0][0] === 'string';
+  return all.length === 1 && !isEntry ? all[0] : all;
+}
+
+/** Returns none for an entry without commands, or a damaged one. */
+export function commandsOf(entry: Entry): readonly unknown[] {
+  if (entry.kind !== 'command') return [];
+  try {
+    const { kind, body } = decodeEnvelope(entry);
+    if (kind === BATCH) return body as unknown[];
+    return kind === COMMAND ? [body] : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Marks a text as code. Backticks in it are written as JSON would escape them. */
+export const code = (text: string): string => `\`${text.replaceAll('`', '\\u0060')}\``;
+
+export function entryText(entry: Entry, terms: Terms): string {
+  const [first, ...others] = commandsOf(entry);
+  if (first === undefined) return `entry ${entry.index}`;
+  return code(terms.request(first)) + (others.length === 0 ? '' : ` and ${others.length} more`);
+}
+
+export function operationText({ f, input }: RecordedOperation, terms: Terms): string {
+  return code(terms.call(f, input));
+}
+
+export function valueText(value: unknown, { show }: Terms, limit = VALUE): string {
+  return value === undefined ? 'nothing' : clipped(show(value), limit);
+}
+
+/** Formats the first changes as `seq 6 → 7`. */
+export function changesText(root: string, parts: readonly Part[], terms: Terms, most = 3): string {
+  const texts = parts.slice(0, most).map(({ path, values: [before, after] }) => {
+    return `${code(pathText(root, path))} ${valueText(before, terms)} → ${valueText(after, terms)}`;
+  });
+  return texts.join(', ') + (parts.length > most ? `, and ${parts.length - most} more` : '');
+}
+
+/** Compares two states. If there are too many parts, those that differ are kept. */
+export function comparisonOf(
+  about: Pick<StateComparison, 'title' | 'labels'>,
+  root: string,
+  states: Part['values'],
+  terms: Terms,
+): StateComparison {
+  const parts = compare(...states);
+  const kept = new Set(parts.toSorted((a, b) => +b.isChanged - +a.isChanged).slice(0, MAX_ROWS));
+  const rows = parts
+    .filter((part) => kept.has(part))
+    .map(({ path, values: [one, other], isChanged }) => ({
+      path: pathText(root, path),
+      values: [valueText(one, terms, ROW), valueText(other, terms, ROW)] as const,
+      isChanged,
+    }));
+  return { ...about, rows, leftOut: parts.length - rows.length };
+}

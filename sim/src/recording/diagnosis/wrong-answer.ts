@@ -1,0 +1,116 @@
+/** Explains a history that the model does not allow. */
+import type { ImpossibleHistory } from '../../violations/impossible.ts';
+import { clipped } from '../../violations/shown.ts';
+import { copyOf, differencesOf, pathText } from '../format/differences.ts';
+import type { HistoryBar, RecordedOperation } from '../format/recording.ts';
+import { eventOf, fateOf, indexesOf, onSameKey, operationSteps } from './circumstances.ts';
+import type { Evidence, Findings } from './evidence.ts';
+import { code, operationText, valueText } from './terms.ts';
+import { lastChange, trailOf } from './trail.ts';
+
+const MAX_EXPECTED = 3;
+const MAX_BARS = 12;
+/** Results longer than this are hard to compare by eye. */
+const LONG_RESULT = 40;
+
+export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): Findings {
+  const { recording, system } = evidence;
+  const failing = recording.operations.find(({ invoked }) => invoked === impossible.failing);
+  if (failing === undefined) return {};
+
+  const related = recording.operations.filter(({ invoked }) => impossible.related.includes(invoked));
+  const suspects = suspectsOf(evidence, failing);
+  const others = [...new Set([...related, ...suspects])].filter((one) => one !== failing);
+  const shown = [...others.slice(1 - MAX_BARS), failing];
+  const event = eventOf(evidence, failing);
+  const found = {
+    event,
+    subject: impossible.partition,
+    steps: operationSteps(evidence, shown),
+    history: shown.toSorted((a, b) => a.invoked - b.invoked).map((one) => barOf(evidence, one, failing)),
+  };
+  if (!impossible.isOutput) return found;
+
+  const isMachine = system === 'class' || system === 'definition';
+  return {
+    ...found,
+    headline: headlineOf(evidence, failing, impossible),
+    details: [
+      ...suspects.map((one) => `${fateOf(evidence, one)}.`),
+      ...differenceOf(evidence, failing.output, impossible.expected),
+      ...statesOf(impossible),
+    ],
+    kind: `LIN ${failing.f}`,
+    isComplete: isMachine && suspects.length === 0,
+    states: isMachine ? changeBy(evidence, failing, event) : [],
+  };
+}
+
+function headlineOf(
+  { terms }: Evidence,
+  failing: RecordedOperation,
+  { expected }: ImpossibleHistory,
+): string {
+  const outcome = failing.outcome === 'ok' ? `returned ${terms.result(failing.output)}` : 'took effect';
+  const call = `${operationText(failing, terms)} ${outcome}`;
+  if (expected.length === 0) return `${call}, which the model does not allow`;
+  const more = expected.length > MAX_EXPECTED ? ', or others' : '';
+  const results = expected.slice(0, MAX_EXPECTED).map((one) => terms.result(one));
+  return `${call}; the model expects ${results.join(' or ')}${more}`;
+}
+
+/**
+ * Returns the writes that the history misrepresents: those that took effect twice, or although they
+ * failed. If there are none, the write whose value was read.
+ */
+function suspectsOf(evidence: Evidence, failing: RecordedOperation): RecordedOperation[] {
+  const { system, recording } = evidence;
+  if (system === 'protocol') return [];
+  const candidates = system === 'store' ? onSameKey(evidence, failing) : recording.operations;
+  const wrong = candidates.filter((one) => {
+    const indexes = indexesOf(evidence, one).filter((index) => index <= failing.index);
+    return indexes.length > (one.outcome === 'fail' ? 0 : 1);
+  });
+  if (wrong.length > 0 || system !== 'store') return wrong.slice(-1);
+
+  const wrote = ({ input }: RecordedOperation): boolean =>
+    [input].flat().some((one) => (one as { value?: unknown }).value === failing.output);
+  return candidates.filter(wrote).slice(0, 1);
+}
+
+function differenceOf({ terms }: Evidence, actual: unknown, expected: readonly unknown[]): string[] {
+  if (expected.length !== 1 || terms.result(actual).length <= LONG_RESULT) return [];
+  const [first] = differencesOf(copyOf(actual), copyOf(expected[0]));
+  if (first === undefined || first.path.length === 0) return [];
+  const [one, other] = first.values.map((value) => valueText(value, terms));
+  return [`${code(pathText('result', first.path))} is ${one}, and should be ${other}.`];
+}
+
+function statesOf({ states, partition }: ImpossibleHistory): string[] {
+  if (states.length !== 1) return [];
+  const of = partition === null ? '' : ` of ${partition}`;
+  return [`The model's state${of} before it: ${clipped(states[0]!, 180)}`];
+}
+
+/** The state of the machine that computed the answer, before and after it. */
+function changeBy(evidence: Evidence, failing: RecordedOperation, event: number) {
+  const { recording, terms } = evidence;
+  const { index, readOnly } = failing;
+  const member = evidence.machines.first.get(index)?.member;
+  const reached = evidence.machines.first.get(index)?.event;
+  if (member === undefined || reached === undefined) return [];
+
+  const trail = trailOf(evidence, { member, event: reached, index });
+  const stages = readOnly ? [...trail, ...trail.slice(-1)] : trail;
+  const server = readOnly ? recording.events[event]?.where : member;
+  return lastChange(stages, `${server} runs ${operationText(failing, terms)}`, terms);
+}
+
+function barOf(evidence: Evidence, operation: RecordedOperation, failing: RecordedOperation): HistoryBar {
+  const { terms } = evidence;
+  const { client, invoked, returned, f, input, output, outcome } = operation;
+  const result = outcome === 'ok' ? terms.result(output) : outcome === 'fail' ? 'failed' : 'unknown';
+  const text = `${terms.call(f, input)} → ${result}`;
+  const isFailing = operation === failing;
+  return { client, invoked, returned, text, event: eventOf(evidence, operation), isFailing };
+}

@@ -1,0 +1,129 @@
+/** Copies and compares the states of users' machines and protocols, part by part. */
+import { shown } from '../../violations/shown.ts';
+
+/** The way to a part of a state, as code would write it: `.seats`, `.get(3)`, `[0]`. */
+export type Path = readonly string[];
+
+/** A part of two states. A side that lacks it has undefined. */
+export interface Part {
+  readonly path: Path;
+  readonly values: readonly [unknown, unknown];
+  readonly isChanged: boolean;
+}
+
+/** Deeper parts are left out, which also ends cycles. */
+const MAX_DEPTH = 12;
+const MAX_PARTS = 400;
+
+/** Returns a deep copy. Instances of classes become plain objects, and functions are dropped. */
+export function copyOf(value: unknown, above: readonly object[] = []): unknown {
+  if (typeof value === 'function') return undefined;
+  if (typeof value !== 'object' || value === null) return value;
+  if (above.length >= MAX_DEPTH || above.includes(value)) return '…';
+  if (value instanceof Date) return new Date(value.getTime());
+  if (ArrayBuffer.isView(value)) return Array.from(value as Uint8Array);
+
+  const inner = [...above, value];
+  const copy = (one: unknown): unknown => copyOf(one, inner);
+  if (Array.isArray(value)) return value.map(copy);
+  if (value instanceof Set) return new Set(Array.from(value, copy));
+  if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
+}
+
+/** Compares two copies. The order of a Map or a Set counts, and that of fields does not. */
+export function isSame(one: unknown, other: unknown): boolean {
+  if (Object.is(one, other)) return true;
+  if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return false;
+  if (Object.getPrototypeOf(one) !== Object.getPrototypeOf(other)) return false;
+  if (one instanceof Date) return one.getTime() === (other as Date).getTime();
+  if (one instanceof Map || one instanceof Set) return isSame([...one], [...(other as Set<0>)]);
+  if (Array.isArray(one)) {
+    const items = other as unknown[];
+    return one.length === items.length && one.every((item, at) => isSame(item, items[at]));
+  }
+
+  const [left, right] = [one, other] as [Record<string, unknown>, Record<string, unknown>];
+  const keys = Object.keys(left);
+  return keys.length === Object.keys(right).length && keys.every((key) => isSame(left[key], right[key]));
+}
+
+/** Splits two copies into their smallest parts that differ, and the equal parts beside those. */
+export function compare(one: unknown, other: unknown): Part[] {
+  const parts: Part[] = [];
+  const visit = (path: Path, values: Part['values']): void => {
+    if (parts.length >= MAX_PARTS && path.length > 0 && isSame(...values)) return;
+    const isChanged = !isSame(...values);
+    const pairs = isChanged || path.length === 0 ? pairsOf(...values) : [];
+    // Equal parts in another order differ only as a whole.
+    const isWhole = pairs.length === 0 || (isChanged && pairs.every(([, pair]) => isSame(...pair)));
+    if (isWhole) parts.push({ path, values, isChanged });
+    else for (const [step, pair] of pairs) visit([...path, step], pair);
+  };
+  visit([], [one, other]);
+  return parts;
+}
+
+export function differencesOf(one: unknown, other: unknown): Part[] {
+  return isSame(one, other) ? [] : compare(one, other).filter(({ isChanged }) => isChanged);
+}
+
+export function valueAt(state: unknown, path: Path): unknown {
+  return path.reduce((value, step) => partsOf(value)?.get(step), state);
+}
+
+/** `root` is the name of the whole state, which may be empty. */
+export function pathText(root: string, path: Path): string {
+  return (root + path.join('')).replace(/^\./, '') || 'the state';
+}
+
+type Pair = readonly [step: string, values: Part['values']];
+
+/** Pairs the parts of two values. Returns none unless both have parts. */
+function pairsOf(one: unknown, other: unknown): Pair[] {
+  const [left, right] = [partsOf(one), partsOf(other)];
+  if (left === null || right === null) return [];
+  if (isList(one) && isList(other) && one.length !== other.length) return aligned(one, other);
+  const steps = new Set([...left.keys(), ...right.keys()]);
+  return Array.from(steps, (step) => [step, [left.get(step), right.get(step)]]);
+}
+
+/** Pairs the equal ends of two lists, so that one removed item is one difference. */
+function aligned(one: readonly unknown[], other: readonly unknown[]): Pair[] {
+  const shorter = Math.min(one.length, other.length);
+  let tail = 0;
+  while (tail < shorter && isSame(one.at(-1 - tail), other.at(-1 - tail))) tail += 1;
+
+  const length = Math.max(one.length, other.length);
+  const itemOf = (list: readonly unknown[], at: number): unknown => {
+    if (at >= length - tail) return list.at(at - length);
+    return at < list.length - tail ? list[at] : undefined;
+  };
+  return Array.from({ length }, (_, at) => [`[${at}]`, [itemOf(one, at), itemOf(other, at)]]);
+}
+
+/** Returns the parts of a value by step, or null if it has none. */
+function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
+  if (typeof value !== 'object' || value === null || value instanceof Date) return null;
+  if (isList(value)) return new Map(value.map((item, at) => [`[${at}]`, item]));
+  if (value instanceof Set) return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
+  if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [`.get(${shown(key)})`, one]));
+
+  const fields = Array.isArray(value) ? (value as [string | number, unknown][]) : Object.entries(value);
+  return new Map(fields.map(([key, one]) => [stepOf(key), one]));
+}
+
+function stepOf(key: string | number): string {
+  return /^[A-Za-z_$][\w$]*$/.test(String(key)) ? `.${key}` : `[${shown(key)}]`;
+}
+
+/** False for the entries of a map, which snapshots hold as pairs with distinct keys. */
+function isList(value: unknown): value is readonly unknown[] {
+  if (!Array.isArray(value)) return false;
+  if (value.length === 0 || !value.every(isEntry)) return true;
+  return new Set(value.map(([key]) => key)).size < value.length;
+}
+
+function isEntry(value: unknown): value is readonly [string | number, unknown] {
+  return Array.isArray(value) && value.length === 2 && /string|number/.test(typeof value[0]);
+}
