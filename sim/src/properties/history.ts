@@ -20,7 +20,7 @@ import {
   type Verdict,
 } from 'seedraft/check';
 import { NotLinearizable } from '../violations/impossible.ts';
-import { shown } from '../violations/shown.ts';
+import { clipped, shown } from '../violations/shown.ts';
 import { Text } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import type { RuleDefinition } from './rule.ts';
@@ -121,9 +121,9 @@ function wrongClaim(
   const positions = (isOutput ? [second] : pair).map(({ witness }) => witness!.index);
   const wrong =
     expected === undefined
-      ? 'the order that the log claims is impossible'
-      : `${describe(model, second)}, but the model expects ${shown(expected)}`;
-  const message = new Text(`${wrong}: ${sentence}`, {
+      ? `the order that the log claims is impossible: ${sentence}`
+      : `${describe(model, second)} at index ${Math.ceil(positions[0]!)}, but the model expects ${shown(expected)} in state ${clipped(state!, 300)}`;
+  const message = new Text(wrong, {
     // The writes of a batch have fractional positions just below the index of their entry.
     indexes: positions.map(Math.ceil),
     operations: pair.map(({ invoked }) => ({ invoked })),
