@@ -5,6 +5,7 @@ import { unpackRecording } from 'seedraft/sim';
 import { DATA_ELEMENT, type PackedReport, REPORT_FORMAT, type Report } from './report.ts';
 import './palette.css';
 import './styles.css';
+import './failure.css';
 import { App } from './view/app.tsx';
 
 async function readReport(): Promise<Report> {

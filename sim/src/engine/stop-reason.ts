@@ -13,7 +13,15 @@ import type { RunResult } from './result.ts';
 
 export type RunOutcome = Pick<
   RunResult,
-  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'finding' | 'impossible' | 'sentence' | 'reason'
+  | 'verdict'
+  | 'rule'
+  | 'check'
+  | 'subject'
+  | 'summary'
+  | 'finding'
+  | 'impossible'
+  | 'sentence'
+  | 'reason'
 >;
 
 export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };

@@ -217,8 +217,8 @@ export function workloadEdits(plan: Plan): Edit[] {
     edit(what, (now) => ({ ...now, workload: { ...now.workload, ...fields } }));
   const isUsers = isUsersSystem(workload.kind);
   const mixes = isUsers
-      ? []
-      : Object.entries(workload.mix).filter(([, weight]) => (weight ?? 0) > 0);
+    ? []
+    : Object.entries(workload.mix).filter(([, weight]) => (weight ?? 0) > 0);
   const none = { get: 0, put: 0, cas: 0, delete: 0, expire: 0, batch: 0 };
   const quiet: Edit[] = isUsers
     ? []

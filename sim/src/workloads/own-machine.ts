@@ -7,11 +7,7 @@
  */
 
 import { encode, Hash64, tryEncode } from 'seedraft/codec';
-import {
-  type ApplyContext,
-  type MachineOnDisk,
-  type StateMachine,
-} from 'seedraft/replica';
+import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { describeThrown, locationOf, OwnMistake } from '../engine/stop-reason.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { shown } from '../violations/shown.ts';
@@ -172,7 +168,11 @@ class CheckedMachine implements StateMachine {
     problem = `in ${this.#operation()}, ${message}`,
     location: string | null = null,
   ): BrokenMachine {
-    const finding = { problem, operation: this.#operation(), ...(location !== null && { location }) };
+    const finding = {
+      problem,
+      operation: this.#operation(),
+      ...(location !== null && { location }),
+    };
     return new BrokenMachine(this.#index, `the machine broke its contract: ${message}`, finding);
   }
 }

@@ -2,7 +2,7 @@
 import { Command, type Help } from 'commander';
 import pc from 'picocolors';
 import { commandLine } from '../support/shell.ts';
-import { fit, terminalWidth } from '../testbed/reporters/layout.ts';
+import { terminalWidth, wrap } from '../testbed/reporters/layout.ts';
 import { columns } from '../testbed/reporters/table.ts';
 
 export type Example = readonly [command: string, purpose: string];
@@ -25,7 +25,7 @@ export class CliCommand extends Command {
     // Commander's default leaves descriptions unwrapped in a narrow terminal.
     help.minWidthToWrap = MIN_DESCRIPTION;
     const format = help.formatHelp.bind(help);
-    help.formatHelp = (command, helper) => fit(format(command, helper), terminalWidth(), 0);
+    help.formatHelp = (command, helper) => wrap(format(command, helper), terminalWidth(), 0);
     return help;
   }
 

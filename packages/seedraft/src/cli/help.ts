@@ -4,7 +4,7 @@
 import pc from 'picocolors';
 import { EXIT, EXIT_MEANINGS, UsageError } from '../support/exit-codes.ts';
 import { commandLine } from '../support/shell.ts';
-import { fit } from '../testbed/reporters/layout.ts';
+import { wrap } from '../testbed/reporters/layout.ts';
 import { columns } from '../testbed/reporters/table.ts';
 import type { CliCommand } from './command.ts';
 import { out } from './output.ts';
@@ -123,5 +123,5 @@ function summaryRow(command: CliCommand): Row {
 }
 
 function table(title: string, rows: readonly Row[]): string {
-  return [fit(pc.bold(title)), ...columns(rows)].join('\n');
+  return [wrap(pc.bold(title)), ...columns(rows)].join('\n');
 }

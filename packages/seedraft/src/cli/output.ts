@@ -8,7 +8,7 @@ import pc from 'picocolors';
 import { sanitize, sanitizeJson } from '../support/escape.ts';
 import { EXIT } from '../support/exit-codes.ts';
 import { writeProblem } from '../support/write-problem.ts';
-import { fit, terminalWidth } from '../testbed/reporters/layout.ts';
+import { terminalWidth, wrap } from '../testbed/reporters/layout.ts';
 
 const STDOUT = 1;
 
@@ -44,7 +44,7 @@ export const note = (text: string): void => {
 };
 
 /** Prints a note that is wrapped to the terminal. */
-export const remark = (text: string): void => note(fit(text, terminalWidth(process.stderr)));
+export const remark = (text: string): void => note(wrap(text, terminalWidth(process.stderr)));
 
 /** Prints a warning that does not affect the result. */
 export const warn = (text: string): void => remark(`${pc.yellow('warning:')} ${sanitize(text)}`);

@@ -7,7 +7,8 @@ import { CliCommand } from './command.ts';
 /** Help is no wider than this, even if the terminal is. */
 const WIDTH = 100;
 
-const helpWidth = (stream: NodeJS.WriteStream) => (): number => Math.min(WIDTH, terminalWidth(stream));
+const helpWidth = (stream: NodeJS.WriteStream) => (): number =>
+  Math.min(WIDTH, terminalWidth(stream));
 
 const operate = () => import('./commands/operate.ts');
 
@@ -111,7 +112,10 @@ export async function program(requested: string | undefined): Promise<CliCommand
     )
     .version(version())
     .helpCommand('help [command]', 'show the help of a command')
-    .configureOutput({ getOutHelpWidth: helpWidth(process.stdout), getErrHelpWidth: helpWidth(process.stderr) })
+    .configureOutput({
+      getOutHelpWidth: helpWidth(process.stdout),
+      getErrHelpWidth: helpWidth(process.stderr),
+    })
     .showSuggestionAfterError(true)
     .showHelpAfterError(`(${commandLine('--help')} lists the commands)`)
     .exitOverride();

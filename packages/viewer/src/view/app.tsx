@@ -83,14 +83,14 @@ export function App({ report }: { readonly report: Report }) {
       <Scrubber model={model} position={position} actions={actions} onSelect={select} />
       <main class="main">
         <div class="drawings">
-        <History model={model} onSelect={select} />
-        <Diagram
-          {...{ model, layout, position, isHighlighted, filter }}
-          onSelect={select}
-          onTooltip={setTooltip}
-          onFilter={setFilter}
-          onHighlight={setHighlighted}
-        />
+          <History model={model} onSelect={select} />
+          <Diagram
+            {...{ model, layout, position, isHighlighted, filter }}
+            onSelect={select}
+            onTooltip={setTooltip}
+            onFilter={setFilter}
+            onHighlight={setHighlighted}
+          />
         </div>
         <Panel model={model} position={position} onSelect={select} />
       </main>

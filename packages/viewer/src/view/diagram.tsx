@@ -48,7 +48,10 @@ export function Diagram(props: Props) {
     return () => sizes.disconnect();
   }, []);
 
-  const geometry = useMemo(() => geometryOf(model, layout, viewport.width), [model, layout, viewport.width]);
+  const geometry = useMemo(
+    () => geometryOf(model, layout, viewport.width),
+    [model, layout, viewport.width],
+  );
   const row = layout.rowOf(position);
   useLayoutEffect(() => follow(scroller.current!, row), [layout, row]);
 
@@ -146,10 +149,17 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
       <span class="number">{event.number}</span>
       <span class="time">{timeText(event.time, header)}</span>
       <span class="what" style={{ left: px(geometry.textFrom) }}>
-        {why === undefined ? null : <b class="why"><Prose text={why} /></b>}
+        {why === undefined ? null : (
+          <b class="why">
+            <Prose text={why} />
+          </b>
+        )}
         {event.what}
         {event.did.map(({ line }) => (
-          <i key={line}> · <Prose text={line} /></i>
+          <i key={line}>
+            {' '}
+            · <Prose text={line} />
+          </i>
         ))}
       </span>
     </div>

@@ -37,13 +37,19 @@ export function EventDetails({ model, position, onSelect }: PanelProps) {
       {event.did.length > 0 && (
         <ul class="did">
           {event.did.map(({ line }) => (
-            <li key={line}><Prose text={line} /></li>
+            <li key={line}>
+              <Prose text={line} />
+            </li>
           ))}
         </ul>
       )}
       {sent.length > 0 && <Sent sent={sent} link={link} />}
       {event.causes.length > 0 && <p class="causes">follows from {event.causes.map(link)}</p>}
-      {why !== undefined && <p class="why"><Prose text={why} /></p>}
+      {why !== undefined && (
+        <p class="why">
+          <Prose text={why} />
+        </p>
+      )}
       {isViolation && (
         <p class="broken">
           <b>

@@ -24,7 +24,8 @@ export function Headline(props: {
   const isBroken = run.rule !== null;
   // A scenario that should have failed is not a finding about the cluster.
   const verdict = header.rule === 'EXPECT' ? 'not as expected' : VERDICTS[header.verdict];
-  const { headline = header.sentence ?? header.reason ?? 'Every rule held.', details = [] } = header.diagnosis ?? {};
+  const { headline = header.sentence ?? header.reason ?? 'Every rule held.', details = [] } =
+    header.diagnosis ?? {};
   return (
     <header class="headline">
       <div class="titles">
@@ -37,9 +38,13 @@ export function Headline(props: {
           ?
         </button>
       </div>
-      <p class="sentence"><Prose text={headline} /></p>
+      <p class="sentence">
+        <Prose text={headline} />
+      </p>
       {details.map((detail) => (
-        <p key={detail} class="cause"><Prose text={detail} /></p>
+        <p key={detail} class="cause">
+          <Prose text={detail} />
+        </p>
       ))}
       {run.rule !== null && (
         <p class="rule">

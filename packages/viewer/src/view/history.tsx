@@ -16,7 +16,8 @@ export function History({ model, onSelect }: Omit<PanelProps, 'position'>) {
   return (
     <section class="history" aria-label="The impossible history">
       <h2>
-        What the clients saw <span class="count">bars that overlap may take effect in any order</span>
+        What the clients saw{' '}
+        <span class="count">bars that overlap may take effect in any order</span>
       </h2>
       <ol>
         {bars.map((bar) => {
@@ -30,7 +31,10 @@ export function History({ model, onSelect }: Omit<PanelProps, 'position'>) {
                   <b>{client}</b> <code>{text}</code>
                 </span>
                 <span class="span">
-                  <span class={returned === null ? 'bar open' : 'bar'} style={{ marginLeft: `${from}%`, width: `${to - from}%` }} />
+                  <span
+                    class={returned === null ? 'bar open' : 'bar'}
+                    style={{ marginLeft: `${from}%`, width: `${to - from}%` }}
+                  />
                 </span>
               </button>
             </li>

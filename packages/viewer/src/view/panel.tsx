@@ -23,7 +23,9 @@ export function Panel(props: PanelProps) {
   const before = model.timeline.at(number - 1);
   return (
     <aside class="panel" aria-label="Selected event">
-      {position === model.violation && <States comparisons={model.run.recording.header.diagnosis?.states ?? []} />}
+      {position === model.violation && (
+        <States comparisons={model.run.recording.header.diagnosis?.states ?? []} />
+      )}
       <EventDetails {...props} />
       {model.run.recording.header.protocol === undefined ? (
         <>
@@ -115,7 +117,9 @@ function EventList(
           <button type="button" class="moment-link" onClick={() => onSelect(at)}>
             #{model.events[at]?.number}
           </button>
-          <span><Prose text={text} /></span>
+          <span>
+            <Prose text={text} />
+          </span>
         </li>
       ))}
       {from + VISIBLE_LINES < lines.length && (

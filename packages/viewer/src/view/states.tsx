@@ -3,13 +3,23 @@ import type { StateComparison } from 'seedraft/sim';
 import { Prose } from './prose.tsx';
 
 export function States({ comparisons }: { readonly comparisons: readonly StateComparison[] }) {
-  return <>{comparisons.map((comparison) => <Comparison key={comparison.title} {...comparison} />)}</>;
+  return (
+    <>
+      {comparisons.map((comparison) => (
+        <Comparison key={comparison.title} {...comparison} />
+      ))}
+    </>
+  );
 }
 
 function Comparison({ title, labels, rows, leftOut }: StateComparison) {
   return (
     <section class="comparison">
-      <h2><span><Prose text={title} /></span></h2>
+      <h2>
+        <span>
+          <Prose text={title} />
+        </span>
+      </h2>
       <table>
         <thead>
           <tr>
@@ -24,8 +34,12 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
               <th scope="row">{path}</th>
               {isChanged ? (
                 <>
-                  <td><del>{one}</del></td>
-                  <td><ins>{other}</ins></td>
+                  <td>
+                    <del>{one}</del>
+                  </td>
+                  <td>
+                    <ins>{other}</ins>
+                  </td>
                 </>
               ) : (
                 <td colSpan={2}>{one}</td>

@@ -35,7 +35,9 @@ export function Tooltip({ content }: { readonly content: TooltipContent }) {
     >
       <b>{content.title}</b>
       {content.lines.map((line) => (
-        <div key={line}><Prose text={line} /></div>
+        <div key={line}>
+          <Prose text={line} />
+        </div>
       ))}
     </div>
   );

@@ -1,4 +1,6 @@
-/** The faults and operations around a failure of the store: what touched its members and its key. */
+/**
+ * The faults and operations around a failure of the store: what touched its members and its key.
+ */
 import type { Index } from 'seedraft/core';
 import type { Diagnosis, EventNumber, RecordedOperation } from '../format/recording.ts';
 import type { Evidence } from './evidence.ts';
@@ -38,7 +40,8 @@ function lostWrite(events: Evidence['recording']['events'], member: string): str
   const own = events.flatMap(({ did }) => did.filter((action) => action.member === member));
   const crash = own.findLastIndex(({ type }) => type === 'down');
   const write = own.slice(0, Math.max(0, crash)).findLast(({ type }) => type === 'persist');
-  if (write?.type !== 'persist' || write.durableAt !== null || write.entries.length === 0) return [];
+  if (write?.type !== 'persist' || write.durableAt !== null || write.entries.length === 0)
+    return [];
   const [first, last] = [write.entries[0]!.first, write.entries.at(-1)!.last];
   const entries = first === last ? `entry ${first}` : `entries ${first} to ${last}`;
   return [`${member} went down while it wrote ${entries}`];
@@ -50,7 +53,10 @@ export function keysOf({ input }: RecordedOperation): readonly unknown[] {
 }
 
 /** Returns the operations that share a key with this one, and began before it ended. */
-export function onSameKey({ recording }: Evidence, operation: RecordedOperation): RecordedOperation[] {
+export function onSameKey(
+  { recording }: Evidence,
+  operation: RecordedOperation,
+): RecordedOperation[] {
   const keys = keysOf(operation);
   const end = operation.events.at(-1) ?? Infinity;
   return recording.operations.filter(
@@ -101,7 +107,9 @@ export function fateOf(evidence: Evidence, operation: RecordedOperation): string
   const times = indexes.length > 1 ? ` ${indexes.length} times,` : '';
   const effect = `took effect${times} at index ${indexes.join(' and ')}`;
   if (outcome !== 'ok') {
-    return indexes.length === 0 ? `${call}: ${TOLD[outcome]}` : `${call} ${effect}, and ${TOLD[outcome]}`;
+    return indexes.length === 0
+      ? `${call}: ${TOLD[outcome]}`
+      : `${call} ${effect}, and ${TOLD[outcome]}`;
   }
 
   const returned = `returned ${evidence.terms.result(output)}`;

@@ -36,7 +36,10 @@ export function diagnose(evidence: Evidence, sources: Sources): Diagnosis {
     states: [],
     history: [],
   };
-  const found = { ...plain, ...(evidence.result.verdict === 'violation' && findingsOf(evidence, sources)) };
+  const found = {
+    ...plain,
+    ...(evidence.result.verdict === 'violation' && findingsOf(evidence, sources)),
+  };
   return { ...found, steps: found.steps.toSorted((one, other) => one.event - other.event) };
 }
 
@@ -47,12 +50,19 @@ function findingsOf(evidence: Evidence, { create, protocol }: Sources): Findings
 
   if (impossible !== undefined) {
     const wrong = wrongAnswer(evidence, impossible);
-    const named = recording.operations.filter(({ id }) => recording.header.about.operations.includes(id));
+    const named = recording.operations.filter(({ id }) =>
+      recording.header.about.operations.includes(id),
+    );
     const disagreement = create === null ? null : comparedWithReference(named, create, again);
     if (disagreement === null) return wrong;
     // The machine answers correctly unless it has lost state, and that is the news.
     const { headline, details = [], ...lost } = divergence(evidence, disagreement);
-    return { ...wrong, ...lost, details: [`${headline}.`, ...details], steps: [...(wrong.steps ?? []).slice(-1), ...(lost.steps ?? [])] };
+    return {
+      ...wrong,
+      ...lost,
+      details: [`${headline}.`, ...details],
+      steps: [...(wrong.steps ?? []).slice(-1), ...(lost.steps ?? [])],
+    };
   }
 
   if (system === 'protocol') return protocol?.findings(recording, definition !== undefined) ?? {};
@@ -72,7 +82,10 @@ function machineMistake(evidence: Evidence, finding: MachineFinding): Findings {
     headline: problem.replace(/\.$/, ''),
     details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
     kind: `${result.check} ${invariant ?? location ?? ''}`,
-    steps: [...stepsToLastChange(trail, terms), { event: violation!, why: `${member} runs ${code(operation)}` }],
+    steps: [
+      ...stepsToLastChange(trail, terms),
+      { event: violation!, why: `${member} runs ${code(operation)}` },
+    ],
     isComplete: true,
     states: lastChange(trail, `${member} runs ${code(operation)}`, terms),
   };

@@ -51,7 +51,10 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
   };
 }
 
-function headlineOf({ terms, machines }: Evidence, { index, request, sides }: Disagreement): string {
+function headlineOf(
+  { terms, machines }: Evidence,
+  { index, request, sides }: Disagreement,
+): string {
   const [first, second] = sides;
   const entry = machines.entries.get(index);
   const what = request ?? (entry === undefined ? `entry ${index}` : entryText(entry, terms));

@@ -4,7 +4,16 @@
  */
 import type { ProtocolInput } from '../../protocol/protocol.ts';
 import { plain } from '../explanation/origins.ts';
-import { compare, copyOf, differencesOf, isSame, type Part, type Path, pathText, valueAt } from '../format/differences.ts';
+import {
+  compare,
+  copyOf,
+  differencesOf,
+  isSame,
+  type Part,
+  type Path,
+  pathText,
+  valueAt,
+} from '../format/differences.ts';
 import type { EventNumber, Recording } from '../format/recording.ts';
 import type { Findings } from './evidence.ts';
 import { changesText, code, comparisonOf, PLAIN_TERMS, valueText } from './terms.ts';
@@ -37,9 +46,17 @@ export class ProtocolLog {
 
   findings({ header }: Recording, isUsersRule: boolean): Findings {
     const last = this.#steps.at(-1);
-    const isFailing = last !== undefined && !header.isJudgedAtEnd && last.event === header.violation;
+    const isFailing =
+      last !== undefined && !header.isJudgedAtEnd && last.event === header.violation;
     const states = isFailing
-      ? [comparisonOf({ title: inputText(last), labels: ['before', 'after'] }, '', this.#states.get(last.member)!, PLAIN_TERMS)]
+      ? [
+          comparisonOf(
+            { title: inputText(last), labels: ['before', 'after'] },
+            '',
+            this.#states.get(last.member)!,
+            PLAIN_TERMS,
+          ),
+        ]
       : [];
     const change = isFailing && last.changes.length > 0 ? [`${stepText(last, [])}.`] : [];
 
@@ -48,13 +65,21 @@ export class ProtocolLog {
     if (focus === null) return { details: change, states };
 
     const { path, step } = focus;
-    const own = members.map((member) => this.#steps.filter((one) => one.member === member && touches(one, path)));
+    const own = members.map((member) =>
+      this.#steps.filter((one) => one.member === member && touches(one, path)),
+    );
     const ignored = members.flatMap((member) => this.#ignored(member, path));
     const latest = own.flatMap((steps) => steps.slice(-1)).sort((a, b) => a.event - b.event);
     const steps = own.flatMap((all) => all.slice(-STEPS_PER_MEMBER));
-    const told = [...latest.map((one) => ({ event: one.event, why: stepText(one, path) })), ...ignored];
+    const told = [
+      ...latest.map((one) => ({ event: one.event, why: stepText(one, path) })),
+      ...ignored,
+    ];
     return {
-      details: [this.#valuesText(members, path), ...told.slice(0, 3).map(({ event, why }) => `In event #${event}, ${why}.`)],
+      details: [
+        this.#valuesText(members, path),
+        ...told.slice(0, 3).map(({ event, why }) => `In event #${event}, ${why}.`),
+      ],
       subject: pathText('', path),
       steps: [...steps.map((one) => ({ event: one.event, why: stepText(one, path) })), ...ignored],
       isComplete: header.isJudgedAtEnd,
@@ -71,7 +96,9 @@ export class ProtocolLog {
     for (const step of this.#steps.filter(({ member }) => members.includes(member))) {
       for (const { path, values } of step.changes) {
         // The subject of a sentence is the member, not the part of its state.
-        const named = path.filter((one) => one !== `.${step.member}` && isMentioned(one.replace(/^\.(get|has)\(/, '')));
+        const named = path.filter(
+          (one) => one !== `.${step.member}` && isMentioned(one.replace(/^\.(get|has)\(/, '')),
+        );
         const isCurrent = isSame(values[1], valueAt(this.#states.get(step.member)![1], path));
         const score = named.length + Number(isMentioned(valueText(values[1], PLAIN_TERMS)));
         if (named.length === 0 || !isCurrent || score < (best?.score ?? 0)) continue;
@@ -81,7 +108,9 @@ export class ProtocolLog {
     return best;
   }
 
-  /** The member's latest message that has something else at that place, and that changed nothing. */
+  /**
+   * The member's latest message that has something else at that place, and that changed nothing.
+   */
   #ignored(member: string, path: Path): { event: EventNumber; why: string }[] {
     const own = valueAt(this.#states.get(member)?.[1], path);
     for (const step of this.#steps.toReversed()) {
@@ -91,7 +120,9 @@ export class ProtocolLog {
 
       const message = copyOf(step.input.message);
       const places = [[], ...compare(message, message).map((part) => part.path)];
-      const place = places.map((one) => [...one, ...path]).find((one) => valueAt(message, one) !== undefined);
+      const place = places
+        .map((one) => [...one, ...path])
+        .find((one) => valueAt(message, one) !== undefined);
       if (place === undefined || isSame(valueAt(message, place), own)) continue;
       const content = `${code(pathText('', place))} ${valueText(valueAt(message, place), PLAIN_TERMS)}`;
       return [{ event: step.event, why: `${inputText(step)} with ${content}, and keeps its own` }];
@@ -107,17 +138,26 @@ export class ProtocolLog {
   }
 
   /** The changes of a step, if one is given, and the final states of the first two members. */
-  #comparisons([one, other]: readonly string[], step: Step | null): NonNullable<Findings['states']> {
+  #comparisons(
+    [one, other]: readonly string[],
+    step: Step | null,
+  ): NonNullable<Findings['states']> {
     const rows = (step?.changes ?? []).map(({ path, values: [before, after] }) => ({
       path: pathText('', path),
       values: [valueText(before, PLAIN_TERMS), valueText(after, PLAIN_TERMS)] as const,
       isChanged: true,
     }));
-    const change = step === null ? [] : [{ title: inputText(step), labels: ['before', 'after'] as const, rows, leftOut: 0 }];
+    const change =
+      step === null
+        ? []
+        : [{ title: inputText(step), labels: ['before', 'after'] as const, rows, leftOut: 0 }];
     if (other === undefined) return change;
 
     const states = [this.#states.get(one!)?.[1], this.#states.get(other)?.[1]] as const;
-    const about = { title: 'Both states at the end', labels: [`on ${one}`, `on ${other}`] as const };
+    const about = {
+      title: 'Both states at the end',
+      labels: [`on ${one}`, `on ${other}`] as const,
+    };
     return [...change, comparisonOf(about, '', states, PLAIN_TERMS)];
   }
 }

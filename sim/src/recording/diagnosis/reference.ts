@@ -7,8 +7,8 @@ import { EMPTY_CONFIGURATION, type Entry, type Index, type SnapshotMetadata } fr
 import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';
-import type { RecordedOperation } from '../format/recording.ts';
 import { callText } from '../../violations/shown.ts';
+import type { RecordedOperation } from '../format/recording.ts';
 import type { Watch } from './evidence.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
 import { code, PLAIN_TERMS } from './terms.ts';
@@ -61,7 +61,8 @@ class ReferenceLog implements Observer {
       const answer = this.#answer(this.#machine, given);
       const name = 'a machine that applied every entry';
       this.#right = { member: name, event: -1, digest, restored: 0, ...answer };
-      if (index === this.#asked.index) this.#right = { ...this.#right, held: PLAIN_TERMS.held(this.#machine) };
+      if (index === this.#asked.index)
+        this.#right = { ...this.#right, held: PLAIN_TERMS.held(this.#machine) };
     }
     this.#reached(member, index, digest, value);
   }

@@ -74,11 +74,15 @@ export function stepsOf(
     if (stage === restore) return [{ event, why: what, stage }];
     const previous = trail[at - 1];
     // Stages after an old restore may have been dropped.
-    if (previous === undefined || what === '' || (at === 1 && trail.length >= MAX_STAGES)) return [];
+    if (previous === undefined || what === '' || (at === 1 && trail.length >= MAX_STAGES))
+      return [];
 
     const [before, after] = [previous.held, held].map((one) => valueAt(one.get(root), path));
     if (isSame(before, after)) return [];
-    const parts = differencesOf(before, after).map((part) => ({ ...part, path: [...path, ...part.path] }));
+    const parts = differencesOf(before, after).map((part) => ({
+      ...part,
+      path: [...path, ...part.path],
+    }));
     return [{ event, why: `${what}: ${changesText(root, parts, terms)}`, stage }];
   });
   return steps
@@ -87,7 +91,11 @@ export function stepsOf(
 }
 
 /** Compares the last two states of a trail. Returns none if they could not be read. */
-export function lastChange(trail: readonly Stage[], title: string, terms: Terms): StateComparison[] {
+export function lastChange(
+  trail: readonly Stage[],
+  title: string,
+  terms: Terms,
+): StateComparison[] {
   const [before, after] = [trail.at(-2)?.held, trail.at(-1)?.held];
   const root = [...(after?.keys() ?? [])].find((one) => before?.has(one));
   if (root === undefined) return [];

@@ -18,7 +18,9 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
   const failing = recording.operations.find(({ invoked }) => invoked === impossible.failing);
   if (failing === undefined) return {};
 
-  const related = recording.operations.filter(({ invoked }) => impossible.related.includes(invoked));
+  const related = recording.operations.filter(({ invoked }) =>
+    impossible.related.includes(invoked),
+  );
   const suspects = suspectsOf(evidence, failing);
   const others = [...new Set([...related, ...suspects])].filter((one) => one !== failing);
   const shown = [...others.slice(1 - MAX_BARS), failing];
@@ -27,7 +29,9 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
     event,
     subject: impossible.partition,
     steps: operationSteps(evidence, shown),
-    history: shown.toSorted((a, b) => a.invoked - b.invoked).map((one) => barOf(evidence, one, failing)),
+    history: shown
+      .toSorted((a, b) => a.invoked - b.invoked)
+      .map((one) => barOf(evidence, one, failing)),
   };
   if (!impossible.isOutput) return found;
 
@@ -51,7 +55,8 @@ function headlineOf(
   failing: RecordedOperation,
   { expected }: ImpossibleHistory,
 ): string {
-  const outcome = failing.outcome === 'ok' ? `returned ${terms.result(failing.output)}` : 'took effect';
+  const outcome =
+    failing.outcome === 'ok' ? `returned ${terms.result(failing.output)}` : 'took effect';
   const call = `${operationText(failing, terms)} ${outcome}`;
   if (expected.length === 0) return `${call}, which the model does not allow`;
   const more = expected.length > MAX_EXPECTED ? ', or others' : '';
@@ -78,7 +83,11 @@ function suspectsOf(evidence: Evidence, failing: RecordedOperation): RecordedOpe
   return candidates.filter(wrote).slice(0, 1);
 }
 
-function differenceOf({ terms }: Evidence, actual: unknown, expected: readonly unknown[]): string[] {
+function differenceOf(
+  { terms }: Evidence,
+  actual: unknown,
+  expected: readonly unknown[],
+): string[] {
   if (expected.length !== 1 || terms.result(actual).length <= LONG_RESULT) return [];
   const [first] = differencesOf(copyOf(actual), copyOf(expected[0]));
   if (first === undefined || first.path.length === 0) return [];
@@ -106,10 +115,15 @@ function changeBy(evidence: Evidence, failing: RecordedOperation, event: number)
   return lastChange(stages, `${server} runs ${operationText(failing, terms)}`, terms);
 }
 
-function barOf(evidence: Evidence, operation: RecordedOperation, failing: RecordedOperation): HistoryBar {
+function barOf(
+  evidence: Evidence,
+  operation: RecordedOperation,
+  failing: RecordedOperation,
+): HistoryBar {
   const { terms } = evidence;
   const { client, invoked, returned, f, input, output, outcome } = operation;
-  const result = outcome === 'ok' ? terms.result(output) : outcome === 'fail' ? 'failed' : 'unknown';
+  const result =
+    outcome === 'ok' ? terms.result(output) : outcome === 'fail' ? 'failed' : 'unknown';
   const text = `${terms.call(f, input)} → ${result}`;
   const isFailing = operation === failing;
   return { client, invoked, returned, text, event: eventOf(evidence, operation), isFailing };

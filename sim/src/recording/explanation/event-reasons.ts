@@ -2,6 +2,8 @@
  * The base of `RaftReasons` and `ProtocolReasons`: the messages that events receive, and
  * descriptions of clients' operations.
  */
+
+import { shown } from '../../violations/shown.ts';
 import type {
   Action,
   EventNumber,
@@ -10,7 +12,6 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { shown } from '../../violations/shown.ts';
 import type { Weighed } from './relevant-past.ts';
 
 export abstract class EventReasons {

@@ -66,7 +66,11 @@ export class ProtocolReasons extends EventReasons {
     const changed = change === undefined ? null : { why: change.line, weight: 0 };
     const { why, weight } = combined([...found, ...this.#ofWrites(event), sent, changed])!;
     const messages = [this.taken.get(event.number), ...(this.#sent.get(event.number) ?? [])];
-    return { why, weight: weight + (changed === null ? 0 : 0.5), content: messages.map(payloadOf).join() };
+    return {
+      why,
+      weight: weight + (changed === null ? 0 : 0.5),
+      content: messages.map(payloadOf).join(),
+    };
   }
 
   /** Folds a periodic message that neither brings one of the named values nor changes a state. */

@@ -49,7 +49,9 @@ const LIMIT = 40;
 export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
   const { violation, diagnosis } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
-  const weighed = diagnosis?.isComplete ? new Map<EventNumber, Weighed>() : causesOf(recording, violation);
+  const weighed = diagnosis?.isComplete
+    ? new Map<EventNumber, Weighed>()
+    : causesOf(recording, violation);
 
   for (const [event, why] of diagnosedSteps(diagnosis)) {
     const known = weighed.get(event);
@@ -130,9 +132,7 @@ function lastStep(
   event: RecordedEvent,
   known: Weighed | undefined,
 ): Weighed {
-  const text = header.isJudgedAtEnd
-    ? 'the last event; the rule is checked after it'
-    : BROKEN;
+  const text = header.isJudgedAtEnd ? 'the last event; the rule is checked after it' : BROKEN;
   const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
   return { why: event.number === header.violation ? `${text}${also}` : text, weight: Infinity };
 }

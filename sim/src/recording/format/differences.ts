@@ -27,7 +27,8 @@ export function copyOf(value: unknown, above: readonly object[] = []): unknown {
   const copy = (one: unknown): unknown => copyOf(one, inner);
   if (Array.isArray(value)) return value.map(copy);
   if (value instanceof Set) return new Set(Array.from(value, copy));
-  if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
+  if (value instanceof Map)
+    return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
 }
 
@@ -45,7 +46,9 @@ export function isSame(one: unknown, other: unknown): boolean {
 
   const [left, right] = [one, other] as [Record<string, unknown>, Record<string, unknown>];
   const keys = Object.keys(left);
-  return keys.length === Object.keys(right).length && keys.every((key) => isSame(left[key], right[key]));
+  return (
+    keys.length === Object.keys(right).length && keys.every((key) => isSame(left[key], right[key]))
+  );
 }
 
 /** Splits two copies into their smallest parts that differ, and the equal parts beside those. */
@@ -106,10 +109,14 @@ function aligned(one: readonly unknown[], other: readonly unknown[]): Pair[] {
 function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (typeof value !== 'object' || value === null || value instanceof Date) return null;
   if (isList(value)) return new Map(value.map((item, at) => [`[${at}]`, item]));
-  if (value instanceof Set) return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
-  if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [`.get(${shown(key)})`, one]));
+  if (value instanceof Set)
+    return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
+  if (value instanceof Map)
+    return new Map(Array.from(value, ([key, one]) => [`.get(${shown(key)})`, one]));
 
-  const fields = Array.isArray(value) ? (value as [string | number, unknown][]) : Object.entries(value);
+  const fields = Array.isArray(value)
+    ? (value as [string | number, unknown][])
+    : Object.entries(value);
   return new Map(fields.map(([key, one]) => [stepOf(key), one]));
 }
 

@@ -9,6 +9,7 @@ import type { ClientOperation, Observer } from '../../plan/observer.ts';
 import type { Invocation } from '../../protocol/early-observer.ts';
 import { formatOperation as formatOfProtocol } from '../../protocol/trace.ts';
 import { formatCompletion, formatOperation } from '../../raft/trace.ts';
+import { shown } from '../../violations/shown.ts';
 import type {
   Action,
   EventNumber,
@@ -16,7 +17,6 @@ import type {
   RecordedOperation,
   RecordingHeader,
 } from '../format/recording.ts';
-import { shown } from '../../violations/shown.ts';
 import type { Moment } from './message-log.ts';
 
 type AnyOperation = ClientOperation | Invocation;

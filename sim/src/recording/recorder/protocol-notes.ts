@@ -9,9 +9,9 @@ import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';
 import type { ProtocolWorld } from '../../protocol/world.ts';
+import { shown } from '../../violations/shown.ts';
 import type { ProtocolLog } from '../diagnosis/protocol-log.ts';
 import type { Action, EventNumber } from '../format/recording.ts';
-import { shown } from '../../violations/shown.ts';
 import { EventNotes } from './event-notes.ts';
 import type { FaultLog } from './fault-log.ts';
 import type { Moment } from './message-log.ts';
@@ -45,7 +45,13 @@ export class ProtocolNotes extends EventNotes {
   /** By member that has just gone down: the writes that were pending. */
   readonly #pendingAtCrash = new Map<string, PendingWrite[]>();
 
-  constructor(moment: Moment, states: StateLog, world: ProtocolWorld, faults: FaultLog, log: ProtocolLog) {
+  constructor(
+    moment: Moment,
+    states: StateLog,
+    world: ProtocolWorld,
+    faults: FaultLog,
+    log: ProtocolLog,
+  ) {
     super(moment);
     this.#states = states;
     this.#world = world;
@@ -87,7 +93,8 @@ export class ProtocolNotes extends EventNotes {
     }
 
     const changes = this.#log.note(this.moment.event, name, input, stateOf(member.instance!));
-    if (changes !== null) this.did({ type: 'change', member: name, line: `${name}: ${changes}`, changes });
+    if (changes !== null)
+      this.did({ type: 'change', member: name, line: `${name}: ${changes}`, changes });
     this.#recordState(member, input.type === 'Start' || input.type === 'Persisted');
   }
 

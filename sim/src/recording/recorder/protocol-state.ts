@@ -2,9 +2,9 @@
 
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
+import { shown } from '../../violations/shown.ts';
 import { ownPatch } from '../format/own-state.ts';
 import type { MemberState, Texts } from '../format/recording.ts';
-import { shown } from '../../violations/shown.ts';
 import { fieldsOf } from '../format/shown.ts';
 import type { Change } from './state-log.ts';
 

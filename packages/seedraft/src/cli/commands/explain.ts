@@ -92,7 +92,12 @@ function parseFormat({ format, json }: ExplainFlags): Format {
   return known;
 }
 
-function formatExplanation(format: Format, explanation: Explanation, result: RunResult, isVerbose: boolean): string {
+function formatExplanation(
+  format: Format,
+  explanation: Explanation,
+  result: RunResult,
+  isVerbose: boolean,
+): string {
   switch (format) {
     case 'text':
       return explanationText(explanation, isVerbose);

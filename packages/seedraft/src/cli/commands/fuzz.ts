@@ -5,10 +5,7 @@ import path from 'node:path';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
-import {
-  type DetailedFailure,
-  detailFailures,
-} from '../../testbed/campaign/failure-detail.ts';
+import { type DetailedFailure, detailFailures } from '../../testbed/campaign/failure-detail.ts';
 import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
@@ -283,7 +280,11 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
   const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(activeConfig.config));
   const vacuity = checkVacuity(free, scenarios.length, result.tally, expected);
-  const verdict = campaignVerdict(result, failures.map(({ unit }) => unit), vacuity);
+  const verdict = campaignVerdict(
+    result,
+    failures.map(({ unit }) => unit),
+    vacuity,
+  );
 
   const rest = { first: result.seeds.last + 1, last: seeds.last };
   return {

@@ -10,7 +10,7 @@ import { commandLine, shownPath } from '../../support/shell.ts';
 import { ownOf, systemOf } from '../../testbed/config/define.ts';
 import { findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
-import { fit } from '../../testbed/reporters/layout.ts';
+import { wrap } from '../../testbed/reporters/layout.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
 import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
@@ -89,10 +89,11 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
     const isVerbose = flags.verbose === true;
     const diagnosis = recordFailure(kept.plan, result, systemOf(config))?.header.diagnosis;
     // The user has just named the folder.
-    const shown = result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };
+    const shown =
+      result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };
     out(runText(shown, isVerbose));
-    if (!agrees) out(fit(pc.red(`NOT the recorded run: ${message}`)));
-    else if (isVerbose || result.verdict !== 'pass') out(fit(pc.green(`replayed: ${message}`)));
+    if (!agrees) out(wrap(pc.red(`NOT the recorded run: ${message}`)));
+    else if (isVerbose || result.verdict !== 'pass') out(wrap(pc.green(`replayed: ${message}`)));
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;
 }

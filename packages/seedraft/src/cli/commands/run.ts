@@ -99,7 +99,9 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const recording = recordFailure(plan, result, systemOf(config));
   const runs = [{ name: 'raw', plan, replay, recording }] as const;
   const isDrawn = folder !== null && result.rule !== null;
-  const picture = isDrawn ? drawFailure(folder, runs, result.events, systemOf(config), words) : null;
+  const picture = isDrawn
+    ? drawFailure(folder, runs, result.events, systemOf(config), words)
+    : null;
 
   const subject = subjectOf(activeConfig);
   const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };

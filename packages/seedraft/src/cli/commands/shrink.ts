@@ -116,8 +116,9 @@ function assertSavable({ folder }: SelectedRun, flags: ShrinkFlags): void {
 }
 
 /**
- * Shrinks the failed run in a folder with the default budget, and prints the result unless it goes into JSON.
- * Returns the new folder as shown to the user, or null (with a warning) if it could not be saved.
+ * Shrinks the failed run in a folder with the default budget, and prints the result unless it goes
+ * into JSON. Returns the new folder as shown to the user, or null (with a warning) if it could not
+ * be saved.
  */
 export async function shrinkFolder(
   name: string,
@@ -226,7 +227,13 @@ function saveShrunk(
 }
 
 /** `isTold` is true if the cause has been printed already. */
-function printResult(outcome: Outcome, raw: string, saved: Saved, { json, verbose = false }: ScenarioFlags, isTold = false): void {
+function printResult(
+  outcome: Outcome,
+  raw: string,
+  saved: Saved,
+  { json, verbose = false }: ScenarioFlags,
+  isTold = false,
+): void {
   const report = { ...outcome, ...saved, raw: shownPath(raw) };
   if (json) outObject(shrunkJson(report));
   else out(shrunkText(report, { isVerbose: verbose, isTold }));

@@ -19,7 +19,7 @@ import {
 import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
-import { fit } from '../../testbed/reporters/layout.ts';
+import { wrap } from '../../testbed/reporters/layout.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
 import {
@@ -61,7 +61,7 @@ async function status(client: Client, flags: ConnectFlags) {
     ...advice(seen, startLine),
   ];
   return {
-    text: fit(lines.join('\n')),
+    text: wrap(lines.join('\n')),
     json: asJson(seen),
     code: seen.leader === null || !seen.hasMajority ? EXIT.missing : EXIT.pass,
   };

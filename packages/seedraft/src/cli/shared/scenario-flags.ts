@@ -10,7 +10,10 @@ export interface ScenarioFlags {
 }
 
 export function addVerboseFlag(command: CliCommand): CliCommand {
-  return command.option('--verbose', 'also print the rule, the events before a failure, and statistics');
+  return command.option(
+    '--verbose',
+    'also print the rule, the events before a failure, and statistics',
+  );
 }
 
 export function addScenarioFlags(command: CliCommand): CliCommand {

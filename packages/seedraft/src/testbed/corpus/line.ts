@@ -144,7 +144,13 @@ const campaign = z
      * Everything that a sufficient number of such runs must have covered. For a user's protocol
      * only the config defines it, and a machine that merges results may not have the config.
      */
-    expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names, without: names.exactOptional() }),
+    expected: z.strictObject({
+      faults: names,
+      rules: names,
+      messages: names,
+      sometimes: names,
+      without: names.exactOptional(),
+    }),
     /** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
   })

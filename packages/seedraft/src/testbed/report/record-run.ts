@@ -2,7 +2,15 @@
  * Creates a report from plans: repeats and records each run, and finds its relevant events. Reads
  * and writes no files.
  */
-import { type Plan, type Recorded, type Recording, type RunOptions, type RunResult, record, relevantPast } from 'seedraft/sim';
+import {
+  type Plan,
+  type Recorded,
+  type Recording,
+  type RunOptions,
+  type RunResult,
+  record,
+  relevantPast,
+} from 'seedraft/sim';
 import type { ReportedRun } from '#viewer';
 import { recordedRule } from '../rules.ts';
 
@@ -37,7 +45,11 @@ export function reportedRun({ name, replay }: ShownRun, recording: Recording): R
  * Records a run that broke a rule, for its diagnosis. Returns undefined if it broke none, or does
  * not break the same again. Never throws, since an error here must not hide the failure.
  */
-export function recordFailure(plan: Plan, { rule }: RunResult, own: RunOptions['own']): Recording | undefined {
+export function recordFailure(
+  plan: Plan,
+  { rule }: RunResult,
+  own: RunOptions['own'],
+): Recording | undefined {
   if (rule === null) return undefined;
   try {
     const { result, recording } = record(plan, own === undefined ? {} : { own });

@@ -11,7 +11,7 @@ import { kindOf } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
-import { fit, plural } from './layout.ts';
+import { plural, wrap } from './layout.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
@@ -35,7 +35,7 @@ export function campaignText(report: CampaignReport, isVerbose: boolean): string
   const lines = isVerbose
     ? [...verboseLines(report), `${verdict} (exit ${exit})`]
     : [...briefLines(report), `${verdict}; ${briefCounts(report)}`];
-  return fit(lines.join('\n'));
+  return wrap(lines.join('\n'));
 }
 
 function briefLines(report: CampaignReport): string[] {
@@ -116,7 +116,11 @@ function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
   if (isEnforced) {
     const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
     if (remedy === undefined) return lines;
-    return [...lines, 'If these faults cannot occur in your protocol, give defineProtocol:', `  ${sanitizeLine(remedy)}`];
+    return [
+      ...lines,
+      'If these faults cannot occur in your protocol, give defineProtocol:',
+      `  ${sanitizeLine(remedy)}`,
+    ];
   }
   if (gaps.length === 0) return [];
   return [

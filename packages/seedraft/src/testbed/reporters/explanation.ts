@@ -18,7 +18,7 @@ import {
 import { sanitize, sanitizeLine } from '../../support/escape.ts';
 import { checkJson, recordedRule } from '../rules.ts';
 import { causeLines } from './failure.ts';
-import { fit, plural, terminalWidth, withCode } from './layout.ts';
+import { plural, terminalWidth, withCode, wrap } from './layout.ts';
 import { table } from './table.ts';
 
 export interface Explanation {
@@ -61,11 +61,12 @@ export function explanationText(explanation: Explanation, isVerbose = false): st
   const { scenario, seed, rule, check, diagnosis } = header;
   const width = terminalWidth(process.stdout, WIDTH);
   const sections = [causeLines(header).join('\n')];
-  const add = (title: string, body: string): void => void sections.push(`${pc.bold(title)}\n${body}`);
+  const add = (title: string, body: string): void =>
+    void sections.push(`${pc.bold(title)}\n${body}`);
 
   if (isVerbose) {
     const summary = withCode(sanitize(paragraph(explanation)));
-    add(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`), fit(summary, width, 0));
+    add(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`), wrap(summary, width, 0));
   }
   if (waiting.length > 0) add('State of each member and client:', waitingTable(waiting, width));
 
@@ -84,10 +85,10 @@ export function explanationText(explanation: Explanation, isVerbose = false): st
   const definition = recordedRule(header);
   if (definition !== undefined) {
     const title = sanitizeLine(`${definition.id} ${definition.name}`.trimEnd());
-    add(`${title}:`, fit(sanitize(definition.definition), width, 0));
+    add(`${title}:`, wrap(sanitize(definition.definition), width, 0));
   }
 
-  const text = fit(sections.join('\n\n'), width);
+  const text = wrap(sections.join('\n\n'), width);
   return /\d@\d/.test(text) ? `${text}\n\n7@3 means entry 7 of the log, of term 3.` : text;
 }
 

@@ -61,7 +61,8 @@ export function failureText(report: FailureReport, isVerbose: boolean): string {
   const isFinding = (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
   const lines = isFinding ? causeLines(report) : [];
   if (isVerbose) lines.push(...(isFinding ? [''] : []), ...detailLines(report), '');
-  else if (isFinding) lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
+  else if (isFinding)
+    lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
   else lines.push(headingLine(report), `  ${sanitizeBlock(report.sentence ?? NO_REASON)}`);
 
   if (isVerbose && folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(folder)}`);
@@ -74,7 +75,10 @@ export function failureText(report: FailureReport, isVerbose: boolean): string {
 const NO_REASON = 'no reason was given';
 
 /** Says what went wrong: by the diagnosis if there is one, and else by the rule's message. */
-export function causeLines({ sentence, diagnosis }: Pick<FailureReport, 'sentence' | 'diagnosis'>): string[] {
+export function causeLines({
+  sentence,
+  diagnosis,
+}: Pick<FailureReport, 'sentence' | 'diagnosis'>): string[] {
   const { headline = sentence ?? NO_REASON, details = [] } = diagnosis ?? {};
   // The message of a user's rule keeps its backticks.
   const first = headline === sentence ? sanitizeBlock(headline) : withCode(sanitizeBlock(headline));
@@ -100,7 +104,10 @@ const headingLine = (report: FailureReport): string =>
 function detailLines(report: FailureReport): string[] {
   const { sentence, divergence, verdict, story } = report;
   const definition = brokenRule(report);
-  const lines = [headingLine(report), `At ${lastEvent(report)}: ${sanitizeBlock(sentence ?? NO_REASON)}`];
+  const lines = [
+    headingLine(report),
+    `At ${lastEvent(report)}: ${sanitizeBlock(sentence ?? NO_REASON)}`,
+  ];
   if (definition !== undefined) {
     lines.push('', `${pc.bold(ruleText(report))}: ${sanitizeBlock(definition.definition)}`);
   }

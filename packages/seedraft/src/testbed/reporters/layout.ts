@@ -6,7 +6,10 @@ import { commandLine } from '../../support/shell.ts';
 const MIN_WIDTH = 30;
 
 /** The columns of the terminal, else those of `COLUMNS`, else `fallback`. */
-export function terminalWidth(stream: NodeJS.WriteStream = process.stdout, fallback = Infinity): number {
+export function terminalWidth(
+  stream: NodeJS.WriteStream = process.stdout,
+  fallback = Infinity,
+): number {
   const columns = (stream.isTTY && stream.columns) || Number(process.env.COLUMNS);
   return columns > 0 ? Math.max(MIN_WIDTH, columns) : fallback;
 }
@@ -17,20 +20,21 @@ export function widthOf(text: string): number {
   return [...plain].length + (plain.match(WIDE)?.length ?? 0);
 }
 
-const WIDE = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
+const WIDE =
+  /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
 
 /**
  * Wraps each line between words. Its continuations are indented by `hang` more than itself. A
  * command of seedraft at the end of a line still works when it is copied.
  */
-export function fit(text: string, width = terminalWidth(), hang = 2): string {
+export function wrap(text: string, width = terminalWidth(), hang = 2): string {
   return text
     .split('\n')
-    .flatMap((line) => fitLine(line, width, hang))
+    .flatMap((line) => wrapLine(line, width, hang))
     .join('\n');
 }
 
-function fitLine(line: string, width: number, hang: number): string[] {
+function wrapLine(line: string, width: number, hang: number): string[] {
   if (widthOf(line) <= width) return [line];
   const indent = ' '.repeat(Math.min(line.search(/\S|$/) + hang, width / 2));
   const at = line.search(new RegExp(`(?<=^ *|: +)${escapeRegExp(commandLine())} `));

@@ -6,7 +6,7 @@ import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { checkJson } from '../rules.ts';
 import { type Cause, failureText } from './failure.ts';
-import { fit, plural } from './layout.ts';
+import { plural, wrap } from './layout.ts';
 
 export interface RunReport {
   readonly plan: Plan;
@@ -32,7 +32,15 @@ export function runJson({
   picture = null,
   note = null,
 }: RunReport): Record<string, unknown> {
-  const { choices: _c, history: _h, checkpoints: _p, subject: _s, summary: _m, impossible: _i, ...rest } = result;
+  const {
+    choices: _c,
+    history: _h,
+    checkpoints: _p,
+    subject: _s,
+    summary: _m,
+    impossible: _i,
+    ...rest
+  } = result;
   return {
     scenario: plan.scenario,
     seed: plan.seed,
@@ -48,10 +56,10 @@ export function runJson({
 export function runText(report: RunReport, isVerbose: boolean): string {
   const { plan, result, ...rest } = report;
   const trace = (result.trace ?? []).map((line) => `${sanitizeLine(line)}\n`).join('');
-  if (result.verdict === 'pass') return fit(trace + passText(report, isVerbose));
+  if (result.verdict === 'pass') return wrap(trace + passText(report, isVerbose));
   const sentence = result.sentence ?? result.reason;
   const { scenario, seed } = plan;
-  return fit(trace + failureText({ ...result, ...rest, sentence, scenario, seed }, isVerbose));
+  return wrap(trace + failureText({ ...result, ...rest, sentence, scenario, seed }, isVerbose));
 }
 
 function passText({ plan, subject, result, folder }: RunReport, isVerbose: boolean): string {

@@ -9,7 +9,7 @@ import { brokenRule, checkJson } from '../rules.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { type Cause, causeLines, ruleText } from './failure.ts';
 import { lastEvent } from './last-event.ts';
-import { fit, plural } from './layout.ts';
+import { plural, wrap } from './layout.ts';
 
 export interface ShrunkReport {
   readonly shrunk: ShrunkRun;
@@ -68,7 +68,9 @@ export function shrunkText(
     `${pc.bold('Shrunk:')}     ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
     `            ${sizeOf(shrunk)}; ${plural(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
   ];
-  return fit([...lines, ...(isVerbose ? detailLines(report) : []), ...fileLines(report)].join('\n'));
+  return wrap(
+    [...lines, ...(isVerbose ? detailLines(report) : []), ...fileLines(report)].join('\n'),
+  );
 }
 
 function sizeOf({ plan: { members, workload, faults, schedule } }: ShrunkRun): string {

@@ -1,5 +1,5 @@
 /** Shows progress on stderr: one updated line on a terminal, a line every ten seconds in a log. */
-import { fit, terminalWidth } from './layout.ts';
+import { terminalWidth, wrap } from './layout.ts';
 
 export interface StatusLine {
   /** `text` is called only when a new line is due. */
@@ -21,7 +21,8 @@ export function statusLine(isQuiet: boolean): StatusLine {
       shown = stderr.isTTY ? text().slice(0, terminalWidth(stderr) - 1) : text();
       stderr.write(clear + shown + end);
     },
-    print: (line) => void stderr.write(`${clear}${fit(line, terminalWidth(stderr))}\n${clear && shown}`),
+    print: (line) =>
+      void stderr.write(`${clear}${wrap(line, terminalWidth(stderr))}\n${clear && shown}`),
     stop: () => {
       if (shown !== '') stderr.write(clear);
       shown = '';

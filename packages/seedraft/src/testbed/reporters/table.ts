@@ -1,6 +1,6 @@
 /** Aligned columns for terminal output. */
 import pc from 'picocolors';
-import { fit, terminalWidth, widthOf } from './layout.ts';
+import { terminalWidth, widthOf, wrap } from './layout.ts';
 
 type Row = readonly string[];
 
@@ -13,8 +13,11 @@ const MIN_TEXT = 28;
  * below, with its first column again.
  */
 export function table(head: Row, rows: readonly Row[], width = terminalWidth()): string {
-  const widths = head.map((_, at) => [head, ...rows].reduce((most, row) => Math.max(most, widthOf(row[at] ?? '')), 0));
-  const startOf = (column: number): number => widths.slice(0, column).reduce((sum, one) => sum + one + GAP.length, 0);
+  const widths = head.map((_, at) =>
+    [head, ...rows].reduce((most, row) => Math.max(most, widthOf(row[at] ?? '')), 0),
+  );
+  const startOf = (column: number): number =>
+    widths.slice(0, column).reduce((sum, one) => sum + one + GAP.length, 0);
   const last = head.length - 1;
 
   if (last > 1 && startOf(last) + Math.min(widths[last]!, MIN_TEXT) > width) {
@@ -37,7 +40,7 @@ const padEnd = (text: string, width: number): string => text + ' '.repeat(width 
 /** Wraps a text to the right of `left`. */
 function beside(left: string, text: string, width: number): string {
   const indent = ' '.repeat(widthOf(left));
-  const wrapped = fit(text, Math.max(width - indent.length, MIN_TEXT / 2), 0);
+  const wrapped = wrap(text, Math.max(width - indent.length, MIN_TEXT / 2), 0);
   return (left + wrapped.replaceAll('\n', `\n${indent}`)).trimEnd();
 }
 
@@ -49,7 +52,10 @@ export function columns(rows: readonly (readonly [left: string, right: string])[
   if (rows.every(([, right]) => Math.min(right.length, MIN_TEXT) <= room)) {
     return rows.map(([left, right]) => beside(GAP + left.padEnd(most) + GAP, right, width));
   }
-  return rows.flatMap(([left, right]) => [fit(GAP + left, width), fit(`      ${right}`, width, 0)]);
+  return rows.flatMap(([left, right]) => [
+    wrap(GAP + left, width),
+    wrap(`      ${right}`, width, 0),
+  ]);
 }
 
 /** Names with values, one per line. */
