@@ -36,4 +36,5 @@ export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';
-export { type MachineView, NEWER_MACHINE, withTimeOf } from './workloads/own-system.ts';
+export { type MachineView, NEWER_MACHINE, usersOwn, withTimeOf } from './workloads/own-system.ts';
+export { WorkloadDraw } from './workloads/own-workload.ts';

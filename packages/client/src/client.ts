@@ -9,7 +9,7 @@ import type { ReadMode, Received, Sent, StateMachine } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
-import type { Answered } from './engine/index.ts';
+import type { Answered, Ask } from './engine/index.ts';
 import { failure } from './error.ts';
 import { type Holder, type HolderOptions, holders } from './holders.ts';
 import { Kv } from './kv.ts';
@@ -73,6 +73,11 @@ export class Client {
 
   query(value: unknown, mode: ReadMode = 'linearizable', options?: CallOptions): Promise<unknown> {
     return this.#driver.ask({ type: 'query', mode, query: value }, options, answered);
+  }
+
+  /** @internal The answer to a command or a query, with the log index at which it was given. */
+  indexed(ask: Extract<Ask, { type: 'command' | 'query' }>): Promise<Answered> {
+    return this.#driver.ask(ask, undefined, (answer) => answer);
   }
 
   /**

@@ -6,9 +6,12 @@
 import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from 'seedraft/check';
 import { EXIT } from '../support/exit-codes.ts';
 import type { Convergence } from './converge.ts';
+import { checkMachineHistory, type MachineEvidence } from './machine-history.ts';
 
 export interface Evidence {
   readonly events: readonly HistoryEvent[];
+  /** Default: the key-value store. */
+  readonly machine?: MachineEvidence | undefined;
   /** Keys that were written once, with their acknowledged values. */
   readonly acknowledged: ReadonlyMap<string, string>;
   /** The values of those keys at the end, or null if no member answered. */
@@ -48,7 +51,7 @@ export function splitHistory(events: readonly HistoryEvent[]): {
   return { store: events.filter((event) => !isOfRing(event)), ring: events.filter(isOfRing) };
 }
 
-interface HistoryVerdict {
+export interface HistoryVerdict {
   readonly verdict: 'ok' | 'illegal' | 'unknown';
   readonly explained: string;
 }
@@ -69,7 +72,9 @@ function checkOne<S>(events: readonly HistoryEvent[], model: Model<S>): HistoryV
 
 /** Reports the most serious problem: a wrong answer before a missing one. */
 export function checkRun(evidence: Evidence): CheckResult {
-  const history = checkHistories(evidence.events);
+  const { events, machine } = evidence;
+  const history =
+    machine === undefined ? checkHistories(events) : checkMachineHistory(events, machine);
   const lost = lostWrites(evidence);
   const shared = {
     linearizable: history.verdict === 'unknown' ? null : history.verdict === 'ok',

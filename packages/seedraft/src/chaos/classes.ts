@@ -141,6 +141,7 @@ export function drawSchedule(
   duration: number,
   every: number,
 ): FaultPlan[] {
+  if (classes.length === 0) return [];
   const randomness = new Randomness(expandSeed(seed));
   const faults: FaultPlan[] = [];
   let at = Math.min(QUIET_BEGINNING, duration);

@@ -21,6 +21,8 @@ export interface ClusterOptions {
   readonly plan: Plan;
   /** Protocols that members serve besides the native one. */
   readonly apis: readonly ChaosApi[];
+  /** The file of a user's machine. */
+  readonly machine?: string | undefined;
   readonly data: string;
   readonly logs: string;
   /** Adds a line to the run's log of events. */
@@ -85,6 +87,7 @@ export class ChaosCluster {
           `${snapshot.everyBytes}B`,
           '--state',
           state,
+          ...(options.machine === undefined ? [] : ['--machine', options.machine]),
         ],
         hasRecords: true,
         onLine: (member, line, record) => cluster.#onLine(member, line, record),

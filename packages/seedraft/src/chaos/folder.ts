@@ -45,9 +45,13 @@ export class ChaosFolder {
     if (ring.length > 0) this.#writeOne('ring-history', ring, 'ring');
   }
 
-  #writeOne(name: string, events: readonly HistoryEvent[], model: 'kv' | 'ring'): void {
+  writeEvents(name: string, events: readonly HistoryEvent[]): void {
     this.#write(`${name}.json`, printHistory(events, 'json'));
     this.#write(`${name}.edn`, printHistory(events, 'edn'));
+  }
+
+  #writeOne(name: string, events: readonly HistoryEvent[], model: 'kv' | 'ring'): void {
+    this.writeEvents(name, events);
     this.histories.push({ file: path.join(this.path, `${name}.json`), model });
   }
 

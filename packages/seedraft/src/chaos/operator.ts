@@ -193,7 +193,8 @@ export class Operator {
     if (!before?.lastStatus || before.lastStatus.configuration.outgoing !== null) return false;
     if (!isDone(before.lastStatus.configuration)) return false;
     const { term, lastIndex } = before.lastStatus;
-    await client.kv('operator').put('look', lastIndex);
+    // An entry that suits every state machine.
+    await client.batch([]);
     const after = await client.status({ address: before.local.client });
     return after.role === 'leader' && after.term === term && after.commitIndex > lastIndex;
   }

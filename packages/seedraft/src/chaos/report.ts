@@ -3,6 +3,7 @@ import pc from 'picocolors';
 import { sanitizeBlock, sanitizeLine } from '../support/escape.ts';
 import { commandLine, shellWord, shownPath } from '../support/shell.ts';
 import type { ChaosFolder } from './folder.ts';
+import type { ChaosMachine } from './machine.ts';
 import type { ChaosProgress, ChaosResult } from './run.ts';
 
 export interface ChaosReport {
@@ -11,6 +12,7 @@ export interface ChaosReport {
   readonly result: ChaosResult;
   /** The run folder, as it is shown to the user. */
   readonly folder: string;
+  readonly machine?: ChaosMachine | undefined;
   readonly histories: ChaosFolder['histories'];
 }
 
@@ -41,11 +43,18 @@ const HEADINGS = {
 const EVENTS_SHOWN = 14;
 const number = (count: number): string => count.toLocaleString('en');
 
-export function chaosText({ scenario, seed, result, folder, histories }: ChaosReport): string {
+export function chaosText({
+  scenario,
+  seed,
+  result,
+  folder,
+  histories,
+  machine,
+}: ChaosReport): string {
   const { verdict, sentence: message, story } = result;
   const lines = [
     `${HEADINGS[verdict]}  ${sanitizeLine(`${scenario}, seed ${seed}`)}`,
-    ...statistics(result),
+    ...statistics(result, machine),
   ];
   if (message !== null) lines.splice(1, 0, sanitizeBlock(message), '');
   if (verdict !== 'pass' && verdict !== 'interrupted') {
@@ -65,17 +74,23 @@ export function chaosText({ scenario, seed, result, folder, histories }: ChaosRe
   return lines.join('\n');
 }
 
-function statistics(result: ChaosResult): string[] {
+function statistics(result: ChaosResult, machine: ChaosMachine | undefined): string[] {
   const { seconds, members, operations, rate, ok, failed, unknown, convergence } = result;
   const faults = Object.entries(result.faults).map(([name, count]) => `${name} ${count}`);
   const { acknowledgedWrites, lostWrites, linearizable } = result;
   const checked = linearizable === null ? 'not decided' : linearizable ? 'linearizable' : 'ILLEGAL';
-  return [
+  const run = [
     `${seconds.toFixed(1)} s, ${members} members at first; ${number(operations)} operations, ${rate.toFixed(0)} a second: ` +
       `${number(ok)} ok, ${number(failed)} failed, ${number(unknown)} unknown`,
     ...byApi(result),
     `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} had no target)` : ''}; ` +
       `${result.kills} kills, ${result.elections} elections`,
+  ];
+  if (machine !== undefined) {
+    return [...run, `history of ${sanitizeLine(machine.file)} ${checked}; ${convergence.message}`];
+  }
+  return [
+    ...run,
     `a lock was taken ${number(result.locks.taken)} times, and lost ${number(result.locks.lost)} times`,
     `history ${checked}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.message}`,
   ];

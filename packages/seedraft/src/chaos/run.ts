@@ -6,9 +6,11 @@ import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
 import { type CheckResult, checkRun, type Evidence } from './check.ts';
 import { ChaosCluster } from './cluster.ts';
+import { CommittedLog } from './committed-log.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
 import { type LockCounts, Lockers } from './lockers.ts';
+import { type ChaosMachine, MachineClients } from './machine.ts';
 import { Nemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
 import { type Counts, HistoryRecorder } from './recorder.ts';
@@ -36,6 +38,8 @@ export interface ChaosOptions {
    * be detected.
    */
   readonly stores?: typeof STORES;
+  /** Default: the key-value store. */
+  readonly machine?: ChaosMachine | undefined;
   readonly signal: AbortSignal;
   readonly onEvent: (line: string) => void;
   readonly onProgress: (progress: ChaosProgress) => void;
@@ -61,7 +65,7 @@ const RECOVERY_TIMEOUT_MS = 60_000;
 const PROGRESS_MS = 250;
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
-  const { plan, network, folder, signal, apis, stores = STORES } = options;
+  const { plan, network, folder, signal, apis, machine, stores = STORES } = options;
   const began = performance.now();
   const secondsSince = (from: number): number => (performance.now() - from) / 1000;
   const story: string[] = [];
@@ -72,13 +76,14 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   };
 
   const { data, logs } = folder;
-  const cluster = await ChaosCluster.plan({ plan, apis, data, logs, log });
+  const cluster = await ChaosCluster.plan({ plan, apis, machine: machine?.file, data, logs, log });
   // No paused process may remain, even if this process crashes.
   const killAll = (): void => cluster.killAll();
   process.once('exit', killAll);
 
   // The first stops the clients' requests, the second the operator.
   const [stopClients, stopOperator] = [new AbortController(), new AbortController()];
+  const stopFollowing = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   try {
     await Promise.race([cluster.start(), aborted(signal)]);
@@ -89,12 +94,14 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     });
 
     const recorder = new HistoryRecorder();
+    const clients = machine && new MachineClients(machine, plan, recorder);
     const operator = new Operator(cluster, stopOperator.signal, log);
     const workload = new Workload({
       plan,
       recorder,
       apis,
       stores,
+      machine: clients,
       signal: stopClients.signal,
       endpoints: (api) => cluster.endpointsOf(api),
     });
@@ -111,14 +118,21 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
 
     workload.start();
     const lockers = new Lockers(() => cluster.endpointsOf('native'), stopClients.signal);
-    const locking = lockers.run();
+    const locking = machine === undefined ? lockers.run() : Promise.resolve();
     // It is awaited below; until then its error must not count as unhandled.
     locking.catch(() => {});
+    const committed = new CommittedLog();
+    const following = machine && committed.follow(cluster, stopFollowing.signal);
+    following?.catch(() => {});
     const from = performance.now();
     await nemesis.run(signal);
     const rate = recorder.operations / secondsSince(from);
     stopClients.abort();
 
+    const finalReads = async (): Promise<Evidence['readBack']> => {
+      if (clients === undefined) return readBack(cluster, recorder, sharedKeys(plan, apis));
+      return (await clients.readBack(cluster.endpoints)) ? new Map() : null;
+    };
     let convergence = NOT_CONVERGED;
     let found: Evidence['readBack'] = null;
     if (signal.aborted) nemesis.stop();
@@ -128,13 +142,23 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       await Promise.all([workload.finished(), locking]);
       convergence = await converge(cluster, operator, RECOVERY_TIMEOUT_MS, signal);
       log(convergence.message);
-      if (!signal.aborted) found = await readBack(cluster, recorder, sharedKeys(plan, apis));
+      if (!signal.aborted) found = await finalReads();
+    }
+
+    stopFollowing.abort();
+    await following;
+    if (machine !== undefined) {
+      await cluster.refresh();
+      await committed.catchUp(cluster);
     }
 
     const { events, acknowledged, byApi, unexpected } = recorder;
-    folder.writeHistory(events);
+    if (machine === undefined) folder.writeHistory(events);
+    else folder.writeEvents('history', events);
     const checked = checkRun({
       events,
+      machine: machine &&
+        clients && { system: machine.system, requests: clients.requests, log: committed },
       acknowledged,
       readBack: found,
       convergence,
@@ -159,6 +183,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     clearInterval(timer);
     stopClients.abort();
     stopOperator.abort();
+    stopFollowing.abort();
     await cluster.stop();
     process.off('exit', killAll);
   }

@@ -70,7 +70,7 @@ const HEARTBEAT = 60;
  * Lists everything in the scenario that only the simulator supports, each with its location. An
  * empty list means that the scenario can run on real processes.
  */
-export function refusalsOf(scenario: Scenario): string[] {
+export function refusalsOf(scenario: Scenario, hasOwnMachine = false): string[] {
   const { cluster, workload, swarm, clocks, disk, expect } = scenario;
   const { kind, mix, reads } = workload;
   const isBuiltIn = kind !== undefined && isBuiltInSystem(kind);
@@ -83,7 +83,11 @@ export function refusalsOf(scenario: Scenario): string[] {
       Object.values(disk).some((knob) => knob !== undefined),
       'real disks cannot be controlled',
     ],
-    ['workload.kind', isUsersSystem(kind), 'members here run the built-in machine'],
+    [
+      'workload.kind',
+      isUsersSystem(kind) && !hasOwnMachine,
+      'members here run the built-in machine; give --machine',
+    ],
     ['workload.kind', isBuiltIn, 'not in this workload'],
     ['expect', expect !== 'pass', 'a chaos run is always expected to pass'],
     ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join with the fault add'],

@@ -6,9 +6,10 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Plan, Randomness } from 'seedraft/sim';
 import type { ChaosApi } from './apis.ts';
+import type { MachineClients } from './machine.ts';
 import { OperationRunner } from './operations.ts';
 import type { HistoryRecorder } from './recorder.ts';
-import type { OpenStore, Store } from './store.ts';
+import type { OpenStore } from './store.ts';
 
 /**
  * After this many requests in a row without an answer, a client gets the current addresses, since
@@ -16,12 +17,21 @@ import type { OpenStore, Store } from './store.ts';
  */
 const MAX_TIMEOUTS = 2;
 
+/** A connected client. */
+export interface Session {
+  /** Performs one operation. Resolves with false if it timed out. */
+  performNext(): Promise<boolean>;
+  close(): Promise<void>;
+}
+
 export interface WorkloadOptions {
   readonly plan: Plan;
   readonly recorder: HistoryRecorder;
   /** Assigned to the clients in turn. */
   readonly apis: readonly ChaosApi[];
   readonly stores: Readonly<Record<ChaosApi, OpenStore>>;
+  /** Replaces the clients of the key-value store. */
+  readonly machine?: MachineClients | undefined;
   /** The current addresses for this protocol. */
   readonly endpoints: (api: ChaosApi) => readonly string[];
   readonly signal: AbortSignal;
@@ -66,25 +76,31 @@ export class Workload {
   }
 
   async #client(at: number): Promise<void> {
-    const { signal, endpoints, plan, apis, stores } = this.#options;
-    const api = apis[at % apis.length]!;
-    const timeout = plan.workload.timeout / 1000;
+    const { signal, endpoints, machine } = this.#options;
     while (!signal.aborted) {
-      const store = await stores[api](() => endpoints(api), timeout);
-      if (store === null) continue;
+      const session = await (machine?.open(at, endpoints('native')) ?? this.#openStore(at));
+      if (session === null) continue;
       try {
-        await this.#runOperations(store, api, at);
+        await this.#runOperations(session);
       } finally {
-        await store.close();
+        await session.close();
       }
     }
   }
 
-  /** Sends requests until the end, or until the members that this client knows seem to be gone. */
-  async #runOperations(store: Store, api: ChaosApi, at: number): Promise<void> {
-    const { signal, plan, recorder } = this.#options;
+  async #openStore(at: number): Promise<Session | null> {
+    const { endpoints, plan, apis, stores, recorder } = this.#options;
+    const api = apis[at % apis.length]!;
+    const store = await stores[api](() => endpoints(api), plan.workload.timeout / 1000);
+    if (store === null) return null;
     const draw = this.#randomness.draw('client', at);
     const operations = new OperationRunner({ store, api, recorder, draw, plan: plan.workload });
+    return { performNext: () => operations.performNext(), close: () => store.close() };
+  }
+
+  /** Sends requests until the end, or until the members that this client knows seem to be gone. */
+  async #runOperations(session: Session): Promise<void> {
+    const { signal, plan } = this.#options;
     const gap = (1000 * plan.workload.clients) / Math.max(1, plan.workload.rate);
 
     let timeouts = 0;
@@ -95,7 +111,7 @@ export class Workload {
       // A delayed client does not catch up, since a burst after each outage would be a different
       // test.
       next = Math.max(next, performance.now() - gap) + gap * (1_000_000 / this.#pace);
-      if (!signal.aborted) timeouts = (await operations.performNext()) ? 0 : timeouts + 1;
+      if (!signal.aborted) timeouts = (await session.performNext()) ? 0 : timeouts + 1;
     }
   }
 }

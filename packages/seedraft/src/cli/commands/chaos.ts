@@ -7,6 +7,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import pc from 'picocolors';
 import type { NetworkKnobs, Plan, Scenario } from 'seedraft/sim';
+import { OwnMistake } from '#simulator';
 import { CHAOS_APIS, type ChaosApi } from '../../chaos/apis.ts';
 import {
   CHAOS_CLASS_NAMES,
@@ -15,9 +16,11 @@ import {
   drawSchedule,
 } from '../../chaos/classes.ts';
 import { ChaosFolder } from '../../chaos/folder.ts';
+import { type ChaosMachine, chaosMachineOf } from '../../chaos/machine.ts';
 import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '../../chaos/report.ts';
 import { type ChaosResult, runChaos } from '../../chaos/run.ts';
 import { chaosPlan, flagScenario, refusalsOf } from '../../chaos/scenario.ts';
+import type { LoadedMachine } from '../../server/load-machine.ts';
 import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
@@ -30,9 +33,10 @@ import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out } from '../output.ts';
+import { givenMachine, type MachineFlag } from '../shared/machine-flag.ts';
 import { parseTime } from '../shared/time.ts';
 
-interface ChaosFlags {
+interface ChaosFlags extends MachineFlag {
   readonly for?: string;
   readonly members?: string;
   readonly seed?: string;
@@ -66,6 +70,10 @@ export function addChaos(program: CliCommand): void {
         'holders. The seed fixes the fault schedule, but runs use real time and are not reproducible.',
     )
     .argument('[scenario...]', 'scenario files, or names of shipped scenarios')
+    .option(
+      '--machine <file>',
+      'your definition, or a config with your machine, workload and model',
+    )
     .option('--for <time>', `how long faults are injected (default: ${DEFAULTS.for})`)
     .option('-n, --members <n>', `number of members at the start (default: ${DEFAULTS.members})`)
     .option('--seed <text>', 'seed of the fault schedule (default: random)')
@@ -87,6 +95,7 @@ export function addChaos(program: CliCommand): void {
       ['chaos --for 60s --json', 'one minute with all faults, as JSON'],
       ['chaos -n 5 --faults kill --every 500ms', 'one kill -9 after another'],
       ['chaos --api redis,uring --faults kill', 'through the Redis and uring protocols'],
+      ['chaos --machine seats.ts', 'your state machine, with the workload of fuzz'],
       ['chaos elections/mute-leader', 'a simulator scenario, with real processes'],
     )
     .runs((names: string[], flags: ChaosFlags) => chaos(names, flags));
@@ -101,8 +110,14 @@ interface ChaosInput {
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
   const seed = flags.seed ?? randomBytes(4).toString('hex');
   if (seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
-  const inputs = names.length === 0 ? [randomRun(seed, flags)] : scenarioRuns(names, seed, flags);
+  const loaded = await givenMachine(flags);
+  const inputs =
+    names.length === 0
+      ? [randomRun(seed, flags)]
+      : scenarioRuns(names, seed, flags, loaded !== null);
   const apis = parseApis(flags.api, inputs);
+  if (loaded !== null) assertFits(loaded, inputs, apis);
+  const machine = loaded === null ? undefined : await chaosMachineOf(loaded);
   assertWritable(flags.out);
   const data = dataFolder(flags.data);
 
@@ -112,7 +127,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
       if (signal.aborted && done.length > 0) break;
       const place =
         data !== null && inputs.length > 1 ? path.join(data, `${done.length + 1}`) : data;
-      const report = await execute(input, apis, place, flags, signal);
+      const report = await execute(input, { apis, machine }, place, flags, signal);
       if (!flags.json) out(chaosText(report));
       done.push(report);
     }
@@ -125,7 +140,10 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
 
 async function execute(
   { plan, network }: ChaosInput,
-  apis: readonly ChaosApi[],
+  {
+    apis,
+    machine,
+  }: { readonly apis: readonly ChaosApi[]; readonly machine: ChaosMachine | undefined },
   data: string | null,
   flags: ChaosFlags,
   signal: AbortSignal,
@@ -140,18 +158,21 @@ async function execute(
       plan,
       network,
       apis,
+      machine,
       folder,
       signal,
       onEvent: (line) => isQuiet || status.print(pc.dim(sanitizeLine(line))),
       onProgress: (now) => status.update(() => chaosProgress(now, plan.duration / 1e6)),
     });
+  } catch (error) {
+    throw error instanceof OwnMistake ? new UsageError(error.message) : error;
   } finally {
     status.stop();
   }
 
   const { scenario, seed } = plan;
   const { histories } = folder;
-  const report = { scenario, seed, result, folder: shownPath(folder.path), histories };
+  const report = { scenario, seed, result, folder: shownPath(folder.path), histories, machine };
   folder.writeEnd(chaosJson(report), result.story);
   if (result.verdict === 'pass' && !flags.save) folder.dropEvidence();
   return report;
@@ -189,6 +210,19 @@ function parseApis(text: string | undefined, inputs: readonly ChaosInput[]): rea
   );
 }
 
+function assertFits(
+  { file, create }: LoadedMachine,
+  inputs: readonly ChaosInput[],
+  apis: readonly ChaosApi[],
+): void {
+  if (apis.some((api) => api !== 'native')) {
+    throw new UsageError('--api: these protocols need the key-value store; leave it out.');
+  }
+  if (inputs.some(({ plan }) => plan.state === 'disk') && create().disk === undefined) {
+    throw new UsageError(`${file} cannot keep its state on disk; use the state memory.`);
+  }
+}
+
 function parseClasses(text: string | undefined): readonly ChaosClassName[] {
   if (text === undefined) return CHAOS_CLASS_NAMES;
   if (text === 'none') return [];
@@ -211,7 +245,12 @@ function parseNames<T extends string>(
   });
 }
 
-function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags): ChaosInput[] {
+function scenarioRuns(
+  names: readonly string[],
+  seed: string,
+  flags: ChaosFlags,
+  hasOwnMachine: boolean,
+): ChaosInput[] {
   const given = SCENARIO_OPTIONS.find((name) => flags[name] !== undefined);
   if (given !== undefined) {
     throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);
@@ -220,7 +259,7 @@ function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags)
   const sources = findScenarios(names);
   const scenarios = sources.map(loadScenario);
   const wrong = scenarios.flatMap((scenario, at) =>
-    refusalsOf(scenario).map((why) => `${sources[at]!.file}: ${why}`),
+    refusalsOf(scenario, hasOwnMachine).map((why) => `${sources[at]!.file}: ${why}`),
   );
   if (wrong.length > 0) {
     throw new UsageError(`this cannot run on real processes:\n${wrong.join('\n')}`);

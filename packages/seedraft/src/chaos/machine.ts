@@ -1,0 +1,142 @@
+/** A user's machine under chaos: the workload and model of the simulator, through real clients. */
+import { type Client, SeedraftError } from 'seedraft/client';
+import {
+  type OwnClient,
+  type OwnOperation,
+  type OwnSystem,
+  type Plan,
+  Randomness,
+} from 'seedraft/sim';
+import { usersOwn, WorkloadDraw } from '#simulator';
+import type { LoadedMachine } from '../server/load-machine.ts';
+import { UsageError } from '../support/exit-codes.ts';
+import {
+  configOf,
+  type MachineConfig,
+  machineSystemOf,
+  validateConfig,
+} from '../testbed/config/define.ts';
+import { tryConnect } from './clients/native.ts';
+import { identify } from './committed-log.ts';
+import type { Request } from './machine-history.ts';
+import type { HistoryRecorder } from './recorder.ts';
+import type { Session } from './workload.ts';
+
+export interface ChaosMachine {
+  readonly file: string;
+  readonly system: OwnSystem;
+}
+
+/** Long, since a command with an unknown outcome makes a wrong answer inconclusive. */
+const CALL_TIMEOUT_MS = 20_000;
+const MAX_FINAL_QUERIES = 200;
+
+/** Throws UsageError if the file has no workload and model. */
+export async function chaosMachineOf({ file, exported }: LoadedMachine): Promise<ChaosMachine> {
+  const given = configOf(exported);
+  if (typeof given === 'function') {
+    throw new UsageError(
+      `${file} has no workload and model: give --machine the config of this machine, as for fuzz.`,
+    );
+  }
+  const problem = await validateConfig(given);
+  if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
+
+  return { file, system: machineSystemOf(given as MachineConfig) };
+}
+
+export class MachineClients {
+  /** By the position of the invocation among the events. */
+  readonly requests = new Map<number, Request>();
+  readonly #recorder: HistoryRecorder;
+  readonly #clients: readonly { readonly own: OwnClient; readonly draw: WorkloadDraw }[];
+  /** The distinct queries so far. Only the workload knows valid ones. */
+  readonly #queries = new Map<string, OwnOperation>();
+
+  constructor({ system }: ChaosMachine, plan: Plan, recorder: HistoryRecorder) {
+    const randomness = new Randomness(plan.root);
+    this.#recorder = recorder;
+    this.#clients = Array.from({ length: plan.workload.clients }, (_, at) => ({
+      own: usersOwn('the workload', () => system.workload(at)),
+      draw: new WorkloadDraw(randomness.stream('client.own', at), at, plan.workload),
+    }));
+  }
+
+  /** Connects client number `at`. Resolves with null if no member answers. */
+  async open(at: number, endpoints: readonly string[]): Promise<Session | null> {
+    const client = await tryConnect(endpoints, CALL_TIMEOUT_MS);
+    if (client === null) return null;
+    const { own, draw } = this.#clients[at]!;
+    let process = this.#recorder.newProcess('native');
+
+    const performNext = async (): Promise<boolean> => {
+      draw.id = this.#recorder.newOperation();
+      const operation = usersOwn('next of the workload', () => own.next(draw));
+      const ending = await this.#perform(client, process, operation);
+      if (ending instanceof SeedraftError) {
+        process = this.#recorder.newProcess('native');
+        return ending.code !== 'TIMEOUT';
+      }
+      const call = { f: operation.f, input: inputOf(operation) };
+      usersOwn('learn of the workload', () => own.learn?.(call, ending.output));
+      return true;
+    };
+    return { performNext, close: () => client.close({ within: 0 }) };
+  }
+
+  /** Repeats the queries of the run, so that the history shows lost writes. False if unanswered. */
+  async readBack(endpoints: readonly string[]): Promise<boolean> {
+    const client = await tryConnect(endpoints, CALL_TIMEOUT_MS);
+    if (client === null) return false;
+    try {
+      const reader = this.#recorder.newProcess(null);
+      for (const query of this.#queries.values()) {
+        if ((await this.#perform(client, reader, query)) instanceof SeedraftError) return false;
+      }
+      return true;
+    } finally {
+      await client.close({ within: 0 });
+    }
+  }
+
+  async #perform(
+    client: Client,
+    process: number,
+    operation: OwnOperation,
+  ): Promise<{ readonly output: unknown } | SeedraftError> {
+    const { f, command, query, isChecked = true } = operation;
+    const recorder = isChecked ? this.#recorder : null;
+    const isQuery = query !== undefined;
+    if (isQuery && this.#queries.size < MAX_FINAL_QUERIES) {
+      this.#queries.set(identify(query), operation);
+    }
+
+    const request: Request = { command: isQuery ? null : identify(command) };
+    if (isChecked) this.requests.set(this.#recorder.events.length, request);
+    recorder?.invoke(process, f, inputOf(operation));
+    let answer: unknown;
+    try {
+      ({ value: answer, index: request.index } = await client.indexed(
+        isQuery
+          ? { type: 'query', mode: 'linearizable', query }
+          : { type: 'command', command, apart: null },
+      ));
+    } catch (error) {
+      if (!(error instanceof SeedraftError)) throw error;
+      if (error.code === 'MACHINE_ERROR') this.#recorder.unexpected.push(`${f}: ${error.message}`);
+      if (isQuery || error.outcome === 'not applied') recorder?.failed(process, f);
+      else recorder?.unknown(process, f);
+      return error;
+    }
+
+    const output = usersOwn(`output of ${f}`, () =>
+      operation.output ? operation.output(answer) : answer,
+    );
+    recorder?.ok(process, f, output);
+    return { output };
+  }
+}
+
+function inputOf({ input, command, query }: OwnOperation): unknown {
+  return input === undefined ? (query ?? command) : input;
+}

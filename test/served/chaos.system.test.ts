@@ -1,0 +1,41 @@
+/**
+ * Proves: `chaos --machine` checks a user's machine against its model, with the times of the log.
+ */
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { BIN } from '../tools/command.ts';
+import { temporaryFolder } from './members.ts';
+
+const MACHINE = `import { defineMachine } from 'seedraft';
+  const state = () => ({ n: 0 });
+  const machine = (add) => defineMachine({ state, commands: { add }, queries: { n: ({ n }) => n } });`;
+
+async function chaos(exported) {
+  const cwd = temporaryFolder();
+  writeFileSync(path.join(cwd, 'm.ts'), `${MACHINE}\nexport default ${exported};`);
+  const words = ['chaos', '--machine', 'm.ts', '-n', '1', '--faults', 'none', '--for', '1s'];
+  const ended = promisify(execFile)(process.execPath, [BIN, ...words], { cwd });
+  const { code = 0, stdout, stderr } = await ended.catch((failure) => failure);
+  return [code, stdout + stderr];
+}
+
+test.each([
+  ['a right machine passes', 'machine((s, _, { time }) => [++s.n, time])', 0, 'm.ts linearizable'],
+  [
+    'a wrong answer is a violation',
+    '{ machine: machine((s) => ++s.n), model: { state, commands: { add: (s) => s.n++ } } }',
+    10,
+    'history of m.ts ILLEGAL',
+  ],
+  [
+    'a class alone is refused',
+    'class { apply() {} query() {} snapshot() {} restore() {} }',
+    64,
+    'has no workload and model',
+  ],
+])('%s', async (_, exported, code, text) => {
+  expect(await chaos(exported)).toEqual([code, expect.stringContaining(text)]);
+});
