@@ -135,12 +135,13 @@ describe('a mistake in a definition', () => {
     const node = await startMember({ machine: counter({ commands }) });
     await node.commands.add();
     expect(node.status().problems).toContainEqual(
-      expect.objectContaining({ sentence: expect.stringContaining('state.n cannot be stored') }),
+      expect.objectContaining({ code: 'STATE_UNSTORABLE' }),
     );
     expect(await node.backup()).toMatchObject({ code: 'MACHINE_ERROR' });
 
     node.snapshot().catch(() => {});
-    expect(await node.stopped).toMatchObject({ code: 'MACHINE_ERROR' });
+    const sentence = expect.stringContaining('state.n cannot be stored');
+    expect(await node.stopped).toEqual({ code: 'MACHINE_ERROR', sentence });
   });
 
   test('such as a missing migrate is not called a bug of seedraft', async () => {

@@ -79,11 +79,11 @@ export function digestOf(replica: Replica, problems: Problems): string {
     const { hi, lo } = replica.digest();
     problems.clear('STATE_UNSTORABLE', '');
     return hexOf(hi) + hexOf(lo);
-  } catch (thrown) {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    const remedy =
-      'Correct the state machine and restart, or the next snapshot may stop this member.';
-    problems.raise('STATE_UNSTORABLE', '', `The state has no digest: ${reason}. ${remedy}`);
+  } catch {
+    // The error names keys of the state, and problems are shown to anyone.
+    const message =
+      'The state holds a value that cannot be stored. The next snapshot stops this member, and logs which value it is: correct the state machine, and restart.';
+    problems.raise('STATE_UNSTORABLE', '', message);
     return '';
   }
 }

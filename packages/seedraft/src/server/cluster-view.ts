@@ -213,7 +213,7 @@ function describeMixedMachines(view: ClusterView): string[] {
   );
   if (machines.length < 2) return [];
   return [
-    `Members run different machines: ${machines.join('; ')}. Their states may diverge: start all with the same --machine, and use no new or changed command until then.`,
+    `Members run different machines: ${machines.join('; ')}. Their states may diverge: start all with the same one, and use no new or changed command until then.`,
   ];
 }
 
