@@ -296,13 +296,14 @@ describe('init', () => {
     const folder = path.join(place, 'fresh');
     mkdirSync(path.join(folder, 'node_modules'), { recursive: true });
     symlinkSync(TOP, path.join(folder, 'node_modules/seedraft'));
+    symlinkSync(path.join(TOP, 'node_modules/zod'), path.join(folder, 'node_modules/zod'));
     const written = await seedraft(folder, 'init');
     expect([written.code, written.text]).toEqual([
       0,
       expect.stringMatching(/Next:\n.* fuzz --for 20s/),
     ]);
     const fuzzed = await seedraft(folder, 'fuzz', 'scenarios', '--seeds', '1', '--workers', '1');
-    expect([fuzzed.code, fuzzed.text]).toEqual([0, expect.stringMatching(/1 passed, 0 failed/)]);
+    expect([fuzzed.code, fuzzed.text]).toEqual([10, expect.stringMatching(/one seat a guest/)]);
     rmSync(path.join(folder, 'seedraft.config.ts'));
     const again = await seedraft(folder, 'init');
     expect(again.code).toBe(64);

@@ -119,6 +119,15 @@ test('the state does not depend on when the log advances the time, or on restore
   );
 });
 
+test('a deadline with a fraction is due at the next millisecond', () => {
+  const timers = { late: { at: () => 5.5, run: () => {} } };
+  expect(defineMachine({ ...HOLDS, timers })().nextDeadline()).toBe(6);
+});
+
+test('a rejection without a code is an error of the handler', () => {
+  expect(() => reject()).toThrow(/reject needs a code/);
+});
+
 test('a timer that stays due throws instead of hanging', () => {
   const timers = { stuck: { at: () => 5, run: () => {} } };
   expect(() => defineMachine({ ...HOLDS, timers })().onTime(5)).toThrow(/timer stuck stays due/);

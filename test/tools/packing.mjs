@@ -68,6 +68,16 @@ test('the matchers', () => {
 });
 `;
 
+/** The bug in the machine that `init` writes. */
+const BUG = '!seats.has(seat) &&';
+const FIX = `${BUG} ![...seats.values()].includes(guest) &&`;
+
+function edit(file, old, replacement) {
+  const text = readFileSync(file, 'utf8');
+  if (!text.includes(old)) throw new Error(`${file} no longer has ${old}`);
+  writeFileSync(file, text.replace(old, replacement));
+}
+
 /** Too large for a development dependency. */
 const JEST = 'jest@30.5.2';
 /** Other package managers, with their extra arguments. */
@@ -190,6 +200,7 @@ async function testTools(packed, others) {
   });
   await step('init, the vitest tests, types', () => {
     expectText(run(project, 'seedraft', 'init'), /npx seedraft fuzz --for 20s/);
+    edit(path.join(project, 'machine.ts'), BUG, FIX);
     writeFileSync(path.join(project, 'matchers.test.ts'), MATCHERS);
     expectText(run(project, 'vitest', 'run'), /7 passed/);
 
@@ -199,6 +210,7 @@ async function testTools(packed, others) {
     writeFileSync(path.join(plain, 'package.json'), '{ "name": "plain", "private": true }\n');
     symlinkSync(path.join(project, 'node_modules'), path.join(plain, 'node_modules'));
     run(plain, 'seedraft', 'init');
+    edit(path.join(plain, 'machine.mts'), BUG, FIX);
     for (const folder of [plain, project]) {
       run(folder, 'tsc', '--init');
       run(folder, 'tsc', '--noEmit');
@@ -222,12 +234,8 @@ async function testUsage() {
     expectText(run(project, 'seedraft', '--help'), /fuzz/);
   });
   await step("the example's bug: planted, found, shrunk, explained and drawn", () => {
-    const file = path.join(project, 'seedraft.config.ts');
-    const text = readFileSync(file, 'utf8');
-    const planted = text.replace('[[...this.#counts]].values()', '[].values()');
-    if (planted === text)
-      throw new Error('the config no longer has the text that the bug replaces');
-    writeFileSync(file, planted);
+    const file = path.join(project, 'machine.ts');
+    edit(file, FIX, BUG);
     const found = runFailing(
       10,
       project,
@@ -253,7 +261,7 @@ async function testUsage() {
 
     const failing = runFailing(1, project, 'vitest', 'run', 'shrunk');
     expectText(failing, /leader-crashes-\w+\.test\.ts/);
-    writeFileSync(file, text);
+    edit(file, BUG, FIX);
     expectText(run(project, 'vitest', 'run', 'shrunk'), /1 passed/);
   });
   await step('a member and its client in a program', () => {

@@ -68,8 +68,9 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     return this.#run(this.#spec.queries, query, time);
   }
 
+  /** Clocks show whole milliseconds, so a member would wait for a fraction without end. */
   nextDeadline(): number {
-    return this.#next?.at ?? Infinity;
+    return Math.ceil(this.#next?.at ?? Infinity);
   }
 
   /**
@@ -149,7 +150,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       if (typeof at !== 'number' || Number.isNaN(at)) {
         throw new TypeError(`timers.${name}.at must return milliseconds or undefined, not ${at}`);
       }
-      if (at < this.nextDeadline()) this.#next = { name, timer, at };
+      if (at < (this.#next?.at ?? Infinity)) this.#next = { name, timer, at };
     }
   }
 

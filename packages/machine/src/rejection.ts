@@ -21,6 +21,7 @@ export function reject<const Code extends string, Details = undefined>(
   code: Code,
   details?: Details,
 ): Rejection<Code, Details> {
+  if (typeof code !== 'string') throw new TypeError("reject needs a code: reject('TAKEN')");
   return new Rejection(code, details as Details);
 }
 

@@ -87,7 +87,8 @@ class CheckedMachine implements StateMachine {
   }
 
   nextDeadline(): number {
-    return this.machine.nextDeadline?.() ?? Infinity;
+    // Simulated clocks show whole milliseconds, and would never reach a fraction.
+    return Math.ceil(this.machine.nextDeadline?.() ?? Infinity);
   }
 
   onTime(time: number, index: number): void {

@@ -91,6 +91,8 @@ const ALL = [
   '.github',
   '.github/workflows',
   '.github/workflows/seedraft.yml',
+  '.gitignore',
+  'machine.ts',
   'scenarios',
   'scenarios/leader-crashes.yaml',
   'seedraft.config.ts',
@@ -136,6 +138,17 @@ describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
     expect(init(folder)).toEqual({ code: 0, stderr: '' });
     expect(namesIn(folder)).toEqual(ALL);
   });
+});
+
+test("writes the README's machine, and leaves a .gitignore as it is", () => {
+  const folder = mkdtempSync(path.join(place, 'project-'));
+  const read = (name) => readFileSync(path.resolve(folder, name), 'utf8');
+  writeFileSync(path.join(folder, '.gitignore'), 'mine\n');
+  expect(init(folder)).toEqual({ code: 0, stderr: '' });
+  expect([read('.gitignore'), read('runs/.gitignore')]).toEqual(['mine\n', '*\n']);
+
+  expect(read('machine.ts').split('\n').length).toBeLessThanOrEqual(20);
+  expect(read(path.join(TOP, 'README.md'))).toContain(read('machine.ts'));
 });
 
 test.skipIf(process.platform !== 'linux')(

@@ -27,8 +27,9 @@ export function addInit(program: CliCommand): void {
   program
     .command('init')
     .description(
-      'Creates seedraft.config.ts, seedraft.test.ts and scenarios/leader-crashes.yaml (.mts in a ' +
-        'CommonJS project), and a GitHub or GitLab workflow. If any of them exists, nothing is written.',
+      'Creates machine.ts, seedraft.config.ts, seedraft.test.ts (.mts in a CommonJS project), ' +
+        'scenarios/leader-crashes.yaml, and a GitHub or GitLab workflow. If any of them exists, ' +
+        'nothing is written. Also makes git ignore runs/.',
     )
     .examples(['init', 'writes the files and prints the next steps'])
     .runs(() => init());
@@ -49,16 +50,21 @@ function init(): number {
     throw error;
   }
 
-  const { runs, adds } = layout.manager;
+  const { name, runs, adds } = layout.manager;
+  const machine = all[0]!.file;
+  const next: [string, string][] = [
+    [commandLine('fuzz', '--for', '20s'), `finds the bug; fix it in ${machine}`],
+    [commandLine('cluster', 'up', '--machine', machine), 'serves it with three members'],
+    [`${runs} vitest run`, `needs: ${adds} vitest fast-check`],
+  ];
+  if (!layout.hasZod) next.unshift([`${name} add zod`, `${machine} imports it`]);
   out(
     [
       'Written:',
       ...columns(all.map(({ file, about }) => [file, about])),
       '',
       'Next:',
-      `  ${commandLine('fuzz', '--for', '20s')}`,
-      `  ${runs} vitest run          (needs: ${adds} vitest fast-check)`,
-      `  then put your own state machine, workload and model into ${all[0]?.file}`,
+      ...columns(next),
     ].join('\n'),
   );
   return EXIT.pass;

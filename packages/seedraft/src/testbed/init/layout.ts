@@ -1,5 +1,5 @@
 /** Detects the repository around the project, its package manager, Node version and CI service. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import {
   type FoundManager,
@@ -24,6 +24,10 @@ export interface Layout {
   readonly gitlab: string | null;
   /** Path of the installed JSON Schema for scenarios, or null if none was found. */
   readonly schema: string | null;
+  /** Which of `.gitignore` and `runs/.gitignore` exist. */
+  readonly ignoreFiles: readonly string[];
+  /** Whether the project can import zod. npm installs it with seedraft, and pnpm does not. */
+  readonly hasZod: boolean;
 }
 
 const DEFAULT_NODE = '24';
@@ -42,10 +46,21 @@ export function detectLayout(): Layout {
     node: nodeVersion(top) ?? DEFAULT_NODE,
     gitlab: gitlabFile(top),
     schema: schemaFile(),
+    ignoreFiles: ['.gitignore', 'runs/.gitignore'].filter(isTaken),
+    hasZod: foldersUp().some((folder) => existsSync(path.join(folder, 'node_modules/zod'))),
   };
 }
 
 const posix = (file: string): string => file.replaceAll(path.sep, '/');
+
+/** Unlike `existsSync`, this also sees a broken link. */
+function isTaken(file: string): boolean {
+  try {
+    return readdirSync(path.dirname(file)).includes(path.basename(file));
+  } catch {
+    return false;
+  }
+}
 
 function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';

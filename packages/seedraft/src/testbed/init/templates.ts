@@ -13,64 +13,30 @@ export interface Template {
   readonly text: string;
 }
 
-const CONFIG = `/** Your state machine, its simulated clients, a model of correct results, and the scenarios. */
-import { defineConfig, type StateMachine } from 'seedraft';
-import { defineModel } from 'seedraft/check';
+/** The README shows this text. Its bug is for `fuzz` to find: a guest can book two seats. */
+const MACHINE = `import { defineMachine } from 'seedraft';
+import { z } from 'zod';
 
-/** Replace this. It must be deterministic and synchronous: no clocks, randomness or promises. */
-export class Counter implements StateMachine {
-  #counts = new Map<string, number>();
+export default defineMachine({
+  state: () => ({ seats: new Map<number, string>() }),
+  commands: {
+    book: {
+      input: z.object({ seat: z.int().min(1).max(50), guest: z.string() }),
+      run: ({ seats }, { seat, guest }) => !seats.has(seat) && Boolean(seats.set(seat, guest)),
+    },
+  },
+  queries: { free: ({ seats }) => 50 - seats.size },
+  invariants: { 'one seat a guest': ({ seats }) => new Set(seats.values()).size === seats.size },
+});
+`;
 
-  apply(command: unknown): number {
-    const [, name, by] = command as ['add', string, number];
-    const value = (this.#counts.get(name) ?? 0) + by;
-    this.#counts.set(name, value);
-    return value;
-  }
+const configText = (machine: string): string => `import { defineConfig } from 'seedraft';
+import machine from './${machine}';
 
-  query(query: unknown): number {
-    const [, name] = query as ['read', string];
-    return this.#counts.get(name) ?? 0;
-  }
-
-  /** Returns the state in chunks. They are read later, so copy anything that may change. */
-  snapshot(): Iterator<unknown> {
-    return [[...this.#counts]].values();
-  }
-
-  restore(chunks: Iterable<unknown>): void {
-    this.#counts = new Map([...chunks].flat() as [string, number][]);
-  }
-}
-
+// Inputs are drawn from the machine's schemas. To find wrong answers as well, add a model:
+// node_modules/seedraft/docs/models.md
 export default defineConfig({
-  machine: () => new Counter(),
-
-  // A simulated client. Use only \`draw\` for randomness, so that a seed always gives the same run.
-  workload: () => ({
-    next(draw) {
-      const name = draw.key();
-      if (draw.chance(0.4)) return { f: 'read', query: ['read', name] };
-      return { f: 'add', command: ['add', name, draw.integer(1, 9)] };
-    },
-  }),
-
-  // The sequential specification. Every run is checked against it for linearizability.
-  model: defineModel({
-    name: 'counter',
-    initial: 0,
-    partition: ([, name]: [string, string]) => name,
-    operations: {
-      add: {
-        apply: (count: number, [, , by]: [string, string, number]) => ({
-          state: count + by,
-          output: count + by,
-        }),
-      },
-      read: { readOnly: true, apply: (count: number) => ({ state: count, output: count }) },
-    },
-  }),
-
+  machine,
   // Your own scenario, and a shipped one with random faults.
   scenarios: ['scenarios/leader-crashes.yaml', 'swarm'],
 });
@@ -87,7 +53,7 @@ faults:
 
 const testText = (
   config: string,
-): string => `/** Runs the scenario, and checks the state machine against its model. More seeds: ${commandLine('fuzz')} */
+): string => `/** Runs the scenario, and the state machine without a cluster. More seeds: ${commandLine('fuzz')} */
 import * as fc from 'fast-check';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';
@@ -96,7 +62,7 @@ import config from './${config}';
 
 testScenario('scenarios/leader-crashes.yaml', { config, seeds: 5 });
 
-test('the state machine matches its model, even after a snapshot', () => {
+test('any commands keep the invariants, even after a snapshot', () => {
   fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
 });
 `;
@@ -105,10 +71,11 @@ test('the state machine matches its model, even after a snapshot', () => {
 export function templates(layout: Layout): readonly Template[] {
   const [extension, compiled] = layout.isCommonJs ? ['mts', 'mjs'] : ['ts', 'js'];
   return [
+    { file: `machine.${extension}`, about: 'a state machine with a bug', text: MACHINE },
     {
       file: `seedraft.config.${extension}`,
-      about: 'a state machine, its simulated clients, and a model of correct results',
-      text: CONFIG,
+      about: 'what fuzz tests',
+      text: configText(`machine.${compiled}`),
     },
     {
       file: 'scenarios/leader-crashes.yaml',
@@ -120,8 +87,19 @@ export function templates(layout: Layout): readonly Template[] {
       about: 'the scenario under five seeds, with vitest and fast-check',
       text: testText(`seedraft.config.${compiled}`),
     },
+    ...ignoreFile(layout),
     pipeline(layout),
   ];
+}
+
+/** A project's own `.gitignore` stays as it is; the folder of runs then ignores itself. */
+function ignoreFile({ ignoreFiles }: Layout): Template[] {
+  const about = 'keeps the folders of failed runs out of git';
+  if (!ignoreFiles.includes('.gitignore')) {
+    return [{ file: '.gitignore', about, text: 'node_modules/\nruns/\n' }];
+  }
+  const file = 'runs/.gitignore';
+  return ignoreFiles.includes(file) ? [] : [{ file, about, text: '*\n' }];
 }
 
 /** Points editors to the schema, for completion and validation. */

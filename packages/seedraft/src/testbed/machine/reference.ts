@@ -45,6 +45,8 @@ interface Trial {
 
 /** Trials are kept for the other members, which mostly take the same step soon. */
 const KEPT_TRIALS = 128;
+/** In one step. A timer that stays due runs far more often before the machine gives up. */
+const CHECKED_TIMER_RUNS = 1_000;
 
 export class Reference {
   readonly spec: Spec;
@@ -60,6 +62,7 @@ export class Reference {
   /** Null while the machine starts. */
   #step: Step | null = null;
   #timer: string | null = null;
+  #timerRuns = 0;
 
   constructor(spec: Spec, isUpgrade: boolean) {
     this.spec = spec;
@@ -221,6 +224,7 @@ export class Reference {
   #begin(step: Step | null, timer: string | null = null): void {
     this.#step = step;
     this.#timer = timer;
+    this.#timerRuns = 0;
   }
 
   #running(timer = this.#timer): string {
@@ -243,7 +247,8 @@ export class Reference {
       const run: typeof timer.run = (state, context) => {
         this.#timer = name;
         timer.run(state, context);
-        this.#assertInvariants(state);
+        this.#timerRuns += 1;
+        if (this.#timerRuns <= CHECKED_TIMER_RUNS) this.#assertInvariants(state);
       };
       return [name, { ...timer, run }] as const;
     });
