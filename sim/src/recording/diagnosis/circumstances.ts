@@ -12,7 +12,7 @@ const MAX_FAULTS = 2;
 const MAX_OPERATIONS = 8;
 
 /** Tells of the latest faults of these members' storage, and of the writes that they cut off. */
-export function faultsOf({ recording, machines }: Evidence, members: readonly string[]): string[] {
+export function faultsOf({ recording }: Evidence, members: readonly string[]): string[] {
   const isCrash = (name: string): number => Number(name.includes('crash') || name === 'recovery');
   const faults = recording.faults
     .filter(({ name, isPending }) => !isPending && OF_STORAGE.test(name))
@@ -22,17 +22,21 @@ export function faultsOf({ recording, machines }: Evidence, members: readonly st
     .sort((one, other) => one.event - other.event)
     .map(({ sentence, event }) => `${sentence} (event #${event})`);
 
-  const onDisk = [...new Set(members)].filter((name) => machines.onDisk.has(name));
-  const places = onDisk.map((name) => {
-    const cut = machines.interrupted.get(name);
-    const crash = cut ? `, and crashed in a write to it (${cut.step}, event #${cut.event})` : '';
-    return `${name} keeps its state on disk${crash}`;
-  });
+  if (faults.length === 0) return [];
   const lost = members.slice(0, 1).flatMap((name) => lostWrite(recording.events, name));
-  return [
-    ...(faults.length === 0 ? [] : [`Before that: ${[...faults, ...lost].join('; ')}.`]),
-    ...(places.length === 0 ? [] : [`${places.join('; ')}.`]),
-  ];
+  return [`Before that: ${[...faults, ...lost].join('; ')}.`];
+}
+
+/** Tells which of these members keep their state on disk, and whether a crash hit a write to it. */
+export function placesOf({ machines }: Evidence, members: readonly string[]): string[] {
+  const places = [...new Set(members)]
+    .filter((name) => machines.onDisk.has(name))
+    .map((name) => {
+      const cut = machines.interrupted.get(name);
+      const crash = cut ? `, and crashed in a write to it (${cut.step}, event #${cut.event})` : '';
+      return `${name} keeps its state on disk${crash}`;
+    });
+  return places.length === 0 ? [] : [`${places.join('; ')}.`];
 }
 
 /** Describes the member's latest write of entries that never became durable before it went down. */

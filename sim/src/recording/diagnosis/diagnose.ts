@@ -8,7 +8,7 @@ import { divergence } from './divergence.ts';
 import type { Evidence, Findings } from './evidence.ts';
 import type { ProtocolLog } from './protocol-log.ts';
 import { comparedWithReference } from './reference.ts';
-import { code } from './terms.ts';
+import { code, operationText } from './terms.ts';
 import { lastChange, stepsToLastChange, trailOf } from './trail.ts';
 import { wrongAnswer } from './wrong-answer.ts';
 
@@ -77,29 +77,33 @@ function machineMistake(evidence: Evidence, finding: MachineFinding): Findings {
   const { problem, state, advice, operation, invariant, location } = finding;
   const { about, violation } = recording.header;
   const [member = ''] = about.members;
-  const trail = trailOf(evidence, { member, event: violation! });
+  const failing = { event: violation!, why: `${member} runs ${code(operation)}` };
+  const trail = trailOf(evidence, { member, event: failing.event }, failing.why);
+  const steps = stepsToLastChange(trail, terms);
   return {
     headline: problem.replace(/\.$/, ''),
     details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
     kind: `${result.check} ${invariant ?? location ?? ''}`,
-    steps: [
-      ...stepsToLastChange(trail, terms),
-      { event: violation!, why: `${member} runs ${code(operation)}` },
-    ],
+    steps: steps.at(-1)?.why.startsWith(failing.why) ? steps : [...steps, failing],
     isComplete: true,
-    states: lastChange(trail, `${member} runs ${code(operation)}`, terms),
+    states: lastChange(trail, failing.why, terms),
   };
 }
 
 /** A rule about Raft, the storage or the clients: its operations, their key, and the faults. */
 function ofCluster(evidence: Evidence): Findings {
-  const { recording, system } = evidence;
-  const operations = relevantOperations(recording);
+  const { recording, system, terms } = evidence;
+  const { about, violation } = recording.header;
+  const served = recording.events[violation!]?.did.findLast(({ type }) => type === 'read');
+  const read = recording.operations.find(({ id }) => served?.type === 'read' && id === served.operation);
+  const others = relevantOperations(recording).filter((one) => one !== read);
   const details = [
-    ...operations.slice(-2).map((one) => `${fateOf(evidence, one)}.`),
-    ...faultsOf(evidence, recording.header.about.members),
+    ...(read === undefined ? [] : [`The read is ${operationText(read, terms)} of ${read.client}.`]),
+    ...others.slice(-2).map((one) => `${fateOf(evidence, one)}.`),
+    ...faultsOf(evidence, about.members),
   ];
-  const named = operations.findLast(({ id }) => recording.header.about.operations.includes(id));
+
+  const named = read ?? others.findLast(({ id }) => about.operations.includes(id));
   if (named === undefined || system !== 'store' || keysOf(named).length === 0) return { details };
   const steps = operationSteps(evidence, onSameKey(evidence, named));
   return { details, subject: String(keysOf(named)[0]), steps };

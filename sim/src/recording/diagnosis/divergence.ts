@@ -1,6 +1,7 @@
 /** Explains two members that computed different things from the same log. */
-import { differencesOf, type Part, pathText } from '../format/differences.ts';
-import { faultsOf } from './circumstances.ts';
+import { differencesOf, type Part, pathText, stepOf } from '../format/differences.ts';
+import type { Diagnosis } from '../format/recording.ts';
+import { faultsOf, keysOf, operationSteps, placesOf } from './circumstances.ts';
 import type { Evidence, Findings } from './evidence.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
 import { code, comparisonOf, entryText, type Held, type Terms, valueText } from './terms.ts';
@@ -21,13 +22,14 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
   const [one, other] = sides.map((side, at) => side.held ?? trails[at]!.at(-1)?.held ?? new Map());
   const { root, parts } = firstDifferences(one!, other!);
 
+  const [headline, when] = summaryOf(evidence, disagreement);
   const labels = labelsOf(sides);
   const isRestored = sides.some(({ restored }) => restored > 0);
   const likely = isRestored ? LOSSY : IMPURE;
   const members = [second.member, first.member];
   const details = [
-    ...differencesText(root, parts, labels, terms),
-    ...(system === 'store' ? faultsOf(evidence, members) : []),
+    ...differencesText(root, parts, labels, terms).map((text) => `${when}, ${text}`),
+    ...(system === 'store' ? [...placesOf(evidence, members), ...faultsOf(evidence, members)] : []),
     ...(system === 'class' ? [likely] : []),
   ];
 
@@ -38,11 +40,11 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
   const title = `Both states at index ${index}`;
   const states = [one!.get(root), other!.get(root)] as const;
   return {
-    headline: headlineOf(evidence, disagreement),
+    headline,
     details,
     ...(system === 'class' && { kind: likely }),
     subject: path.length === 0 ? null : pathText(root, path),
-    steps: stepsOf(trail, root, path, terms),
+    steps: system === 'store' ? writesTo(evidence, pathText('', path)) : stepsOf(trail, root, path, terms),
     isComplete: system !== 'store',
     states: [
       ...(parts.length === 0 ? [] : [comparisonOf({ title, labels }, root, states, terms)]),
@@ -51,20 +53,31 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
   };
 }
 
-function headlineOf(
-  { terms, machines }: Evidence,
-  { index, request, sides }: Disagreement,
-): string {
+function writesTo(evidence: Evidence, name: string): Diagnosis['steps'] {
+  const isNamed = (key: unknown): boolean => pathText('', [stepOf(String(key))]) === name;
+  const writes = evidence.recording.operations.filter((one) => !one.readOnly && keysOf(one).some(isNamed));
+  return operationSteps(evidence, writes);
+}
+
+/** Returns the headline, and the words with which the differences are introduced. */
+function summaryOf({ terms, machines }: Evidence, { index, request, sides }: Disagreement): [headline: string, when: string] {
   const [first, second] = sides;
   const entry = machines.entries.get(index);
   const what = request ?? (entry === undefined ? `entry ${index}` : entryText(entry, terms));
-  const [here, there] = [describeSide(first, second), describeSide(second, first)];
   if (!haveSameAnswer(first, second)) {
+    const [here, there] = [describeSide(first, second), describeSide(second, first)];
     const [one, other] = sides.map(({ answer }) => terms.answer(answer!.value));
-    return `${what} returned ${one} ${here}, but ${other} ${there}`;
+    return [`${what} returned ${one} ${here}, but ${other} ${there}`, 'After it'];
   }
-  const after = second.answer === undefined ? `at index ${index}` : `after ${what}`;
-  return `The state ${there} differs from that ${here}, ${after}`;
+
+  const when = second.answer === undefined ? `At index ${index}` : `After ${what}`;
+  const restorer = sides.findLast(({ restored }) => restored > 0);
+  if (first.member === second.member) {
+    const how = restorer === second ? 'restored a snapshot' : 'started again';
+    return [`${first.member} has another state than before it ${how}`, when];
+  }
+  const why = restorer === undefined ? 'applying the same commands' : `${restorer.member} restored a snapshot`;
+  return [`${second.member} and ${first.member} differ after ${why}`, when];
 }
 
 /** Describes a side as `on n2 before it went down` or `on n2 after it restored a snapshot`. */

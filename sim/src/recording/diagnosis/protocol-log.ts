@@ -27,6 +27,7 @@ interface Step {
 
 const MAX_CHANGES = 20;
 const STEPS_PER_MEMBER = 5;
+const MAX_TOLD = 3;
 
 export class ProtocolLog {
   readonly #steps: Step[] = [];
@@ -69,19 +70,18 @@ export class ProtocolLog {
       this.#steps.filter((one) => one.member === member && touches(one, path)),
     );
     const ignored = members.flatMap((member) => this.#ignored(member, path));
-    const latest = own.flatMap((steps) => steps.slice(-1)).sort((a, b) => a.event - b.event);
-    const steps = own.flatMap((all) => all.slice(-STEPS_PER_MEMBER));
-    const told = [
-      ...latest.map((one) => ({ event: one.event, why: stepText(one, path) })),
-      ...ignored,
-    ];
+    const toStep = (one: Step) => ({ event: one.event, why: stepText(one, path) });
+
+    // What a restart forgot and what a member ignored tell more than the last change does.
+    const restart = own.at(-1)!.findLast(({ input }) => input.type === 'Start');
+    const latest = own.flatMap((steps) => steps.slice(-1));
+    const told = [...(restart ? [toStep(restart)] : []), ...ignored, ...latest.filter((one) => one !== restart).map(toStep)]
+      .slice(0, MAX_TOLD)
+      .sort((one, other) => one.event - other.event);
     return {
-      details: [
-        this.#valuesText(members, path),
-        ...told.slice(0, 3).map(({ event, why }) => `In event #${event}, ${why}.`),
-      ],
+      details: [this.#valuesText(members, path), ...told.map(({ event, why }) => `In event #${event}, ${why}.`)],
       subject: pathText('', path),
-      steps: [...steps.map((one) => ({ event: one.event, why: stepText(one, path) })), ...ignored],
+      steps: [...own.flatMap((all) => all.slice(-STEPS_PER_MEMBER)).map(toStep), ...ignored],
       isComplete: header.isJudgedAtEnd,
       ...(header.isJudgedAtEnd && { event: step.event }),
       states: [...states, ...this.#comparisons(members, isFailing ? null : step)],

@@ -8,7 +8,7 @@ import { changesText, comparisonOf, entryText, type Held, type Terms } from './t
 
 export interface Stage {
   readonly event: EventNumber;
-  /** How it got here, as in `n1 applies …`. */
+  /** How it got here, as in `n1 runs …`. Empty at a boot. */
   readonly what: string;
   readonly isRestore: boolean;
   readonly held: Held;
@@ -24,8 +24,8 @@ export interface End {
 const MAX_STAGES = 60;
 const MAX_STEPS = 6;
 
-/** Without an index, the last stage is the state that the run left. */
-export function trailOf({ again, terms, system }: Evidence, end: End): readonly Stage[] {
+/** Without an index, the last stage is the state that the run left, after `last`. */
+export function trailOf({ again, terms, system }: Evidence, end: End, last = ''): readonly Stage[] {
   const stages: Stage[] = [];
   let seen: MemberView | null = null;
   let isOver = false;
@@ -47,9 +47,9 @@ export function trailOf({ again, terms, system }: Evidence, end: End): readonly 
     const { member: name } = end;
     return [
       {
-        onBoot: (member) => reached(member, -1, () => `${name} starts`),
+        onBoot: (member) => reached(member, -1, () => ''),
         onApply: (member, entry) =>
-          reached(member, entry.index, () => `${name} applies ${entryText(entry, terms)}`),
+          reached(member, entry.index, () => `${name} runs ${entryText(entry, terms)}`),
         onRestore: (member, { lastIncludedIndex: index }) =>
           reached(member, index, () => `${name} restores the snapshot of entry ${index}`, true),
       },
@@ -58,7 +58,7 @@ export function trailOf({ again, terms, system }: Evidence, end: End): readonly 
 
   const machine = (seen as MemberView | null)?.machine;
   if (end.index !== undefined || !machine) return stages;
-  return [...stages, { event: end.event, what: '', isRestore: false, held: terms.held(machine) }];
+  return [...stages, { event: end.event, what: last, isRestore: false, held: terms.held(machine) }];
 }
 
 /** Returns the last stages that changed the part at `path`, and the latest restore. */

@@ -120,7 +120,7 @@ function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   return new Map(fields.map(([key, one]) => [stepOf(key), one]));
 }
 
-function stepOf(key: string | number): string {
+export function stepOf(key: string | number): string {
   return /^[A-Za-z_$][\w$]*$/.test(String(key)) ? `.${key}` : `[${shown(key)}]`;
 }
 
