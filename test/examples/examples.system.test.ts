@@ -72,7 +72,7 @@ describe('fuzzed', () => {
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, text.replace('this.#waiting.shift()', 'this.#waiting[0]'));
     writeFileSync(path.join(folder, 'short.yaml'), 'name: short\nworkload: { for: 1s }\n');
-    const args = ['fuzz', 'short.yaml', '--seeds', '1', '--workers', '1'];
+    const args = ['fuzz', 'short.yaml', '--seeds', '1', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
     expect(failed.text).toMatch(/SAFETY VIOLATION: short, seed 1/);
@@ -114,7 +114,7 @@ describe('two-phase commit, which is not Raft', () => {
     const [, wrong] =
       /```ts\n\s*(return .*)\n```/.exec(readFileSync(path.join(folder, 'README.md'), 'utf8')) ?? [];
     writeFileSync(file, text.replace(right ?? 'nothing', wrong ?? 'nothing'));
-    const args = ['fuzz', '--seeds', '13..13', '--workers', '1'];
+    const args = ['fuzz', '--seeds', '13..13', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
     expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 13/);
@@ -131,15 +131,15 @@ describe('two-phase commit, which is not Raft', () => {
       '1h',
     );
     const [, shrunk, whole] =
-      /^atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
+      /^Shrunk: +atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
     expect(Number(shrunk)).toBeLessThan(Number(whole) / 10);
-    expect(small.text).toMatch(/^\d members, \d+ clients?, 1 fault; /m);
+    expect(small.text).toMatch(/^ +\d members, \d+ clients?, 1 fault; /m);
     const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-13/shrunk');
     expect([replayed.code, replayed.text]).toEqual([
       10,
       expect.stringMatching(/^replayed: hash /m),
     ]);
-    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-13/shrunk');
+    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-13/shrunk', '--verbose');
     expect([explained.code, explained.text.replaceAll('\n', ' ')]).toEqual([
       10,
       expect.stringMatching(

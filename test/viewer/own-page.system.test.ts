@@ -120,6 +120,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
   test('shows its messages, crosses out lost ones, and shows the state and disk of members', async () => {
     const lost = run.recording.messages.find(({ type, lost: how }) => type === 'Commit' && how)!;
     await open(run, `#shrunk/${lost.sentBy}`);
+    await page.getByLabel('all events').check();
     expect(await page.locator('.arrow.lost[data-type=Commit] .cross').count()).toBe(1);
     expect(await page.locator('.arrow.delivered[data-type=Vote]').count()).toBe(2);
     const coordinator = page.locator('.own-member[data-member=n1]');

@@ -157,6 +157,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     const lost = raw!.recording.messages.filter((one) => one.lost !== null);
     expect(lost.length).toBeGreaterThan(0);
     await open(runs, `#raw/${lost[0]!.sentBy}`);
+    await page.getByLabel('all events').check();
     const crossed = page.locator(`.arrow.lost[data-type=${lost[0]!.type}] .cross`);
     expect(await crossed.count()).toBeGreaterThan(0);
     expect(await page.locator('.arrow.delivered .cross').count()).toBe(0);
@@ -206,6 +207,14 @@ function poisoned(run: ReportedRun): ReportedRun {
     member: 'n1',
     index: 1,
   };
+  const row = { path: EVIL, values: [EVIL, EVIL] as const, isChanged: true };
+  const diagnosis = {
+    ...recording.header.diagnosis!,
+    headline: `\`${EVIL}\``,
+    details: [EVIL],
+    states: [{ title: EVIL, labels: row.values, rows: [row], leftOut: 0 }],
+    history: [{ client: EVIL, text: EVIL, invoked: 0, returned: 1, event: 0, isFailing: true }],
+  };
   return {
     ...run,
     replay: EVIL,
@@ -213,7 +222,7 @@ function poisoned(run: ReportedRun): ReportedRun {
     steps: run.steps.map(({ event, why }) => ({ event, why: evil(why) })),
     recording: {
       ...recording,
-      header: { ...recording.header, scenario: EVIL, seed: EVIL, sentence: EVIL, cause: EVIL },
+      header: { ...recording.header, scenario: EVIL, seed: EVIL, sentence: EVIL, diagnosis },
       events: recording.events.map((event) => ({
         ...event,
         what: evil(event.what),

@@ -84,7 +84,7 @@ describe('fuzz', () => {
   });
 
   test('a failure: its rule, its folder, and a line that replays it when pasted', async () => {
-    const failed = await seedraft('fuzz', 'wrong.yaml', '--seeds', '1', '--workers', '1');
+    const failed = await seedraft('fuzz', 'wrong.yaml', '--seeds', '1', '--workers', '1', '--verbose');
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('NOT AS EXPECTED: wrong, seed 1');
     expect(failed.stdout).toContain('EXPECT What the scenario expects: ');
@@ -122,7 +122,7 @@ describe('fuzz', () => {
     child.stderr.once('data', () => child.kill('SIGINT'));
     const code = await new Promise((resolve) => child.once('close', resolve));
     expect(code).toBe(130);
-    expect(stdout).toMatch(/\d+ runs?: 1 scenario/);
+    expect(stdout).toMatch(/; [\d,]+ runs?, /);
     expect(stdout).toContain('interrupted');
   });
 });

@@ -65,7 +65,7 @@ describe('a machine with a planted bug', () => {
     folder = project('forgetful', 'counter', {
       '[[...this.#counts]].values()': '[[...this.#counts].slice(1)].values()',
     });
-    failed = await seedraft(folder, 'fuzz', 'leader crashes', '--seeds', '1', '--workers', '1');
+    failed = await seedraft(folder, 'fuzz', 'leader crashes', '--seeds', '1', '--workers', '1', '--verbose');
     line = /^Replay it: +(.+)$/m.exec(failed.stdout)?.[1] ?? '';
   });
 
@@ -108,7 +108,7 @@ describe('a machine that never returns', () => {
   test('is given up and named with its line; what was counted before stays what it is', async () => {
     const folder = hanging('sometimes', 25);
     const fuzz = (...flags: string[]): Promise<Exited> =>
-      seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', ...flags);
+      seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', '--verbose', ...flags);
     const failed = await fuzz('--seeds', '12', '--unit-timeout', '3s', '--results', 'all.ndjson');
     expect(failed.code, failed.stdout + failed.stderr).toBe(15);
     expect(failed.stdout).toMatch(
@@ -120,7 +120,7 @@ describe('a machine that never returns', () => {
     expect(failed.stdout).toContain(`(not reached: --seeds ${seed}..12)`);
     const hash = /campaign hash [0-9a-f]{16}/.exec(failed.stdout)?.[0];
     expect((await fuzz('--seeds', String(seed - 1))).stdout).toContain(hash);
-    const merged = await seedraft(folder, 'corpus', 'merge', 'all.ndjson', '--seeds', '12');
+    const merged = await seedraft(folder, 'corpus', 'merge', 'all.ndjson', '--seeds', '12', '--verbose');
     expect([merged.code, merged.stdout]).toEqual([13, expect.stringContaining(hash!)]);
   });
 
@@ -186,7 +186,7 @@ describe('a campaign of a protocol, merged', () => {
     const written = readFileSync(path.join(folder, told), 'utf8');
     const [, imported = ''] = /^import config from "(.*)";$/m.exec(written) ?? [];
     expect(path.resolve(folder, path.dirname(told), imported)).toBe(path.join(folder, CONFIG));
-    const merged = await seedraft(folder, 'corpus', 'merge', '13.ndjson');
+    const merged = await seedraft(folder, 'corpus', 'merge', '13.ndjson', '--verbose');
     expect([merged.code, merged.stderr]).toEqual([10, '']);
     expect(merged.stdout).toContain('No participant is told to commit what another');
     expect(merged.stdout).toMatch(
@@ -197,7 +197,7 @@ describe('a campaign of a protocol, merged', () => {
 
 describe('a config of any ending, for modules of any kind', () => {
   /** Its machine counts wrongly as soon as it is asked: that it was loaded cannot be missed. */
-  const loaded = /SAFETY VIOLATION|LINEARIZABILITY|threw Error: this one was loaded/;
+  const loaded = /^FAIL |threw Error: this one was loaded/;
   const body = (head: string, tail: string): string => `${head}
 const machine = () => ({
   apply: () => { throw new Error('this one was loaded'); },
@@ -361,7 +361,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
     const builtIn = await seedraft(below, 'run', 'calm', '--seed', '1', '--no-config');
     expect([builtIn.code, builtIn.stdout]).toEqual([
       0,
-      expect.stringMatching(/^pass {2}calm, seed 1, the built-in key-value machine: /),
+      expect.stringMatching(/^PASS calm, seed 1, the built-in key-value machine\n/),
     ]);
   });
 });

@@ -122,13 +122,14 @@ describe('the planted bug', () => {
   });
 
   test('in words: the rule, a paragraph, a table', () => {
-    const text = explanationText(explain(recording, false));
-    expect(text).toMatch(/^.*atomicity: hasty, seed 13~39/);
+    const text = explanationText(explain(recording, false), true);
+    expect(text).toMatch(/^.*FAIL.* n2 is told to Abort transaction 2/);
+    expect(text).toMatch(/atomicity: hasty, seed 13~39/);
     expect(text).toContain('No participant is told to commit what another is told to abort.');
     expect(text.replaceAll('\n', ' ')).toContain(
       'n2 is told to Abort transaction 2, and n3 was told to Commit it: that breaks atomicity.',
     );
-    expect(text).toMatch(/#\d+ +0\.\d+ +n2 +n1->n2 Prepare#/);
+    expect(text).toMatch(/#\d+ +0\.\d+ +.*n1->n2 Prepare#/);
   });
 
   test('--all is its whole causal past, closed under causes', () => {
@@ -276,7 +277,7 @@ describe('gossip: members send their whole state again and again', () => {
     const [first, ...more] = whys(broken);
     expect(first).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     expect(more.join('\n')).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
-    const told = explanationText(explain(broken, false)).replaceAll('\n', ' ');
+    const told = explanationText(explain(broken, false), true).replaceAll('\n', ' ');
     expect(told).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
   });
 

@@ -109,14 +109,14 @@ describe('without room', () => {
 
   test('for its folder, a failing run is told, and leaves nothing', async () => {
     const passed = await confined(1, { cwd: plain }, 'run', 'short.yaml', '--seed', '1', '--save');
-    expect(passed).toMatchObject({ code: 69, stdout: expect.stringMatching(/^pass {2}short/) });
+    expect(passed).toMatchObject({ code: 69, stdout: expect.stringMatching(/^PASS short/) });
     expect(passed.stderr).toContain(`warning: the run folder below runs ${nowhere}`);
     expect(readdirSync(path.join(plain, 'runs'))).toEqual([]);
 
     const how = { cwd: crying };
     const run = await cramped(how, 'run', 'story.yaml', '--seed', '1', '--out', 'cramped');
     expect(run.code).toBe(10);
-    expect(run.stdout).toContain('SAFETY VIOLATION: story, seed 1');
+    expect(run.stdout).toContain('calm, in story, seed 1');
     expect(run.stdout).toContain(`No run folder: the run folder below cramped ${nowhere}`);
     expect(run.stdout).toMatch(/Replay it: .* run story\.yaml --seed 1/);
     const fuzz = await cramped(how, 'fuzz', ...ONE, '--out', 'cramped', '--json');
@@ -131,7 +131,7 @@ describe('without room', () => {
     const fuzz = ['fuzz', ...ONE, '--junit'];
     const failed = await runSeedraft({ cwd: crying }, ...fuzz, '/dev/full');
     expect(failed.code).toBe(10);
-    expect(failed.stdout).toContain('SAFETY VIOLATION: story, seed 1');
+    expect(failed.stdout).toContain('calm, in story, seed 1');
     expect(failed.stderr).toContain('--junit /dev/full cannot be written: the disk is full.');
     const passed = await runSeedraft(
       { cwd: plain },
@@ -197,7 +197,7 @@ describe('without room', () => {
     await fill(crying);
     const failed = await cramped({ cwd: crying }, 'fuzz', ...words, '--out', 'cramped');
     expect(failed.code).toBe(10);
-    expect(failed.stdout).toContain('SAFETY VIOLATION: story, seed 1');
+    expect(failed.stdout).toContain('calm, in story, seed 1');
     expect(failed.stderr).toContain(
       `--results r.ndjson ${nowhere}. It lacks 1 seed, from seed 1 on: run them again.`,
     );
@@ -273,7 +273,7 @@ describe('shrinking', () => {
     const words = ['shrink', folder, '--for', '1h', '--runs', '100000'];
     const text = await interrupted(...words);
     expect(text.code).toBe(130);
-    expect(text.stdout).toMatch(/^calm, in \d+ events \(before: \d+\)$/m);
+    expect(text.stdout).toMatch(/^Shrunk: +calm, in \d+ events \(before: \d+\)$/m);
     expect(text.stdout).toContain('; interrupted: a smaller run may exist');
     const kept = path.join(folder, 'shrunk');
     expect(existsSync(path.join(slow, kept, 'run.json'))).toBe(true);
@@ -359,7 +359,7 @@ describe('text of a run', () => {
   });
 
   test('names its last event as traces, explain and pages do, and what can be done next', async () => {
-    const run = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace');
+    const run = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace', '--verbose');
     const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
     expect(run.stdout).toMatch(new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'));
     expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);

@@ -99,7 +99,7 @@ test('a snapshot that loses state: both answers, and the snapshot between them',
   const { rule, cause } = headerOf(() => new Forgetful(), { snapshot: true });
   expect(rule).toBe('S18');
   expect(cause).toMatch(
-    /^`\["k\d",\d\]` at index \d+ gave \d+ on n\d( before it went down)?, and \d+ on n\d after it restored its snapshot of entry \d+\. /,
+    /^`apply\(\["k\d",\d\]\)` returned \d+ on n\d( before it went down)?, but \d+ on n\d after it restored a snapshot\. /,
   );
   expect(cause).toContain(LOSSY);
 });
@@ -125,7 +125,7 @@ describe('a snapshot that loses what it does not compare, as the reference shows
     }
   }
   const apart =
-    /^`\["k\d".*\]` at index \d+ gave \d+ on a machine that applied every entry, and \d+ on n\d after it restored its snapshot of entry \d+\. /;
+    /^`\w+\(\["k\d".*\]\)` returned (\d+); the model expects (\d+)\. .* returned \2 on a machine that applied every entry, but \1 on n\d after it restored a snapshot\. After it, `this\.sums\.get\("k\d"\)` is /;
   test.each([
     ['a query, lost by some', Silent, { crash: 'some', queries: true, length: '4s' }],
     ['a query, lost by all', Silent, { queries: true, length: '4s' }],
@@ -147,7 +147,7 @@ test('a snapshot that restores another state: the difference of the two', () => 
   }
   const { rule, cause } = headerOf(() => new Skewed(), { snapshot: true });
   expect(rule).toBe('S19');
-  expect(cause).toMatch(/: k0 is \d+ (on n\d|before) and -1 (on n\d|after)\. /);
+  expect(cause).toMatch(/, `k0` is \d+ (on n\d|before the restart) and -1 (on n\d|after the restart)\. /);
   expect(cause).toContain(LOSSY);
 });
 
@@ -166,7 +166,7 @@ test('a member that replays its log and answers otherwise', () => {
   const { rule, cause } = headerOf(machine, { snapshot: false });
   expect(rule).toBe('S18');
   expect(cause).toMatch(
-    / on n\d( before it went down)?, and \d+ on n\d( after it started again)?\. /,
+    / on n\d( before it went down)?, but \d+ on n\d( after it started again)?\. /,
   );
   expect(cause).toMatch(/Likely cause: `apply\(\)` depends on more than the command and the state/);
 });
@@ -182,7 +182,7 @@ test('members that differ from the start: S20 with the difference', () => {
   }
   const { rule, cause } = headerOf(() => new Shared(), { snapshot: false });
   expect(rule).toBe('S20');
-  expect(cause).toMatch(/: last is \d+ on n\d and \d+ on n\d\. /);
+  expect(cause).toMatch(/, `last` is \d+ on n\d and \d+ on n\d\. /);
 });
 
 test('a command that is changed while it is applied harms nobody: each member decodes its own', () => {

@@ -128,6 +128,8 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
   const event = model.events[position]!;
   const { header } = model.run.recording;
   const why = model.steps.get(position);
+  // How an entry travelled says nothing about a mistake in the machine.
+  const isTold = why !== undefined && header.diagnosis?.isComplete === true;
   const marks = [
     'row',
     isNow && 'now',
@@ -154,8 +156,8 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
             <Prose text={why} />
           </b>
         )}
-        {event.what}
-        {event.did.map(({ line }) => (
+        {!isTold && event.what}
+        {(isTold ? [] : event.did).map(({ line }) => (
           <i key={line}>
             {' '}
             · <Prose text={line} />

@@ -16,6 +16,8 @@ const PHONE_GUTTER = 56;
 const MIN_TEXT = 460;
 /** The width of a client's lane, as a share of a member's. */
 const CLIENT_SHARE = 0.6;
+/** Room for the label to the right of a band. */
+const LABEL = 30;
 const NARROW = 92;
 const LANE = { min: 40, max: 104 } as const;
 
@@ -54,7 +56,7 @@ export function geometryOf(model: RunModel, { lanes }: Layout, width: number): G
     faults,
     operations: placedOperations(model).filter(({ operation }) => middle.has(operation.client)),
     isNarrow: laneWidth < NARROW,
-    textFrom: left + 8,
+    textFrom: left + (lanes.at(-1)?.kind === 'member' ? LABEL : 8),
     x: (endpoint) => middle.get(endpoint) ?? gutter + 3,
     faultX,
   };

@@ -32,7 +32,7 @@ export class CheckedMachine implements StateMachine {
   }
 
   get state(): object {
-    return this.#current.state;
+    return (this.#reference.failed ?? this.#current).state;
   }
 
   apply(command: unknown, { index, time }: ApplyContext): unknown {

@@ -50,6 +50,8 @@ const CHECKED_TIMER_RUNS = 1_000;
 
 export class Reference {
   readonly spec: Spec;
+  /** After a step that failed here, before any member took it: the machine as it left it. */
+  failed: DefinedMachine | null = null;
   /**
    * In an upgrade the order of keys and entries does not count, since `migrate` seldom keeps it.
    */
@@ -166,10 +168,12 @@ export class Reference {
       this.#assertRepeatable({ ...earlier, step: { ...earlier.step, index: step.index } });
 
     const snapshot = snapshotOf(member);
+    this.failed = this.#machine;
     const outcome = this.#take(step, snapshot);
     const trial = { step, snapshot, from: member.digest(), outcome, timer: this.#timer };
     const code = outcome.answer?.[1];
     if (step.kind === 'query' || code !== undefined) this.#assertUnchanged(member, code);
+    this.failed = null;
 
     this.#latest.set(name, trial);
     this.#trials.set(key, trial);
