@@ -114,25 +114,20 @@ describe('a planted bug', () => {
     // Where colours are forced on (CI), they are not part of the words.
     const text = stripVTControlCharacters(explanationText(explain(recording, false)));
     expect(text).toMatchInlineSnapshot(`
-      "S11: planted, seed 1
-      3 members. In event 3 n2 campaigns in term 1 (the election timeout elapsed). In event 7 n1 votes for
-      n2 in term 1. In event 9 the vote of n3 reaches n2: 2 votes in term 1, its own included; n2 becomes
-      leader of term 1; n2 begins to write 1@1, not durable yet when the rule is broken. In event 10 n1
-      acknowledges 1 to n2, but its durable log ends at 0@0: that breaks S11.
+      "FAIL n1 acknowledges 1 to n2, but its durable log ends at 0@0
+
+      Events that led to it:
+      event  t (s)  what happened
+      #3     0.001  n2 campaigns in term 1 (the election timeout elapsed)
+      #7     0.005  n1 votes for n2 in term 1
+      #9     0.007  the vote of n3 reaches n2: 2 votes in term 1, its own included; n2 becomes leader of
+                    term 1; n2 begins to write 1@1, not durable yet when the rule is broken
+      #10    0.008  here the rule is broken: n2 sends 1@1 to n1; n1 begins to write 1@1, not durable yet
+                    when the rule is broken
 
       S11 Acknowledged appends are durable:
       A follower that acknowledges entries up to an index has the leader's entries up to that index on its
       disk, and keeps them while that leader's term lasts.
-
-      Events that led to it:
-      event  t (s)  who  what came in                                  why it mattered
-      #3     0.001  n2   n2 Tick                                       n2 campaigns in term 1 (the election timeout elapsed)
-      #7     0.005  n1   n2->n1 RequestVote#0 term=1 last=0@0          n1 votes for n2 in term 1
-      #9     0.007  n2   n3->n2 RequestVoteReply#0 term=1 granted      the vote of n3 reaches n2: 2 votes in term 1, its own included;
-                                                                       n2 becomes leader of term 1; n2 begins to write 1@1, not durable
-                                                                       yet when the rule is broken
-      #10    0.008  n1   n2->n1 AppendEntries#0 term=1 prev=0@0 entr…  here the rule is broken: n2 sends 1@1 to n1; n1 begins to write
-                                                                       1@1, not durable yet when the rule is broken
 
       7@3 means entry 7 of the log, of term 3."
     `);
