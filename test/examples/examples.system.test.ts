@@ -139,11 +139,11 @@ describe('two-phase commit, which is not Raft', () => {
       10,
       expect.stringMatching(/^replayed: hash /m),
     ]);
-    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-13/shrunk', '--verbose');
-    expect([explained.code, explained.text.replaceAll('\n', ' ')]).toEqual([
+    const explained = await seedraft(folder, 'explain', 'runs/swarm-seed-13/shrunk');
+    expect([explained.code, explained.text.replaceAll(/\s+/g, ' ')]).toEqual([
       10,
       expect.stringMatching(
-        /write \{"2":"commit"\}, which was lost when it went down.* that breaks/,
+        /write \{"2":"commit"\}, which was lost when it went down.* here the rule is broken/,
       ),
     ]);
     // The failure is saved with its page, which shows both runs after shrinking.

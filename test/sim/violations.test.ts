@@ -132,7 +132,7 @@ describe('a sub-id', () => {
       story: [],
       folder: null,
       replay: '',
-    });
+    }, true);
     expect(text).toContain('EFFICIENCY VIOLATION');
     expect(text).toContain('S25.resend');
     expect(text).toContain(CHECKS.find(({ id }) => id === 'S25.resend').definition);

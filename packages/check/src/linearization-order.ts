@@ -10,7 +10,7 @@
  */
 import type { ClaimedOrder, Model, Operation } from './history.ts';
 import { partitionOf, validateOperations } from './linearizability.ts';
-import { brief, describe } from './verdict.ts';
+import { brief, describe, expectedOutput } from './verdict.ts';
 
 export type ClaimedOrderVerdict =
   | { readonly verdict: 'ok'; readonly operations: number }
@@ -155,7 +155,7 @@ function impossible<S>(
   model: Model<S>,
 ): ClaimedOrderVerdict {
   const state = model.key(before);
-  const expected = model.expects?.(before, second);
+  const expected = expectedOutput(model, before, second);
   const since = first === null ? 'the initial state' : `left by ${label(model, first)}`;
   const sentence = `${label(model, second)} at ${positionOf(second)} is impossible in state ${brief(state)} (${since})`;
   return { verdict: 'illegal', rule: 'output', first, second, state, expected, sentence };

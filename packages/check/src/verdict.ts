@@ -51,6 +51,20 @@ export function explain<S>(verdict: Verdict, model: Model<S>): string {
   });
 }
 
+/**
+ * Returns the output that the model expects, or undefined. A model that was built from another one
+ * may have inherited an `expects` that does not fit it, so `step` must agree.
+ */
+export function expectedOutput<S>(model: Model<S>, state: S, operation: Operation): unknown {
+  try {
+    const output = model.expects?.(state, operation);
+    if (output === undefined) return undefined;
+    return model.step(state, { ...operation, output }) === null ? undefined : output;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Shortens a large state, which would bury the message around it. */
 export function brief(state: string): string {
   return state.length <= 300 ? state : `${state.slice(0, 100)} … ${state.slice(-197)}`;

@@ -126,9 +126,9 @@ const OF_CLIENTS = [
   'watchers',
   'valueBytes',
   'retries',
-  'timeout',
-  'sessionTimeout',
 ] as const;
+/** A user's machine seldom depends on these, and its test is easier to read without them. */
+const OF_OWN_CLIENTS = [...OF_CLIENTS, 'timeout', 'sessionTimeout'] as const;
 const GONE = Symbol('names the member that goes');
 
 /** Renumbers the members in a parameter: those after the removed one move down by one. */
@@ -235,7 +235,7 @@ export function workloadEdits(plan: Plan): Edit[] {
     change('reads but linearizable ones', { reads: one }),
     change('keys but one', { keys: 1 }),
     change('keys but two', { keys: 2 }),
-    ...OF_CLIENTS.map((key) => change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] })),
+    ...(workload.kind === 'own' ? OF_OWN_CLIENTS : OF_CLIENTS).map((key) => change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] })),
     ...[10, 2].map((by) =>
       edit('operations', (now) => {
         const rate = Math.max(1, Math.floor(now.workload.rate / by));

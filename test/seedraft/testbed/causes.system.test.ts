@@ -10,6 +10,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { explain, explanationText } from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
+import { findScenarios, loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';
@@ -32,12 +33,8 @@ test.each([
   ],
   [
     'FOLLOWER-READ',
-    {
-      cluster: { voters: 3 },
-      workload: { for: '1500ms', clients: 6, rate: 200, keys: 1 },
-      network: { reorder: '30%', reorderWindow: '30ms' },
-    },
-    /served a linearizable read having applied only \d+ of read index (\d+) The read is get\(\{"key":"k0"\}\).* took effect at index \1/,
+    'swarm',
+    /served a \w+ read having applied only \d+ of read index (\d+) The read is get\(\{"key":"k\d+"\}\).* took effect at index \1/,
   ],
   [
     'HASTY-FAILURE',
@@ -52,7 +49,10 @@ test.each([
   const file = path.join(place, `${id}.mjs`);
   await buildWith(MUTANTS.filter((one) => one.id === id), 'sim/src/index.ts', file);
   const { record } = await import(pathToFileURL(file).href);
-  const plan = scenarioToPlan(defineScenario({ name: id, liveness: false, ...scenario }), '1');
+  const plan =
+    scenario === 'swarm'
+      ? scenarioToPlan(loadScenario(findScenarios(['swarm'])[0]), '4')
+      : scenarioToPlan(defineScenario({ name: id, liveness: false, ...scenario }), '1');
   const text = stripVTControlCharacters(explanationText(explain(record(plan).recording, false)));
   expect(firstLines(text)).toMatch(cause);
   expect(text).toMatch(/^History of "?k\d+"?:$/m);
@@ -154,7 +154,7 @@ const inCandidate = (what: string): string =>
 
 test.each([
   ['never returns', 'for (;;);', '3s'],
-  ['allocates without end', 'for (const kept = []; ; ) kept.push(new Array(1e6).fill(0.5));', '1h'],
+  ['allocates without end', 'for (const kept = []; ; ) kept.push(new Array(1e5).fill(0.5));', '1h'],
 ])('shrinking ends with a saved result if a candidate %s', async (name, what, time) => {
   const how = project(name, { before: inCandidate(what) });
   const { code, stdout } = await runSeedraft(how, 'shrink', 'restart.yaml', '--seed', '1', '--for', time, '--json');

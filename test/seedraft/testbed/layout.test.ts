@@ -4,7 +4,7 @@ import { fc, test as property } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
 import { sanitize } from '../../../packages/seedraft/src/support/escape.ts';
 import { commandLine } from '../../../packages/seedraft/src/support/shell.ts';
-import { widthOf, wrap } from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
+import { widthOf, withCode, wrap } from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
 import { table } from '../../../packages/seedraft/src/testbed/reporters/table.ts';
 
 const parts = fc.array(fc.constantFrom('word', ' ', ',', '/', 'x'.repeat(70), '漢字', 'a::b', '\n'));
@@ -16,6 +16,11 @@ property.prop([parts, fc.integer({ min: 30, max: 120 })])('any text fits', (some
   expect(widest(wrapped)).toBeLessThanOrEqual(width);
   expect(wrapped.replaceAll(/\s/g, '')).toBe(text.replaceAll(/\s/g, ''));
   expect(wrapped).not.toMatch(/^\s*::/m);
+});
+
+test('code loses its backticks, unless a runner would then obey it', () => {
+  expect(withCode('`take()` failed')).not.toContain('`');
+  expect(withCode('`::error::x` failed')).toBe('`::error::x` failed');
 });
 
 test('words are not broken', () => {

@@ -5,6 +5,7 @@
  */
 import { canonical } from '../canonical.ts';
 import type { Model, Operation } from '../history.ts';
+import { expectedOutput } from '../verdict.ts';
 
 /** The result of `next` for a transition that the model forbids. */
 export const IMPOSSIBLE = -1;
@@ -52,7 +53,7 @@ export class Automaton<S = unknown> {
 
   /** The output that the model gives for the operation in a state, or undefined. */
   expected(state: number, operation: Operation): unknown {
-    return this.model.expects?.(this.states[state]!, operation);
+    return expectedOutput(this.model, this.states[state]!, operation);
   }
 
   /** The class of an operation as the model sees it. */

@@ -90,9 +90,16 @@ function wrapCommand(command: string, width: number, indent: string): string[] {
   return lines.map((line, at) => (at === lines.length - 1 ? line : `${line} \\`));
 }
 
-/** Removes the backticks around code, and colours it. */
-export const withCode = (text: string): string =>
-  text.replaceAll(/`([^`]+)`/g, (_, code: string) => pc.cyan(code));
+/**
+ * Removes the backticks around code, and colours it. They stay if the text would otherwise become a
+ * command for a CI runner (escape.ts).
+ */
+export function withCode(text: string): string {
+  if (/(^|\s)::|##\[/.test(text.replaceAll(CODE, '$1'))) return text;
+  return text.replaceAll(CODE, (_, code: string) => pc.cyan(code));
+}
+
+const CODE = /`([^`]+)`/g;
 
 export const plural = (count: number, word: string): string =>
   `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
