@@ -125,14 +125,17 @@ describe('a sub-id', () => {
       check: 'S25.resend',
       checkKind: 'efficiency',
     });
-    const text = failureText({
-      ...result,
-      scenario: 's',
-      seed: '1',
-      story: [],
-      folder: null,
-      replay: '',
-    }, true);
+    const text = failureText(
+      {
+        ...result,
+        scenario: 's',
+        seed: '1',
+        story: [],
+        folder: null,
+        replay: '',
+      },
+      true,
+    );
     expect(text).toContain('EFFICIENCY VIOLATION');
     expect(text).toContain('S25.resend');
     expect(text).toContain(CHECKS.find(({ id }) => id === 'S25.resend').definition);

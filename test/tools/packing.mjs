@@ -228,9 +228,12 @@ async function testTools(packed, others) {
 
 async function testUsage() {
   await step('fuzz, a shipped scenario', () => {
-    expectText(run(project, 'seedraft', 'fuzz', '--seeds', '2'), /4 passed, 0 failed/);
+    expectText(
+      run(project, 'seedraft', 'fuzz', '--seeds', '2'),
+      /PASS no rule was violated; 4 runs/,
+    );
     const shipped = run(project, 'seedraft', 'run', 'paper/figure-8', '--seed', '1');
-    expectText(shipped, /^pass/);
+    expectText(shipped, /^PASS /);
     expectText(run(project, 'seedraft', '--help'), /fuzz/);
   });
   await step("the example's bug: planted, found, shrunk, explained and drawn", () => {
@@ -246,7 +249,7 @@ async function testUsage() {
       '1',
       '--shrink',
     );
-    expectText(found, /SAFETY VIOLATION: leader crashes, seed 1/);
+    expectText(found, /^FAIL .* broke the invariant "one seat a guest"/m);
     expectText(found, /Explain it: /);
 
     const folder = 'runs/leader-crashes-seed-1';
@@ -281,7 +284,7 @@ async function testUsage() {
       const folder = emptyProject(program.split('@')[0]);
       writeFileSync(path.join(folder, 'pnpm-workspace.yaml'), BUILDS_NOT_NEEDED);
       run(folder, 'npx', '--yes', program, 'add', ...flags, mainTarball);
-      expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^pass/);
+      expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
     });
   }
   await step('the assertions hold in Jest', () => {
@@ -301,7 +304,7 @@ async function testUsage() {
       await step(`${program} ${add.join(' ')} builds it from its repository`, () => {
         const folder = emptyProject(`${program}-from-git`);
         run(folder, program, ...add, `git+file://${root}`);
-        expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^pass/);
+        expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
       });
     }
   }

@@ -61,6 +61,8 @@ describe.skipIf(executablePath === null)('the page of a mistake', () => {
   test('a definition has its state decoded', async () => {
     const { page } = await open(doubleBooking, 1440);
     expect(await page.textContent('.comparison h2 code')).toMatch(/^book\(\{"seat":\d+,/);
-    expect(await page.textContent('.comparison .changed')).toMatch(/^state\.seats\.get\(\d+\)nothing"/);
+    expect(await page.textContent('.comparison .changed')).toMatch(
+      /^state\.seats\.get\(\d+\)nothing"/,
+    );
   });
 });

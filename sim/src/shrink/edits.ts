@@ -235,7 +235,9 @@ export function workloadEdits(plan: Plan): Edit[] {
     change('reads but linearizable ones', { reads: one }),
     change('keys but one', { keys: 1 }),
     change('keys but two', { keys: 2 }),
-    ...(workload.kind === 'own' ? OF_OWN_CLIENTS : OF_CLIENTS).map((key) => change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] })),
+    ...(workload.kind === 'own' ? OF_OWN_CLIENTS : OF_CLIENTS).map((key) =>
+      change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] }),
+    ),
     ...[10, 2].map((by) =>
       edit('operations', (now) => {
         const rate = Math.max(1, Math.floor(now.workload.rate / by));

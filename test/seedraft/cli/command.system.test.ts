@@ -84,7 +84,15 @@ describe('fuzz', () => {
   });
 
   test('a failure: its rule, its folder, and a line that replays it when pasted', async () => {
-    const failed = await seedraft('fuzz', 'wrong.yaml', '--seeds', '1', '--workers', '1', '--verbose');
+    const failed = await seedraft(
+      'fuzz',
+      'wrong.yaml',
+      '--seeds',
+      '1',
+      '--workers',
+      '1',
+      '--verbose',
+    );
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('NOT AS EXPECTED: wrong, seed 1');
     expect(failed.stdout).toContain('EXPECT What the scenario expects: ');

@@ -2,14 +2,25 @@
  * Proves: the first five lines name a mistake, once; a pass is two lines; output fits the terminal;
  * shrinking ends on time with a result, whatever a candidate does; and its test compiles.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import { explain, explanationText } from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
+import {
+  explain,
+  explanationText,
+} from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
 import { findScenarios, loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
@@ -19,7 +30,8 @@ import { runProgram, runSeedraft } from '../../tools/command.ts';
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-causes-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-const firstLines = (text: string): string => text.split('\n').slice(0, 5).join(' ').replaceAll(/ +/g, ' ');
+const firstLines = (text: string): string =>
+  text.split('\n').slice(0, 5).join(' ').replaceAll(/ +/g, ' ');
 
 test.each([
   [
@@ -47,7 +59,11 @@ test.each([
   ],
 ])('explain names the planted bug %s in five lines', async (id, scenario, cause) => {
   const file = path.join(place, `${id}.mjs`);
-  await buildWith(MUTANTS.filter((one) => one.id === id), 'sim/src/index.ts', file);
+  await buildWith(
+    MUTANTS.filter((one) => one.id === id),
+    'sim/src/index.ts',
+    file,
+  );
   const { record } = await import(pathToFileURL(file).href);
   const plan =
     scenario === 'swarm'
@@ -94,7 +110,10 @@ liveness: false
 function project(name: string, { saved = '0', before = '' } = {}) {
   const cwd = path.join(place, name);
   mkdirSync(cwd);
-  writeFileSync(path.join(cwd, 'seedraft.config.ts'), CONFIG.replace('SAVED', saved).replace('BEFORE', before));
+  writeFileSync(
+    path.join(cwd, 'seedraft.config.ts'),
+    CONFIG.replace('SAVED', saved).replace('BEFORE', before),
+  );
   writeFileSync(path.join(cwd, 'restart.yaml'), RESTART);
   return { cwd, env: { COLUMNS: undefined } };
 }
@@ -108,7 +127,9 @@ test('a pass is two lines', async () => {
   const fuzzed = await runSeedraft(how, ...FUZZ);
   expect(fuzzed.stderr).toMatch(/^testing /);
   expect(fuzzed.stdout).toBe('PASS no rule was violated; 3 runs, --seeds 1..3\n');
-  expect((await runSeedraft(how, ...RUN)).stdout).toMatch(/^PASS restart, seed 1, .*\n.*operations\n$/);
+  expect((await runSeedraft(how, ...RUN)).stdout).toMatch(
+    /^PASS restart, seed 1, .*\n.*operations\n$/,
+  );
 });
 
 describe('a mistake', () => {
@@ -117,24 +138,42 @@ describe('a mistake', () => {
   test('is told first, and once for all the runs that it breaks', async () => {
     const { code, stdout } = await runSeedraft(how, ...FUZZ);
     expect(code).toBe(10);
-    expect(stdout).toMatch(/^FAIL apply\(1\) returned \d+ on n\d, but \d+ on n\d after it restored a snapshot\n/);
-    expect(firstLines(stdout)).toMatch(/this\.total is \d+ on .* Likely cause: snapshot\(\) and restore\(\) .* seed 1, and 2 more runs Replay it:/);
+    expect(stdout).toMatch(
+      /^FAIL apply\(1\) returned \d+ on n\d, but \d+ on n\d after it restored a snapshot\n/,
+    );
+    expect(firstLines(stdout)).toMatch(
+      /this\.total is \d+ on .* Likely cause: snapshot\(\) and restore\(\) .* seed 1, and 2 more runs Replay it:/,
+    );
     expect(stdout.match(/Likely cause/g)).toHaveLength(1);
     expect(stdout).not.toMatch(/campaign hash|Events before it/);
   });
 
-  test.each([[RUN], [['explain', 'restart.yaml', '--seed', '1', '--verbose']], [['fuzz', '--help']], [['help', 'faults']]])(
-    'fits a terminal of 60 columns: %s',
-    async (words) => {
-      const { stdout } = await runSeedraft({ ...how, env: { COLUMNS: '60' } }, ...words);
-      expect(stdout.split('\n').length).toBeGreaterThan(8);
-      // The path of this program is one word, of any length.
-      expect(stdout.split('\n').filter((line) => line.length > 60 && !line.includes(ROOT))).toEqual([]);
-    },
-  );
+  test.each([
+    [RUN],
+    [['explain', 'restart.yaml', '--seed', '1', '--verbose']],
+    [['fuzz', '--help']],
+    [['help', 'faults']],
+  ])('fits a terminal of 60 columns: %s', async (words) => {
+    const { stdout } = await runSeedraft({ ...how, env: { COLUMNS: '60' } }, ...words);
+    expect(stdout.split('\n').length).toBeGreaterThan(8);
+    // The path of this program is one word, of any length.
+    expect(stdout.split('\n').filter((line) => line.length > 60 && !line.includes(ROOT))).toEqual(
+      [],
+    );
+  });
 
   test('becomes a test that compiles, without settings of the key-value store', async () => {
-    await runSeedraft(how, 'shrink', 'restart.yaml', '--seed', '1', '--runs', '1', '--out', 'typed');
+    await runSeedraft(
+      how,
+      'shrink',
+      'restart.yaml',
+      '--seed',
+      '1',
+      '--runs',
+      '1',
+      '--out',
+      'typed',
+    );
     const file = 'typed/restart-seed-1/shrunk/restart-S18.test.ts';
     const text = readFileSync(path.join(how.cwd, file), 'utf8');
     expect(text).toContain('electionTimeout');
@@ -142,13 +181,20 @@ describe('a mistake', () => {
 
     symlinkSync(path.join(ROOT, 'node_modules'), path.join(how.cwd, 'node_modules'));
     writeFileSync(path.join(how.cwd, 'package.json'), '{ "type": "module" }');
-    const flags = '--noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext'.split(' ');
-    const checked = await runProgram(process.execPath, ['node_modules/typescript/bin/tsc', ...flags, file], how);
+    const flags =
+      '--noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext'.split(' ');
+    const checked = await runProgram(
+      process.execPath,
+      ['node_modules/typescript/bin/tsc', ...flags, file],
+      how,
+    );
     expect([checked.stdout, checked.code]).toEqual(['', 0]);
   });
 });
 
-/** Misbehaves in the thread that shrinks, from its 150th command on: in one of its first candidates. */
+/**
+ * Misbehaves in the thread that shrinks, from its 150th command on: in one of its first candidates.
+ */
 const inCandidate = (what: string): string =>
   `const all = globalThis as any; if (!process.getBuiltinModule('node:worker_threads').isMainThread && (all.commands = (all.commands ?? 0) + 1) > 150) ${what}`;
 
@@ -157,15 +203,41 @@ test.each([
   ['allocates without end', 'for (const kept = []; ; ) kept.push(new Array(1e5).fill(0.5));', '1h'],
 ])('shrinking ends with a saved result if a candidate %s', async (name, what, time) => {
   const how = project(name, { before: inCandidate(what) });
-  const { code, stdout } = await runSeedraft(how, 'shrink', 'restart.yaml', '--seed', '1', '--for', time, '--json');
+  const { code, stdout } = await runSeedraft(
+    how,
+    'shrink',
+    'restart.yaml',
+    '--seed',
+    '1',
+    '--for',
+    time,
+    '--json',
+  );
   expect(code).toBe(10);
-  expect(JSON.parse(stdout)).toMatchObject({ rule: 'S18', finished: false, folder: `${FOLDER}/shrunk` });
+  expect(JSON.parse(stdout)).toMatchObject({
+    rule: 'S18',
+    finished: false,
+    folder: `${FOLDER}/shrunk`,
+  });
   expect(existsSync(path.join(how.cwd, FOLDER, 'shrunk/run.json'))).toBe(true);
 });
 
 test('shrinking ends with a saved result at Ctrl-C in a candidate that never returns', async () => {
-  const how = project('interrupted', { before: inCandidate("for (process.kill(process.pid, 'SIGINT'); ; );") });
-  const { code, stdout } = await runSeedraft(how, 'shrink', 'restart.yaml', '--seed', '1', '--for', '1h');
-  expect([code, stdout]).toEqual([130, expect.stringContaining('interrupted: a smaller run may exist')]);
+  const how = project('interrupted', {
+    before: inCandidate("for (process.kill(process.pid, 'SIGINT'); ; );"),
+  });
+  const { code, stdout } = await runSeedraft(
+    how,
+    'shrink',
+    'restart.yaml',
+    '--seed',
+    '1',
+    '--for',
+    '1h',
+  );
+  expect([code, stdout]).toEqual([
+    130,
+    expect.stringContaining('interrupted: a smaller run may exist'),
+  ]);
   expect((await runSeedraft(how, 'replay', `${FOLDER}/shrunk`)).stdout).toContain('replayed: hash');
 });

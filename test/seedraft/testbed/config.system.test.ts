@@ -65,7 +65,16 @@ describe('a machine with a planted bug', () => {
     folder = project('forgetful', 'counter', {
       '[[...this.#counts]].values()': '[[...this.#counts].slice(1)].values()',
     });
-    failed = await seedraft(folder, 'fuzz', 'leader crashes', '--seeds', '1', '--workers', '1', '--verbose');
+    failed = await seedraft(
+      folder,
+      'fuzz',
+      'leader crashes',
+      '--seeds',
+      '1',
+      '--workers',
+      '1',
+      '--verbose',
+    );
     line = /^Replay it: +(.+)$/m.exec(failed.stdout)?.[1] ?? '';
   });
 
@@ -120,7 +129,15 @@ describe('a machine that never returns', () => {
     expect(failed.stdout).toContain(`(not reached: --seeds ${seed}..12)`);
     const hash = /campaign hash [0-9a-f]{16}/.exec(failed.stdout)?.[0];
     expect((await fuzz('--seeds', String(seed - 1))).stdout).toContain(hash);
-    const merged = await seedraft(folder, 'corpus', 'merge', 'all.ndjson', '--seeds', '12', '--verbose');
+    const merged = await seedraft(
+      folder,
+      'corpus',
+      'merge',
+      'all.ndjson',
+      '--seeds',
+      '12',
+      '--verbose',
+    );
     expect([merged.code, merged.stdout]).toEqual([13, expect.stringContaining(hash!)]);
   });
 

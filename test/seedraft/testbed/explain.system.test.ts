@@ -154,7 +154,9 @@ describe('a planted bug', () => {
       'here the rule is broken',
     ]);
     const text = stripVTControlCharacters(explanationText(explain(recording, false)));
-    expect(text.split('\n').slice(0, 4).join(' ')).toContain('a bit flips on the disk of n3 (event #9)');
+    expect(text.split('\n').slice(0, 4).join(' ')).toContain(
+      'a bit flips on the disk of n3 (event #9)',
+    );
   });
 
   test('an entry of an old term: both elections, and the way of the entry', async () => {

@@ -359,7 +359,15 @@ describe('text of a run', () => {
   });
 
   test('names its last event as traces, explain and pages do, and what can be done next', async () => {
-    const run = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace', '--verbose');
+    const run = await runSeedraft(
+      { cwd: crying },
+      'run',
+      'story.yaml',
+      '--seed',
+      '1',
+      '--trace',
+      '--verbose',
+    );
     const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
     expect(run.stdout).toMatch(new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'));
     expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);

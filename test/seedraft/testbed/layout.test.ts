@@ -4,10 +4,16 @@ import { fc, test as property } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
 import { sanitize } from '../../../packages/seedraft/src/support/escape.ts';
 import { commandLine } from '../../../packages/seedraft/src/support/shell.ts';
-import { widthOf, withCode, wrap } from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
+import {
+  widthOf,
+  withCode,
+  wrap,
+} from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
 import { table } from '../../../packages/seedraft/src/testbed/reporters/table.ts';
 
-const parts = fc.array(fc.constantFrom('word', ' ', ',', '/', 'x'.repeat(70), '漢字', 'a::b', '\n'));
+const parts = fc.array(
+  fc.constantFrom('word', ' ', ',', '/', 'x'.repeat(70), '漢字', 'a::b', '\n'),
+);
 const widest = (text: string): number => Math.max(...text.split('\n').map(widthOf));
 
 property.prop([parts, fc.integer({ min: 30, max: 120 })])('any text fits', (some, width) => {
@@ -24,13 +30,23 @@ test('code loses its backticks, unless a runner would then obey it', () => {
 });
 
 test('words are not broken', () => {
-  expect(wrap('  the quick brown fox jumps over the dog', 30)).toBe('  the quick brown fox jumps\n    over the dog');
+  expect(wrap('  the quick brown fox jumps over the dog', 30)).toBe(
+    '  the quick brown fox jumps\n    over the dog',
+  );
 });
 
 test('a wrapped command has the same words for a shell', () => {
-  const command = commandLine('run', "my own 'scenario'.yaml", '--seed', '17', '--config', 'a b.ts');
+  const command = commandLine(
+    'run',
+    "my own 'scenario'.yaml",
+    '--seed',
+    '17',
+    '--config',
+    'a b.ts',
+  );
   const [label, ...lines] = wrap(`Replay it:  ${command}`, 40).split('\n');
-  const wordsOf = (line: string): string => execFileSync('sh', ['-c', `printf '[%s]' ${line}`]).toString();
+  const wordsOf = (line: string): string =>
+    execFileSync('sh', ['-c', `printf '[%s]' ${line}`]).toString();
   expect([label, lines.length > 1]).toEqual(['Replay it:', true]);
   expect(wordsOf(lines.join('\n'))).toBe(wordsOf(command));
 });

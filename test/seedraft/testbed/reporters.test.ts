@@ -141,7 +141,9 @@ describe('text of a run', () => {
   });
 
   test('a campaign prints none of it', () => {
-    const shown = stripVTControlCharacters(campaignText(mixed, true) + campaignText(mixed, false)).split('\n');
+    const shown = stripVTControlCharacters(
+      campaignText(mixed, true) + campaignText(mixed, false),
+    ).split('\n');
     expect(shown.filter(isOrder)).toEqual([]);
     expect(shown).toContain(
       'At t=3.000 s, event #101: n1 said </failure> ]]> & "so"\\u0000\\u001b[31m',

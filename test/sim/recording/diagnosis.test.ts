@@ -1,33 +1,60 @@
 /** Proves: a failure is told in the user's terms, for classes, definitions and protocols. */
 import { checkLinearizability } from 'seedraft/check';
-import { defineProtocol, expectedOf, relevantPast, run, validateProtocol, violation } from 'seedraft/sim';
+import {
+  defineProtocol,
+  expectedOf,
+  relevantPast,
+  run,
+  validateProtocol,
+  violation,
+} from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
 import { checkVacuity } from '../../../packages/seedraft/src/testbed/campaign/vacuity.ts';
 import { copyOf, differencesOf, pathText } from '../../../sim/src/recording/format/differences.ts';
 import { unitResult } from '../../seedraft/testbed/unit-results.ts';
-import { doubleBooking, gossipWith, overwriting, planOf, queueModel, queueWith, recordingOf, stack, TWO_CRASHES } from './mistakes.ts';
+import {
+  doubleBooking,
+  gossipWith,
+  overwriting,
+  planOf,
+  queueModel,
+  queueWith,
+  recordingOf,
+  stack,
+  TWO_CRASHES,
+} from './mistakes.ts';
 
-const changed = ({ rows }) => rows.filter(({ isChanged }) => isChanged).map(({ path, values }) => [path, ...values]);
+const changed = ({ rows }) =>
+  rows.filter(({ isChanged }) => isChanged).map(({ path, values }) => [path, ...values]);
 
 describe('a wrong answer', () => {
   test('of a class has the call, both results, and the step that computed it', () => {
     const { header, events } = recordingOf(stack);
     const { headline, event, states, history } = header.diagnosis;
-    const [, actual, expected] = /^`take\(\)` returned (\d+); the model expects (\d+)$/.exec(headline);
+    const [, actual, expected] = /^`take\(\)` returned (\d+); the model expects (\d+)$/.exec(
+      headline,
+    );
     expect(Number(expected)).toBeLessThan(Number(actual));
     expect(header.sentence).toContain(`but the model expects ${expected}`);
 
     expect(event).toBeLessThan(header.violation / 2);
     expect(events[event].did.map(({ type }) => type)).toContain('apply');
-    expect(changed(states[0])).toEqual([[expect.stringMatching(/^jobs\[\d\]$/), actual, 'nothing']]);
-    expect(history.filter(({ isFailing }) => isFailing)).toMatchObject([{ text: `take() → ${actual}` }]);
+    expect(changed(states[0])).toEqual([
+      [expect.stringMatching(/^jobs\[\d\]$/), actual, 'nothing'],
+    ]);
+    expect(history.filter(({ isFailing }) => isFailing)).toMatchObject([
+      { text: `take() → ${actual}` },
+    ]);
     expect(history.map(({ text }) => text)).toContain(`push({"job":${expected}}) → 1`);
   });
 
   test('of a definition is decoded', () => {
     const { headline, states } = recordingOf(overwriting).header.diagnosis;
-    const [, seat] = /^`book\(\{"seat":(\d+),"guest":".*"\}\)` returned true; the model expects false$/.exec(headline);
+    const [, seat] =
+      /^`book\(\{"seat":(\d+),"guest":".*"\}\)` returned true; the model expects false$/.exec(
+        headline,
+      );
     expect(changed(states[0])[0][0]).toBe(`state.seats.get(${seat})`);
   });
 
@@ -43,7 +70,10 @@ describe('a wrong answer', () => {
       workload: () => ({ next: ({ id }) => ({ f: 'push', input: { job: id } }) }),
       model: queueModel,
     });
-    const { diagnosis } = recordingOf({ protocol }, { workload: { for: '1s', clients: 1, rate: 5 } }).header;
+    const { diagnosis } = recordingOf(
+      { protocol },
+      { workload: { for: '1s', clients: 1, rate: 5 } },
+    ).header;
     expect(diagnosis.headline).toBe('`push({"job":2})` returned 1; the model expects 2');
   });
 });
@@ -51,7 +81,9 @@ describe('a wrong answer', () => {
 test('a broken invariant has the state before and after its command', () => {
   const recording = recordingOf(doubleBooking);
   const { headline, states } = recording.header.diagnosis;
-  const [, seat, guest] = /^book\(\{"seat":(\d+),"guest":(".*")\}\) broke the invariant/.exec(headline);
+  const [, seat, guest] = /^book\(\{"seat":(\d+),"guest":(".*")\}\) broke the invariant/.exec(
+    headline,
+  );
   expect(changed(states[0])).toEqual([[`state.seats.get(${seat})`, 'nothing', guest]]);
   const whys = relevantPast(recording).steps.map(({ why }) => why);
   expect(whys.join().split(`→ ${guest}`)).toHaveLength(3);
@@ -60,7 +92,9 @@ test('a broken invariant has the state before and after its command', () => {
 
 test('an exception of a class has its command and its line', () => {
   const { headline } = recordingOf(queueWith((jobs) => jobs.first.id)).header.diagnosis;
-  expect(headline).toMatch(/^apply\(\{"op":"take"\}\) threw TypeError: .* \(at diagnosis\.test\.ts:\d+:\d+\)$/);
+  expect(headline).toMatch(
+    /^apply\(\{"op":"take"\}\) threw TypeError: .* \(at diagnosis\.test\.ts:\d+:\d+\)$/,
+  );
 });
 
 test.each([
@@ -72,7 +106,9 @@ test.each([
   [Array(500).fill(0), Array(500).fill(0).with(250, 1), ['[250]']],
   [[['a b', 1]], [['a b', 2]], ['["a b"]']],
 ])('two states differ at a path: %#', (one, other, paths) => {
-  expect(differencesOf(copyOf(one), copyOf(other)).map(({ path }) => pathText('', path))).toEqual(paths);
+  expect(differencesOf(copyOf(one), copyOf(other)).map(({ path }) => pathText('', path))).toEqual(
+    paths,
+  );
 });
 
 describe('a protocol without clients and without a disk', () => {
@@ -82,32 +118,55 @@ describe('a protocol without clients and without a disk', () => {
     const { plan, own } = planOf({ protocol }, TWO_CRASHES);
     expect(plan.workload.clients).toBe(0);
     expect(run(plan, { own })).toMatchObject({ verdict: 'pass', rules: { 'all alive': 1 } });
-    expect(validateProtocol({ ...protocol, recovers: 100 })).toMatch(/^recovers of gossip .* add workload/);
+    expect(validateProtocol({ ...protocol, recovers: 100 })).toMatch(
+      /^recovers of gossip .* add workload/,
+    );
   });
 
   test('is not asked for faults of clients or of writes; one that writes gets the remedy', () => {
     const expected = expectedOf({ ...protocol, without: ['pause'] });
     const never = ['crash:dropped', 'crash:persist-pending'];
     const vacuityWith = (sometimes) => {
-      const faults = Object.fromEntries(expected.faults.map((name) => [name, +!never.includes(name)]));
+      const faults = Object.fromEntries(
+        expected.faults.map((name) => [name, +!never.includes(name)]),
+      );
       const tally = new CampaignTally();
-      tally.take(unitResult(0, { faults, sometimes, rules: { 'all alive': 1 }, messages: { Ping: 1, Ack: 1 } }));
+      tally.take(
+        unitResult(0, {
+          faults,
+          sometimes,
+          rules: { 'all alive': 1 },
+          messages: { Ping: 1, Ack: 1 },
+        }),
+      );
       return checkVacuity(1, 1, tally, expected);
     };
     expect(expected.faults).not.toContain('clients-cut');
     expect(vacuityWith({})).toEqual({ runs: 1, isEnforced: false, gaps: [] });
 
-    const member = () => ({ state: () => ({}), step: ({ type }) => (type === 'Start' ? { persist: { records: { a: 1 } } } : undefined) });
+    const member = () => ({
+      state: () => ({}),
+      step: ({ type }) => (type === 'Start' ? { persist: { records: { a: 1 } } } : undefined),
+    });
     const { plan, own } = planOf({ protocol: { ...protocol, member } });
-    expect(vacuityWith(run(plan, { own }).sometimes).remedy).toBe("without: ['pause', 'crash:dropped', 'crash:persist-pending']");
+    expect(vacuityWith(run(plan, { own }).sometimes).remedy).toBe(
+      "without: ['pause', 'crash:dropped', 'crash:persist-pending']",
+    );
   });
 
   test('is explained by the changes of its state', () => {
-    const { diagnosis } = recordingOf({ protocol: gossipWith((rumour, own) => rumour === own) }, TWO_CRASHES).header;
+    const { diagnosis } = recordingOf(
+      { protocol: gossipWith((rumour, own) => rumour === own) },
+      TWO_CRASHES,
+    ).header;
     const told = diagnosis.details.join('\n');
-    expect(told).toMatch(/^`n2` is \{"status":"dead","inc":1\} on n\d and \{"status":"alive","inc":0\} on n2/);
+    expect(told).toMatch(
+      /^`n2` is \{"status":"dead","inc":1\} on n\d and \{"status":"alive","inc":0\} on n2/,
+    );
     expect(told).toContain('n2 starts again: `n2.inc` 1 → 0');
-    expect(told).toMatch(/n2 receives \w+ from n\d with `view.n2` \{"status":"dead","inc":1\}, and keeps its own/);
+    expect(told).toMatch(
+      /n2 receives \w+ from n\d with `view.n2` \{"status":"dead","inc":1\}, and keeps its own/,
+    );
   });
 });
 
@@ -119,13 +178,31 @@ test('messages are repetitions only if their whole payloads are equal', () => {
       messages: ['News'],
       member({ name }) {
         let sent = 0;
-        const news = () => ({ type: 'News', a: 'x'.repeat(300), version: [versionAt(sent++)], z: 'x'.repeat(300) });
+        const news = () => ({
+          type: 'News',
+          a: 'x'.repeat(300),
+          version: [versionAt(sent++)],
+          z: 'x'.repeat(300),
+        });
         return {
           state: () => null,
-          step: ({ at }) => (name === 'n1' ? { deadline: at + 100, send: [{ to: 'n2', message: news() }] } : undefined),
+          step: ({ at }) =>
+            name === 'n1'
+              ? { deadline: at + 100, send: [{ to: 'n2', message: news() }] }
+              : undefined,
         };
       },
-      rules: [{ name: 'never', definition: 'Never.', watch: () => ({ end() { throw violation('never', 'it ended'); } }) }],
+      rules: [
+        {
+          name: 'never',
+          definition: 'Never.',
+          watch: () => ({
+            end() {
+              throw violation('never', 'it ended');
+            },
+          }),
+        },
+      ],
     });
     const { steps } = relevantPast(recordingOf({ protocol }, { workload: { for: '950ms' } }));
     return steps.filter(({ why }) => why.startsWith('n2 receives News')).length;
@@ -136,8 +213,17 @@ test('messages are repetitions only if their whole payloads are equal', () => {
 
 /** This once took minutes and gigabytes, so that shrinking never came back from a candidate. */
 test('minimizing a counterexample creates a bounded number of states', () => {
-  const operationOf = (at, f, input, output) => ({ process: at, f, input, output, invoked: 2 * at, returned: 2 * at + 1 });
-  const pushes = Array.from({ length: 40 }, (_, at) => operationOf(at, 'push', { job: at }, at + 1));
+  const operationOf = (at, f, input, output) => ({
+    process: at,
+    f,
+    input,
+    output,
+    invoked: 2 * at,
+    returned: 2 * at + 1,
+  });
+  const pushes = Array.from({ length: 40 }, (_, at) =>
+    operationOf(at, 'push', { job: at }, at + 1),
+  );
   let calls = 0;
   const step = (state, operation) => {
     calls += 1;
@@ -145,5 +231,8 @@ test('minimizing a counterexample creates a bounded number of states', () => {
     return queueModel.step(state, operation);
   };
   const history = [...pushes, operationOf(40, 'take', null, 99)];
-  expect(checkLinearizability(history, { ...queueModel, step })).toMatchObject({ verdict: 'illegal', expected: [0] });
+  expect(checkLinearizability(history, { ...queueModel, step })).toMatchObject({
+    verdict: 'illegal',
+    expected: [0],
+  });
 });

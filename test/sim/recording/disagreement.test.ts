@@ -147,7 +147,9 @@ test('a snapshot that restores another state: the difference of the two', () => 
   }
   const { rule, cause } = headerOf(() => new Skewed(), { snapshot: true });
   expect(rule).toBe('S19');
-  expect(cause).toMatch(/, `k0` is \d+ (on n\d|before the restart) and -1 (on n\d|after the restart)\. /);
+  expect(cause).toMatch(
+    /, `k0` is \d+ (on n\d|before the restart) and -1 (on n\d|after the restart)\. /,
+  );
   expect(cause).toContain(LOSSY);
 });
 

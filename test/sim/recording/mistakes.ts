@@ -13,7 +13,10 @@ const CALM = {
 
 export function planOf(config, scenario = CALM) {
   const own = systemOf(config);
-  return { own, plan: scenarioToPlan(defineScenario({ name: 'mistake', ...scenario }), '1', planOptionsOf(own)) };
+  return {
+    own,
+    plan: scenarioToPlan(defineScenario({ name: 'mistake', ...scenario }), '1', planOptionsOf(own)),
+  };
 }
 
 export function recordingOf(config, scenario = CALM) {
@@ -46,7 +49,9 @@ export const queueWith = (take) =>
     },
     workload: () => ({
       next: ({ id }) =>
-        id % 4 === 0 ? { f: 'take', command: { op: 'take' } } : { f: 'push', command: { op: 'push', job: id } },
+        id % 4 === 0
+          ? { f: 'take', command: { op: 'take' } }
+          : { f: 'push', command: { op: 'push', job: id } },
     }),
     model: queueModel,
   });
@@ -68,7 +73,9 @@ export const doubleBooking = defineConfig({
 export const overwriting = defineConfig({
   machine: defineMachine({
     state,
-    commands: { book: { input, run: ({ seats }, { seat, guest }) => Boolean(seats.set(seat, guest)) } },
+    commands: {
+      book: { input, run: ({ seats }, { seat, guest }) => Boolean(seats.set(seat, guest)) },
+    },
   }),
   model: { state, commands: { book } },
 });
@@ -88,8 +95,11 @@ export const gossipWith = (refutes) =>
       const merge = (member, theirs) => {
         const { inc } = view[member];
         const isDead = theirs.status === 'dead';
-        if (member !== name) return theirs.inc > inc || (theirs.inc === inc && isDead) ? theirs : view[member];
-        return isDead && refutes(theirs.inc, inc) ? { status: 'alive', inc: theirs.inc + 1 } : view[member];
+        if (member !== name)
+          return theirs.inc > inc || (theirs.inc === inc && isDead) ? theirs : view[member];
+        return isDead && refutes(theirs.inc, inc)
+          ? { status: 'alive', inc: theirs.inc + 1 }
+          : view[member];
       };
       return {
         state: () => view,
@@ -97,13 +107,17 @@ export const gossipWith = (refutes) =>
           if (input.type === 'Receive') {
             const { from, message } = input;
             view = Object.fromEntries(members.map((one) => [one, merge(one, message.view[one])]));
-            if (message.type === 'Ping') return { send: [{ to: from, message: { type: 'Ack', view } }] };
+            if (message.type === 'Ping')
+              return { send: [{ to: from, message: { type: 'Ack', view } }] };
             if (from === waiting) waiting = null;
             return undefined;
           }
           if (waiting) view = { ...view, [waiting]: { ...view[waiting], status: 'dead' } };
           waiting = draw.pick(members.filter((one) => one !== name));
-          return { deadline: input.at + 300, send: [{ to: waiting, message: { type: 'Ping', view } }] };
+          return {
+            deadline: input.at + 300,
+            send: [{ to: waiting, message: { type: 'Ping', view } }],
+          };
         },
       };
     },

@@ -95,7 +95,9 @@ function ofCluster(evidence: Evidence): Findings {
   const { recording, system, terms } = evidence;
   const { about, violation } = recording.header;
   const served = recording.events[violation!]?.did.findLast(({ type }) => type === 'read');
-  const read = recording.operations.find(({ id }) => served?.type === 'read' && id === served.operation);
+  const read = recording.operations.find(
+    ({ id }) => served?.type === 'read' && id === served.operation,
+  );
   const others = relevantOperations(recording).filter((one) => one !== read);
   const details = [
     ...(read === undefined ? [] : [`The read is ${operationText(read, terms)} of ${read.client}.`]),

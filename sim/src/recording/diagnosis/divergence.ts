@@ -44,7 +44,10 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
     details,
     ...(system === 'class' && { kind: likely }),
     subject: path.length === 0 ? null : pathText(root, path),
-    steps: system === 'store' ? writesTo(evidence, pathText('', path)) : stepsOf(trail, root, path, terms),
+    steps:
+      system === 'store'
+        ? writesTo(evidence, pathText('', path))
+        : stepsOf(trail, root, path, terms),
     isComplete: system !== 'store',
     states: [
       ...(parts.length === 0 ? [] : [comparisonOf({ title, labels }, root, states, terms)]),
@@ -55,12 +58,17 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
 
 function writesTo(evidence: Evidence, name: string): Diagnosis['steps'] {
   const isNamed = (key: unknown): boolean => pathText('', [stepOf(String(key))]) === name;
-  const writes = evidence.recording.operations.filter((one) => !one.readOnly && keysOf(one).some(isNamed));
+  const writes = evidence.recording.operations.filter(
+    (one) => !one.readOnly && keysOf(one).some(isNamed),
+  );
   return operationSteps(evidence, writes);
 }
 
 /** Returns the headline, and the words with which the differences are introduced. */
-function summaryOf({ terms, machines }: Evidence, { index, request, sides }: Disagreement): [headline: string, when: string] {
+function summaryOf(
+  { terms, machines }: Evidence,
+  { index, request, sides }: Disagreement,
+): [headline: string, when: string] {
   const [first, second] = sides;
   const entry = machines.entries.get(index);
   const what = request ?? (entry === undefined ? `entry ${index}` : entryText(entry, terms));
@@ -76,7 +84,10 @@ function summaryOf({ terms, machines }: Evidence, { index, request, sides }: Dis
     const how = restorer === second ? 'restored a snapshot' : 'started again';
     return [`${first.member} has another state than before it ${how}`, when];
   }
-  const why = restorer === undefined ? 'applying the same commands' : `${restorer.member} restored a snapshot`;
+  const why =
+    restorer === undefined
+      ? 'applying the same commands'
+      : `${restorer.member} restored a snapshot`;
   return [`${second.member} and ${first.member} differ after ${why}`, when];
 }
 

@@ -75,11 +75,18 @@ export class ProtocolLog {
     // What a restart forgot and what a member ignored tell more than the last change does.
     const restart = own.at(-1)!.findLast(({ input }) => input.type === 'Start');
     const latest = own.flatMap((steps) => steps.slice(-1));
-    const told = [...(restart ? [toStep(restart)] : []), ...ignored, ...latest.filter((one) => one !== restart).map(toStep)]
+    const told = [
+      ...(restart ? [toStep(restart)] : []),
+      ...ignored,
+      ...latest.filter((one) => one !== restart).map(toStep),
+    ]
       .slice(0, MAX_TOLD)
       .sort((one, other) => one.event - other.event);
     return {
-      details: [this.#valuesText(members, path), ...told.map(({ event, why }) => `In event #${event}, ${why}.`)],
+      details: [
+        this.#valuesText(members, path),
+        ...told.map(({ event, why }) => `In event #${event}, ${why}.`),
+      ],
       subject: pathText('', path),
       steps: [...own.flatMap((all) => all.slice(-STEPS_PER_MEMBER)).map(toStep), ...ignored],
       isComplete: header.isJudgedAtEnd,
