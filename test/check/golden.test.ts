@@ -38,8 +38,8 @@ test('an explanation names the operation, the states and the window', () => {
   const model = register();
   expect(explain(checkLinearizability(parsed.operations, model), model)).toBe(
     [
-      'not linearizable: read -> 1 (process 1) has no place.',
-      'Before it the state can only have been 2.',
+      'not linearizable: read -> 1 (process 1) cannot be linearized.',
+      'Before it, the state can only have been 2.',
       'No order of these operations is legal if the state is null at first (lines [invoked, returned]):',
       '  [5, 6]  process 0  write 1 -> ok',
       '  [7, 8]  process 0  write 2 -> ok',

@@ -120,7 +120,7 @@ describe('a machine that breaks its contract is found and named', () => {
         },
       })),
       'S20',
-      /is in another state than/,
+      /the state of n\d+ differs from/,
     ],
     [
       'a promise',
@@ -246,7 +246,7 @@ describe('a machine that breaks its contract is found and named', () => {
     }));
     const result = runOwn(system, restless('left out'));
     expect([result.verdict, result.rule]).toEqual(['violation', 'S18']);
-    expect(result.sentence).toMatch(/got another result than n\d for the command at index/);
+    expect(result.sentence).toMatch(/and n\d returned different results for the command at index/);
   });
 });
 

@@ -153,7 +153,7 @@ describe('damage while the member runs', () => {
     flip();
     await expect
       .poll(() => warnings)
-      .toEqual([expect.stringMatching(/is damaged\. The next start/)]);
+      .toEqual([expect.stringMatching(/is damaged\. At its next start/)]);
     await write(rows, [head]);
     expect(rows.get('head')).toBeNull();
     await rows.close();

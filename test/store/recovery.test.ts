@@ -188,7 +188,7 @@ describe('verdicts', () => {
       lastIndex: 8,
     });
     const verdict = recover({ ...engine.scan(), witness: [[witness], [witness]] });
-    expect(damageMessage(verdict)).toMatch(/another data directory/);
+    expect(damageMessage(verdict)).toMatch(/different data directories/);
   });
 
   it('an entry that fails the checksum of its proposer is damage, even in a valid record', () => {

@@ -40,6 +40,7 @@ export interface ApiOptions {
   readonly limits?: Partial<ApiLimits>;
   readonly membership?: Membership;
   readonly testing?: TestingControls;
+  /** Where the original system's documentation and latest code differ, which one to follow. */
   readonly answers?: 'head' | 'doc';
 }
 
@@ -48,7 +49,7 @@ export interface OpenedApi {
   /** `host:port`. */
   readonly address: string;
   /**
-   * Accepts no further connections and answers open requests, within `within` ms (default 2000).
+   * Stops accepting connections, and waits up to `within` ms (default 2000) for open requests.
    */
   stop(within?: number): Promise<void>;
 }

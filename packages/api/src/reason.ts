@@ -21,8 +21,8 @@ const UNKNOWN: Reason = Object.freeze({
 });
 
 /**
- * Describes a reply other than `Ok`. If there is no leader because first members are missing or the
- * disk is full, the message says so, since retrying would not help.
+ * Describes a reply other than `Ok`. If there is no leader because initial members are missing or
+ * the disk is full, the message says so, since retrying would not help.
  */
 export function reasonOf(
   reply: Exclude<ClientReply, { type: 'Ok' }>,

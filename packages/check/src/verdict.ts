@@ -42,8 +42,8 @@ export function explain<S>(verdict: Verdict, model: Model<S>): string {
         return `${mark} ${span(operation)}  process ${nameOf(operation)}  ${describe(model, operation)}`;
       });
       return [
-        `not linearizable${where}: ${describe(model, blocking)} (process ${nameOf(blocking)}) has no place.`,
-        `Before it the state can only have been ${states.map(brief).join(' or ')}.`,
+        `not linearizable${where}: ${describe(model, blocking)} (process ${nameOf(blocking)}) cannot be linearized.`,
+        `Before it, the state can only have been ${states.map(brief).join(' or ')}.`,
         `No order of these operations is legal if the state is ${before.map(brief).join(' or ')} at first (${blocking.lines ? 'lines' : 'events'} [invoked, returned]):`,
         ...lines,
       ].join('\n');

@@ -53,7 +53,7 @@ export interface KvPage {
 
 /** The events of a watch: first, and whenever changes were missed, all items; then each change. */
 export type KvEvent =
-  /** Also if all keys of the namespace were flushed. */
+  /** All current items. Also sent after the namespace was flushed. */
   | { readonly type: 'reset'; readonly items: readonly KvItem[]; readonly index: number }
   | { readonly type: 'put'; readonly item: KvItem; readonly index: number }
   /** The key was deleted or has expired. */

@@ -72,7 +72,7 @@ interface Rpc {
 interface Feed extends Rpc {
   /**
    * Set while the receiver lacks entries up to here that it acknowledged in this term: its disk was
-   * set back to an older state, which it cannot detect by itself.
+   * rolled back to an older state, which it cannot detect by itself.
    */
   readonly repairUntil?: Index;
 }

@@ -90,7 +90,7 @@ export class Raft {
   get commitIndex(): Index {
     return this.#raft.commitIndex;
   }
-  /** As reported by `Applied`. */
+  /** The last applied index, as reported by `Applied`. */
   get lastApplied(): Index {
     return this.#raft.lastApplied;
   }

@@ -37,8 +37,9 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
 // --- follower
 
 /**
- * A disk that was set back may also have lost this member's vote in the term. A vote for the leader
- * of the term is harmless; a vote for another candidate could elect a second leader.
+ * Starts a repair. A disk that was rolled back may also have lost this member's vote in the term. A
+ * vote for the leader of the term is harmless; a vote for another candidate could elect a second
+ * leader.
  */
 export function beginRepair(raft: RaftState, leader: MemberId, until: Index): void {
   if (until <= Math.max(raft.durableIndex, raft.repairUntil)) return;
@@ -52,6 +53,6 @@ export function beginRepair(raft: RaftState, leader: MemberId, until: Index): vo
  * again.
  */
 export function finishRepair(raft: RaftState, leaderCommit: Index): void {
-  const whole = Math.min(raft.durableIndex, raft.matchedIndex);
-  if (whole >= raft.repairUntil && whole >= leaderCommit) raft.repairUntil = 0;
+  const restored = Math.min(raft.durableIndex, raft.matchedIndex);
+  if (restored >= raft.repairUntil && restored >= leaderCommit) raft.repairUntil = 0;
 }

@@ -1,8 +1,9 @@
 /**
- * Snapshots (section 7, Figure 13): sending and receiving chunks, installation, compaction.
- * Transfers can be resumed, since equal ids mean equal bytes. Invariants: only a snapshot newer
- * than what is committed here is installed; the log is kept where it agrees with it; an installed
- * snapshot is acknowledged only once durable; entries that were not delivered are not compacted.
+ * Snapshots (Raft paper, section 7 and Figure 13; "F13 IS.n" is step n of its InstallSnapshot):
+ * sending and receiving chunks, installation, compaction. Transfers can be resumed, since equal ids
+ * mean equal bytes. Invariants: only a snapshot newer than what is committed here is installed; the
+ * log is kept where it agrees with it; an installed snapshot is acknowledged only once durable;
+ * entries that were not delivered are not compacted.
  */
 import { capDurable } from './append.ts';
 import { advanceCommitIndex } from './commit.ts';
@@ -26,7 +27,7 @@ import { foldConfigurations, refreshElectable, resetConfigurations } from './tra
 
 /** The follower needs compacted entries: sends the snapshot, or requests a new one. */
 export function startSnapshot(raft: RaftState, progress: Progress): void {
-  if (raft.snapshot === null || !isContinued(raft, raft.snapshot.lastIncludedIndex)) {
+  if (raft.snapshot === null || !hasEntriesAfter(raft, raft.snapshot.lastIncludedIndex)) {
     progress.paused = true;
     requestSnapshot(raft, 'lagging follower');
     return;
@@ -36,11 +37,11 @@ export function startSnapshot(raft: RaftState, progress: Progress): void {
 }
 
 /** Whether a follower that has everything up to `index` can get the entries after it. */
-function isContinued({ log }: RaftState, index: Index): boolean {
+function hasEntriesAfter({ log }: RaftState, index: Index): boolean {
   return index >= log.baseIndex || log.isStored(index + 1);
 }
 
-/** Requested once, until a new snapshot exists. */
+/** Requests a snapshot, unless one is already requested. */
 export function requestSnapshot(raft: RaftState, reason: 'bytes' | 'lagging follower'): void {
   if (raft.snapshotRequested) return;
   raft.snapshotRequested = true;
@@ -129,9 +130,9 @@ export function handleInstallSnapshotReply(
 }
 
 /**
- * Late answers would make the leader repeat chunks. Within one round a follower moves on, or begins
- * again at 0. In a later round any offset counts: what the leader knows may come from a late answer
- * itself, which the follower gave before it began again.
+ * Whether a reply is outdated; acting on it would make the leader repeat chunks. Within one round a
+ * follower moves on, or begins again at 0. In a later round any offset counts: what the leader
+ * knows may come from a late answer itself, which the follower gave before it began again.
  */
 function isLate({ snapshotOffset, refusedRound }: Progress, rpc: InstallSnapshotReply): boolean {
   if (rpc.offset >= snapshotOffset || rpc.round > refusedRound) return false;
@@ -171,7 +172,7 @@ export function refuseStaleSnapshot(raft: RaftState, rpc: InstallSnapshot): void
  * InstallSnapshot of this term: F13 IS.2 to IS.5 here, IS.6 to IS.8 when the last byte is stored.
  */
 export function handleInstallSnapshot(raft: RaftState, rpc: InstallSnapshot): void {
-  if (rpc.data === null || rpc.data.length !== rpc.length || !isSane(rpc)) return;
+  if (rpc.data === null || rpc.data.length !== rpc.length || !isWellFormed(rpc)) return;
   if (!hearLeader(raft, rpc.from)) return;
   if (rpc.repairUntil !== undefined) beginRepair(raft, rpc.from, rpc.repairUntil);
   if (rpc.round > raft.echoedRound) raft.echoedRound = rpc.round;
@@ -179,7 +180,7 @@ export function handleInstallSnapshot(raft: RaftState, rpc: InstallSnapshot): vo
   else acceptChunk(raft, rpc);
 }
 
-function isSane(rpc: InstallSnapshot): boolean {
+function isWellFormed(rpc: InstallSnapshot): boolean {
   const { snapshot, offset, length } = rpc;
   return (
     snapshot.lastIncludedIndex > 0 &&
@@ -333,7 +334,9 @@ export function handleCompact(raft: RaftState, compact: Compact): void {
   raft.snapshotRequested = false;
   raft.log.storedFrom = storedFrom;
 
-  const compactTo = isLogSmall(raft) ? Math.min(index - keep, slowestNeed(raft, index)) : index;
+  const compactTo = isLogSmall(raft)
+    ? Math.min(index - keep, slowestMatchIndex(raft, index))
+    : index;
   if (compactTo > raft.log.baseIndex) {
     foldConfigurations(raft, compactTo);
     raft.log.compactTo(compactTo);
@@ -342,7 +345,10 @@ export function handleCompact(raft: RaftState, compact: Compact): void {
   raft.compactedBytes = raft.log.bytes;
 }
 
-/** Keeping entries for others is optional: with the log half full, it would lead to LOG_LIMIT. */
+/**
+ * Whether the log is at most half full. Only then are entries kept for slow followers, since
+ * keeping more would lead to LOG_LIMIT.
+ */
 function isLogSmall(raft: RaftState): boolean {
   return raft.log.bytes * 2 <= raft.config.maxLogBytes;
 }
@@ -365,7 +371,7 @@ export function neededAfter(raft: RaftState, since: number): Index {
  * The last index that all responsive followers have: sending them entries is cheaper than sending a
  * snapshot.
  */
-function slowestNeed(raft: RaftState, index: Index): Index {
+function slowestMatchIndex(raft: RaftState, index: Index): Index {
   let need = index;
   for (const progress of raft.peers) {
     const live = raft.now < progress.lastContact + raft.config.electionTimeoutMax;

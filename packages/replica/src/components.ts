@@ -61,7 +61,7 @@ export interface ReplicaOptions extends ClientLimits {
    */
   readonly facts?: (logged: Configuration) => ProcessFacts;
   /**
-   * Raises the feature level by itself when every member has supported it for this many ms.
+   * Raises the feature level automatically when every member has supported it for this many ms.
    * Default: only on request.
    */
   readonly raiseLevelAfter?: number;

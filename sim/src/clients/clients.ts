@@ -273,7 +273,7 @@ export class Clients extends Invocations implements ClientHandlers {
     if (operation.readOnly && outcome.outcome === 'unknown') {
       throw violated(
         'S23.outcome',
-        msg`a ${ref.operation(operation.id, 'read')} may have had an effect, says its client: ${code}`,
+        msg`a ${ref.operation(operation.id, 'read')} ended with an unknown outcome, as if it could have had an effect: ${code}`,
       );
     }
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {

@@ -81,7 +81,7 @@ export interface DriverOptions {
   readonly idle: number;
   /** True if it belongs to another cluster. */
   readonly isForeign: boolean;
-  /** True if it never learns of other members than its own, like clients of foreign protocols. */
+  /** True if it never learns of any member but its own, like clients of foreign protocols. */
   readonly isSticky: boolean;
 }
 

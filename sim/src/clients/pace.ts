@@ -32,7 +32,7 @@ const PLANNED = 1_000_000;
 export class Pace {
   readonly #timers: Timers;
   readonly #gap: LatencyKnobs;
-  /** In ppm of the planned rate. */
+  /** The current request rate, in ppm of the planned rate. */
   #rate = PLANNED;
 
   /** `rate` is the operations per second of all clients together. With 0, no client acts. */

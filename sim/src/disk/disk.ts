@@ -18,7 +18,7 @@ import { Text } from '../violations/text.ts';
 export interface DiskHost extends StoreEvents {
   /** Runs `action` after this many simulated microseconds. */
   after(delay: number, action: () => void): void;
-  /** A random uint32; each purpose counts its own draws. */
+  /** Returns a random uint32. Each purpose has its own sequence. */
   draw(purpose: string): number;
 }
 
@@ -60,11 +60,12 @@ export type Recovery =
   | { readonly outcome: 'damaged'; readonly sentence: string };
 
 export interface Disk extends Store {
-  /** The rows of a state on disk; null unless the plan has members with one. */
+  /** Opens the rows of a state on disk. Returns null if the plan keeps every state in memory. */
   openRows?(): RowStore | null;
+  /** The kind of write to the state on disk that is in progress, or null. */
   readonly rowStep: RowStep | null;
   /**
-   * Ends the process or the power supply: work in progress is lost, and unsynced data is kept,
+   * Simulates a process crash or a power loss: work in progress is lost, and unsynced data is kept,
    * dropped or torn.
    */
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;

@@ -506,7 +506,7 @@ function wronglyDecoded(flight: Flight, type: string, decoded: Decoded): Violati
   const what = named(flight, type);
   return frameViolation(
     decoded.ok
-      ? msg`a damaged ${what} was taken for an intact one`
+      ? msg`a damaged ${what} was accepted as intact`
       : msg`an intact ${what} was refused: ${decoded.reason}`,
   );
 }

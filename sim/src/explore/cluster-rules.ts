@@ -208,5 +208,5 @@ function acknowledgesLeadersEntries({ after, members }: ClusterStep, rpc: PeerMe
   if (leader === undefined || leader.role !== 'leader' || leader.term !== rpc.term) return null;
   const own = upTo(after.disk.log, rpc.matchIndex);
   if (own.index < rpc.matchIndex || contains(leader.log, own)) return null;
-  return msg`${ref.member(after.id)} acknowledges ${lastEntry(own)} to ${ref.member(leader.id)}, whose log is another there`;
+  return msg`${ref.member(after.id)} acknowledges ${lastEntry(own)} to ${ref.member(leader.id)}, whose log differs there`;
 }

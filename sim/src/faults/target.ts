@@ -34,7 +34,7 @@ export function target() {
   return z.string().regex(TARGET, EXPECTED).meta({ target: true });
 }
 
-/** Only the name of a member. */
+/** A parameter that accepts only a member's name. */
 export function memberName() {
   return z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...').meta({ target: true });
 }

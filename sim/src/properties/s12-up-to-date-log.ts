@@ -34,7 +34,7 @@ export class UpToDateLog extends Rule implements Hooks {
   readonly sends = ['RequestVote', 'TimeoutNow'] as const;
   readonly receives = ['RequestVote'] as const;
 
-  /** By leader: the term in which it last sent TimeoutNow and stayed. */
+  /** By leader: the term in which it last sent TimeoutNow and remained leader. */
   readonly #handedOver = new Map<MemberId, Term>();
 
   onPersist({ shadow, raft, role, term }: Step, { entries }: Persist): void {
@@ -44,7 +44,7 @@ export class UpToDateLog extends Rule implements Hooks {
     const successor = raft.status().transferringTo;
     if (successor === 0) return;
     throw this.violation(
-      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(successor)}, which does not have it, to stand for election`,
+      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(successor)}, which does not have it, to start an election`,
     );
   }
 

@@ -114,7 +114,7 @@ export class NoDisruption extends Rule implements Hooks {
     // Work that was due before, such as a forwarded request, may be done in any step.
     if (before === undefined || before <= step.message.at || deadline <= before) return;
     throw this.violation(
-      msg`${step.shadow}, in term ${ref.term(step.term)}, puts its timer off from ${before} to ${deadline} ms of its clock because of ${message.type} of ${ref.member(message.from)} in term ${ref.term(message.term)}`,
+      msg`${step.shadow}, in term ${ref.term(step.term)}, postpones its election timer from ${before} to ${deadline} ms of its clock because of ${message.type} of ${ref.member(message.from)} in term ${ref.term(message.term)}`,
     );
   }
 

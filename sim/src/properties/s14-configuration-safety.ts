@@ -57,7 +57,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     }
     if (isSameConfiguration(configuration, latest.configuration)) return;
     throw this.violation(
-      msg`${shadow} takes the configuration at ${latest.index} for ${ref.configuration(configuration)}, but it is ${ref.configuration(latest.configuration)}`,
+      msg`${shadow} believes that the configuration at ${latest.index} is ${ref.configuration(configuration)}, but it is ${ref.configuration(latest.configuration)}`,
     );
   }
 
@@ -75,7 +75,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     if (promoted === undefined) return;
 
     throw this.violation(
-      msg`${appends(leader, entry)}, which promotes ${ref.member(promoted.id)}, although it was demoted for good`,
+      msg`${appends(leader, entry)}, which promotes ${ref.member(promoted.id)}, although it was demoted permanently`,
     );
   }
 }

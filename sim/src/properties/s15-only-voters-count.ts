@@ -81,7 +81,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     if (key === null || !this.#forged.has(key)) return;
     const from = ref.member(message.from);
     throw this.violation(
-      msg`${step.shadow} handled ${message.type} in term ${ref.term(message.term)} of ${from}, which lost its disk and answers under another incarnation than its id is bound to`,
+      msg`${step.shadow} handled ${message.type} in term ${ref.term(message.term)} of ${from}, which lost its disk and answers under an incarnation that is not bound to its id`,
     );
   }
 

@@ -121,7 +121,7 @@ export class LinearizableReads extends Rule implements Hooks {
     const received = this.#received[id];
     if (round === 0 || (received?.term === term && round <= received.round)) return;
     throw this.violation(
-      msg`${ref.member(id)} confirms round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has got no such round in this term`,
+      msg`${ref.member(id)} confirms round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has received no such round in this term`,
     );
   }
 

@@ -58,7 +58,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     if (known !== undefined) {
       if (isEqual(known.result, result)) return;
       throw this.violation(
-        msg`${shadow} got another result than ${ref.member(known.by)} for the command at index ${ref.index(index)}`,
+        msg`${shadow} and ${ref.member(known.by)} returned different results for the command at index ${ref.index(index)}`,
       );
     }
 
@@ -70,7 +70,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     if (first === undefined || isEqual(first.result, result)) return;
 
     throw this.violation(
-      msg`${shadow} answered the duplicate at index ${ref.index(index)} (${ref.command(outcome.sessionId, outcome.sequence)}) with another result than its execution at index ${ref.index(executed)} had`,
+      msg`${shadow} answered the duplicate at index ${ref.index(index)} (${ref.command(outcome.sessionId, outcome.sequence)}) with a result that differs from that of its execution at index ${ref.index(executed)}`,
     );
   }
 
@@ -86,7 +86,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     const elapsed = now / 1000;
     if (shown <= elapsed * (1 + plan.raft.clockDriftBound) + ROUNDING) return;
     throw this.violation(
-      msg`${shadow} takes the time for ${shown} ms, but only ${Math.round(elapsed)} ms have passed since the cluster began: what expires does so too early`,
+      msg`${shadow} has a cluster time of ${shown} ms, but only ${Math.round(elapsed)} ms have passed since the cluster began: keys and sessions expire too early`,
     );
   }
 
@@ -104,7 +104,7 @@ export class ExactlyOnce extends Rule implements Hooks {
       return true;
     }
     throw this.violation(
-      msg`${shadow} takes the command at index ${ref.index(index)} as ${kind} (${ref.command(sessionId, sequence)}), but ${ref.member(known.by)} took it as ${known.kind} (${ref.command(known.sessionId, known.sequence)})`,
+      msg`${shadow} treats the command at index ${ref.index(index)} as ${kind} (${ref.command(sessionId, sequence)}), but ${ref.member(known.by)} treated it as ${known.kind} (${ref.command(known.sessionId, known.sequence)})`,
     );
   }
 
@@ -123,7 +123,7 @@ export class ExactlyOnce extends Rule implements Hooks {
   #onDuplicate(shadow: MemberShadow, sessionId: number, sequence: number, index: Index): void {
     if (this.#executed.get(sessionId)?.has(sequence) === true) return;
     throw this.violation(
-      msg`${shadow} took index ${ref.index(index)} (${ref.command(sessionId, sequence)}) as a duplicate, but it was never executed`,
+      msg`${shadow} treated index ${ref.index(index)} (${ref.command(sessionId, sequence)}) as a duplicate, but it was never executed`,
     );
   }
 

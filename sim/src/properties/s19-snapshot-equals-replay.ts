@@ -34,7 +34,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     this.checks += 1;
     if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;
     throw this.violation(
-      msg`${shadow} restored a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)} into another state than ${ref.member(expected.by)} had after applying ${ref.index(lastIncludedIndex)}`,
+      msg`${shadow} restored a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)} into a state that differs from that of ${ref.member(expected.by)} after applying ${ref.index(lastIncludedIndex)}`,
     );
   }
 

@@ -54,9 +54,10 @@ export class EqualStates extends Rule implements Hooks {
     if (expected === undefined) return;
     if (expected.by !== shadow.id) this.checks += 1;
     if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;
-    const who = expected.by === shadow.id ? 'it had before' : ref.member(expected.by);
+    const other =
+      expected.by === shadow.id ? 'its own earlier state' : msg`that of ${ref.member(expected.by)}`;
     throw this.violation(
-      msg`after applying ${ref.entry(entry.index, entry.term)} ${shadow} is in another state than ${who}`,
+      msg`after applying ${ref.entry(entry.index, entry.term)} the state of ${shadow} differs from ${other}`,
     );
   }
 
@@ -81,7 +82,7 @@ export class EqualStates extends Rule implements Hooks {
     if (known === undefined) put(this.#changes, index, changes);
     else if (!isEqual(known, changes)) {
       throw this.violation(
-        msg`${shadow} tells watchers of other changes at index ${ref.index(index)} than another member did`,
+        msg`${shadow} and another member sent watchers different changes at index ${ref.index(index)}`,
       );
     }
   }

@@ -59,7 +59,7 @@ export class Bounds extends Rule implements Hooks {
   };
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntriesReply'] as const;
-  /** By leader, then by follower. */
+  /** The in-flight windows, by leader and then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
   /**
@@ -211,7 +211,7 @@ export class Bounds extends Rule implements Hooks {
     if (effects.messages.some((sent) => sent.to === from && hasEntries(sent))) return;
     throw violated(
       'S22.catch-up',
-      msg`${shadow} sends ${ref.member(from)} no entries, which says that it has all up to ${ref.index(match)}: the snapshot up to ${ref.index(snapshot)} is there`,
+      msg`${shadow} sends ${ref.member(from)} no entries, although that follower has the snapshot up to ${ref.index(snapshot)} and has acknowledged up to ${ref.index(match)}`,
     );
   }
 
@@ -277,7 +277,7 @@ export function unhandledError(name: string, error: unknown): Violation {
   const member = { name };
   if (error instanceof InvariantError && error.rule !== 'local') {
     const id = error.rule === 'S22' ? 'S22.error' : error.rule;
-    return new Violation(id, msg`${member} broke an invariant of its own: ${error.message}`);
+    return new Violation(id, msg`${member} broke an internal invariant: ${error.message}`);
   }
 
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

@@ -133,7 +133,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     const passed = (last.silence * (1 - clockDriftBound)) / (1 + clockDriftBound);
     if (time - last.time >= passed - LOST_AT_CHANGE - this.#timeout) return;
     throw this.violation(
-      msg`cluster time advances by ${time - last.time} ms from index ${ref.index(last.index)} to index ${ref.index(index)}, although a leader worked for ${last.silence} ms in between: what expires does so too late`,
+      msg`cluster time advances by ${time - last.time} ms from index ${ref.index(last.index)} to index ${ref.index(index)}, although a leader worked for ${last.silence} ms in between: keys and sessions expire too late`,
     );
   }
 
@@ -147,7 +147,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     // Clocks are read in whole milliseconds.
     else if (pace.ahead - ahead > 1.01) {
       throw this.violation(
-        msg`cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${ref.index(pace.index)} to index ${ref.index(index)}, under one leader: what expires does so too late`,
+        msg`cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${ref.index(pace.index)} to index ${ref.index(index)}, under one leader: keys and sessions expire too late`,
       );
     }
   }

@@ -99,7 +99,7 @@ export class NoIdleWork extends Rule implements Hooks {
 }
 
 class Sendings {
-  /** By leader, then by follower. */
+  /** What was sent last, by leader and then by follower. */
   readonly #last: (Sending | undefined)[][] = [];
   readonly #period: Micros;
 

@@ -104,7 +104,7 @@ export class FairElections extends Rule implements Hooks {
     const { configurations, commit, id } = shadow;
     const possible = [configurations.at(commit), ...configurations.above(commit)];
     if (possible.some((one) => !one || allVoters(one.configuration).includes(id))) return;
-    throw this.violation(msg`${shadow} is no voter, and starts an election`);
+    throw this.violation(msg`${shadow} starts an election, although it is not a voter`);
   }
 
   #rank(elector: Elector, id: MemberId, configuration: Configuration): void {

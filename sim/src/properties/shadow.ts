@@ -179,7 +179,7 @@ export class MemberShadow {
   /** Its disk was lost, so it may never answer again with this id. */
   wiped = false;
   /**
-   * It runs with another incarnation than the one bound to its id. Peers must refuse it, and only
+   * It runs with an incarnation that is not the one bound to its id. Peers must refuse it, and only
    * S15 checks it.
    */
   hasAmnesia = false;

@@ -45,9 +45,9 @@ const USUAL: readonly string[] = [
   'clients-cut',
   'client-storm',
 ];
-/** Only if disks may lose data. */
+/** Faults that apply only if disks may lose data. */
 const LOSSES: readonly string[] = ['bit-rot', 'amnesia'];
-/** Only if the protocol has messages, or a leader. */
+/** Faults that apply only if the protocol has messages, or a leader, respectively. */
 const MESSAGES: readonly string[] = ['partition:by-type'];
 const LEADERS: readonly string[] = ['partition:isolate-leader'];
 

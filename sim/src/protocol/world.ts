@@ -22,7 +22,7 @@ export interface ProtocolWorldOptions {
   readonly plan: Plan;
   readonly protocol: Protocol;
   readonly keepChoices: boolean;
-  /** See EngineOptions. */
+  /** The range of events after which state digests are recorded; see EngineOptions. */
   readonly digests: readonly [number, number] | undefined;
   /** The names of the rules to check, or undefined for all. */
   readonly only: readonly string[] | undefined;

@@ -84,7 +84,7 @@ export class Backup {
 
     throw new Violation(
       'S19',
-      msg`a backup of ${this.#member} at index ${ref.index(index)} restores another state than it had there`,
+      msg`a backup of ${this.#member} at index ${ref.index(index)} restores a state that differs from the member's state at that index`,
     );
   }
 }

@@ -121,7 +121,7 @@ export class CheckedStore implements Store {
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
       throw this.#violation(
         'S8',
-        msg`counts on index ${ref.index(storedFrom)} on its disk, which it has given up`,
+        msg`relies on index ${ref.index(storedFrom)} on its disk, which it has released for deletion`,
       );
     }
     this.#sealing.set(metadata.id, Math.min(compactTo + 1, storedFrom ?? Infinity));

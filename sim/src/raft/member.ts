@@ -101,7 +101,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   /** True if it runs the newest version from its next boot on. */
   isUpgraded = false;
   startedAt: Micros = 0;
-  /** Null if all members always run the same version. */
+  /** The versions that this member runs. Null if all members always run the same one. */
   versions: Versions | null = null;
   /**
    * The lease promises of earlier boots and of this one, as durations in ms of its own clock, and

@@ -94,7 +94,7 @@ export class Operators {
       if (reply.type !== 'Ok' || Number(reply.value) > before || before >= level) return;
       throw violated(
         'S23.level',
-        msg`${leader} answers that the cluster has all features, but its level is still ${before}, and that of ${leader} ${level}`,
+        msg`${leader} answers that the cluster has all features, but the cluster's level is still ${before}, and ${leader} supports level ${level}`,
       );
     });
   }

@@ -313,7 +313,7 @@ export class Roster {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(
       'S11',
-      msg`${member} declares its disk damaged, and nothing was done to it since it was whole: ${message}`,
+      msg`${member} declares its disk damaged, although no fault has hit it since it was last intact: ${message}`,
     );
   }
 }

@@ -24,7 +24,7 @@ export interface WorldOptions {
   readonly machine: () => StateMachine;
   readonly disk: (options: DiskOptions) => Disk;
   readonly keepChoices: boolean;
-  /** See EngineOptions. */
+  /** The range of events after which state digests are recorded; see EngineOptions. */
   readonly digests?: readonly [number, number] | undefined;
 }
 

@@ -69,7 +69,10 @@ export class Run {
   readonly #plan: Plan;
   readonly #options: RunOptions;
   readonly #create: () => System;
-  /** Null before the first step, or if the plan does not fit the user's system. */
+  /**
+   * The system under test. Null before the first step, or if the plan does not fit the user's
+   * system.
+   */
   #system: System | null = null;
   #phases: Phase<RunOutcome> | null = null;
   #wait: Wait | null = null;

@@ -35,7 +35,9 @@ export const BOUNDS = {
   fullDiskWrites: 10,
   /** Fruitless requests of a client to one member within a second. */
   requestsPerSecond: 100,
-  /** Attempts of an operation that was refused for good, perhaps because of others in its batch. */
+  /**
+   * Attempts of an operation that was refused permanently, perhaps because of others in its batch.
+   */
   refusedAttempts: 5,
   /** Probes of one member within `timeouts.silence`. */
   probes: 10,
@@ -139,7 +141,7 @@ const DEFINITIONS = {
   ),
   'S25.scan': efficiency('A member reads its whole state on disk only for a follower or a backup.'),
   'S25.client-retry': efficiency(
-    `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and asks a member in vain at most ${BOUNDS.requestsPerSecond} times a second.`,
+    `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and sends a member at most ${BOUNDS.requestsPerSecond} unsuccessful requests a second.`,
   ),
   'S25.client-probe': efficiency(
     `A client probes a member at most ${BOUNDS.probes} times per \`timeouts.silence\`.`,

@@ -19,7 +19,7 @@ import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 const NAMESPACE = 'rings';
 const SIZES = [1, 3, 8, 16, 32];
 const STRATEGIES = ['continuous', 'minimal'] as const;
-/** Few, so that the same ones are added and removed repeatedly. */
+/** The node names. There are few, so that the same ones are added and removed repeatedly. */
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
 
 export function ringSystem({ mix }: WorkloadPlan): OwnSystem {

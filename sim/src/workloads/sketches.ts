@@ -21,7 +21,7 @@ import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const COUNTERS = 'counters';
 const FILTERS = 'filters';
-/** Few, so that many have been added already. */
+/** The number of distinct elements. It is small, so that many are added more than once. */
 const ELEMENTS = 40;
 /**
  * Maximum number of elements in one operation. With so few elements that were not added, a correct

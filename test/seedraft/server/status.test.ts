@@ -193,7 +193,7 @@ test('what a member says of its disk, or of a founding, is passed on', () => {
     founding: 'waits for n2',
   });
   expect(advice(combineAnswers([answers(ill)]), nobody).join('\n')).toMatch(
-    /n1 is damaged: entries 3 to 5 are missing\.\nn1 waits for the first members: waits for n2/,
+    /n1 is damaged: entries 3 to 5 are missing\.\nn1 waits for the initial members: waits for n2/,
   );
 });
 

@@ -187,9 +187,13 @@ describe('S18 sessions execute exactly once', () => {
     const cluster = serving(['S18']);
     const [one, other] = [cluster.member(1).view, cluster.member(2).view];
     cluster.rulebook.onSession(one, 7, 1, 'executed', 2);
-    expectViolation('S18', 'as expired (session 7, sequence 1), but n1 took it as executed', () => {
-      cluster.rulebook.onSession(other, 7, 1, 'expired', 2);
-    });
+    expectViolation(
+      'S18',
+      'as expired (session 7, sequence 1), but n1 treated it as executed',
+      () => {
+        cluster.rulebook.onSession(other, 7, 1, 'expired', 2);
+      },
+    );
     cluster.rulebook.onSession(one, 9, 0, 'expired', 3);
     expectViolation(
       'S18',
@@ -207,16 +211,20 @@ describe('S18 sessions execute exactly once', () => {
     cluster.rulebook.onSession(member.view, 7, 1, 'executed', 2);
     member.apply(entries[1]!, digest(2), [1, null]);
     cluster.rulebook.onSession(member.view, 7, 1, 'duplicate', 3);
-    expectViolation('S18', 'with another result than its execution at index 2', () => {
-      member.apply(entries[2]!, digest(3), [1, 2]);
-    });
+    expectViolation(
+      'S18',
+      'with a result that differs from that of its execution at index 2',
+      () => {
+        member.apply(entries[2]!, digest(3), [1, 2]);
+      },
+    );
   });
 
   it('catches members that get different results for one entry', () => {
     const cluster = serving(['S18']);
     const second = cluster.member(1).raft.log.entries[1]!;
     cluster.member(1).apply(second, digest(2), 'a');
-    expectViolation('S18', 'n2 got another result than n1', () => {
+    expectViolation('S18', 'n2 and n1 returned different results', () => {
       cluster.member(2).apply(second, digest(2), 'b');
     });
   });
@@ -231,9 +239,13 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
     cluster.rulebook.onRestore(cluster.member(2).view, snapshot, digest(3));
     cluster.member(2).apply(entries[3]!);
     expect(cluster.rulebook.checks().S19).toBe(1);
-    expectViolation('S19', 'n3 restored a snapshot up to 3@1 into another state than n1', () => {
-      cluster.rulebook.onRestore(cluster.member(3).view, snapshot, digest(4));
-    });
+    expectViolation(
+      'S19',
+      'n3 restored a snapshot up to 3@1 into a state that differs from that of n1',
+      () => {
+        cluster.rulebook.onRestore(cluster.member(3).view, snapshot, digest(4));
+      },
+    );
   });
 
   it('catches a snapshot with the wrong configuration, and two contents under one name', () => {
@@ -263,12 +275,12 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
     cluster.member(1).apply(first);
     cluster.member(2).apply(first);
     expect(cluster.rulebook.checks().S20).toBe(1);
-    expectViolation('S20', 'n3 is in another state than n1', () => {
+    expectViolation('S20', 'the state of n3 differs from that of n1', () => {
       cluster.member(3).apply(first, digest(8));
     });
     cluster.member(1).crash();
     cluster.member(1).boot();
-    expectViolation('S20', 'n1 is in another state than it had before', () => {
+    expectViolation('S20', 'the state of n1 differs from its own earlier state', () => {
       cluster.member(1).apply(first, digest(8));
     });
   });

@@ -138,7 +138,7 @@ describe('S14 compares what configurations say', () => {
     const member = cluster.member(2);
     member.stepDurably({ write: { entries: [change(2, 1, joint)] } });
     member.reads = () => half;
-    const what = 'takes the configuration at 2 for {n1, n4, n5}, but it is';
+    const what = 'believes that the configuration at 2 is {n1, n4, n5}, but it is';
     expectViolation('S14', what, () => member.step({ write: { entries: [entry(3, 1)] } }));
     const restarted = leading(['S14']).member(2);
     restarted.stepDurably({ write: { entries: [change(2, 1, joint)] } });

@@ -81,7 +81,7 @@ describe('S26 elections are neither forced nor held up', () => {
 
   it('lets no learner campaign, and nobody before its promises have run out', () => {
     const learner = new FakeCluster({ learners: 1, only: ['S26'] }).member(4);
-    expectViolation('S26', 'n4 is no voter', () => learner.step(becomes('pre-candidate', 0)));
+    expectViolation('S26', 'it is not a voter', () => learner.step(becomes('pre-candidate', 0)));
     const restarted = (at: number): void => {
       const n1 = member({ voters: 1 });
       n1.crash();

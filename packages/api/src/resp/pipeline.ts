@@ -22,7 +22,7 @@ import type { RedisSession } from './session.ts';
 
 export interface ReplySink {
   write(reply: Reply, version: RespVersion): void;
-  /** So many replies are unread that further commands should be executed one by one. */
+  /** Whether so many replies are unread that further commands should be executed one by one. */
   readonly isBacklogged: boolean;
   /** Waits until the client has read enough. Resolves with false if it has disconnected. */
   drained(): Promise<boolean>;

@@ -16,7 +16,10 @@ type Transaction = readonly (readonly [f: string, key: unknown, value: unknown])
 const KINDS = ['r', 'read', 'w', 'write', 'append'];
 const isRead = (f: string): boolean => f === 'r' || f === 'read';
 
-/** Registers by key: txn. `initial`: a value for each key, or one for all. */
+/**
+ * Creates a model of keyed registers with the operation `txn`. `initial` is a value per key, or one
+ * value for all keys.
+ */
 export function multiRegister(initial: unknown = null): Model<Box<State>> {
   const initialOf = initialStateLookup(initial);
   return defineModel<State>({
@@ -45,7 +48,8 @@ export function multiRegister(initial: unknown = null): Model<Box<State>> {
           if (!isTransaction(input)) {
             return `the input must be [[f, key, value], ...], where f is one of ${KINDS.join(', ')}`;
           }
-          const isSame = output === undefined || (isTransaction(output) && areAlike(input, output));
+          const isSame =
+            output === undefined || (isTransaction(output) && haveSameSteps(input, output));
           return isSame ? null : 'the output must be the transaction, with what it read';
         },
       },
@@ -64,7 +68,7 @@ function isTransaction(value: unknown): value is Transaction {
   );
 }
 
-function areAlike(input: Transaction, output: Transaction): boolean {
+function haveSameSteps(input: Transaction, output: Transaction): boolean {
   return (
     input.length === output.length &&
     input.every(([f, key], at) => f === output[at]![0] && equal(key, output[at]![1]))

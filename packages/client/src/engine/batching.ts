@@ -11,7 +11,7 @@ import type { Call } from './call.ts';
 import type { Fifo } from './fifo.ts';
 
 export interface Batching {
-  /** With 1, every command is sent alone. */
+  /** The maximum number of commands in a batch. With 1, every command is sent alone. */
   readonly maxCommands: number;
   /** Approximate limit. A larger command is sent alone. */
   readonly maxBytes: number;

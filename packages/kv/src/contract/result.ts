@@ -13,20 +13,23 @@ export interface KvItem {
   readonly revision: number;
   /** Cluster time at which the key expires, in ms, or null if it never does. */
   readonly expires: number | null;
-  /** Absent for a plain value. */
+  /** The type of a ring or sketch. Absent for a plain value. */
   readonly type?: Exclude<KvType, 'value'>;
 }
 
 export type KvRingNode = {
   readonly id: string;
-  /** In order. Once there is a node, each vnode from 0 to size - 1 is in exactly one list. */
+  /**
+   * The node's vnodes, in order. Once there is a node, each vnode from 0 to size - 1 is in exactly
+   * one list.
+   */
   readonly vnodes: readonly number[];
 };
 
 export type KvRing = {
   readonly size: number;
   readonly strategy: KvRingStrategy;
-  /** In the order in which they were added. */
+  /** The nodes, in the order in which they were added. */
   readonly nodes: readonly KvRingNode[];
 };
 

@@ -40,7 +40,7 @@ interface Watched {
 export class Watchers {
   readonly #namespaces = new Map<string, Watched>();
 
-  /** Without watchers, `notify` need not be called. */
+  /** Whether there are no watchers, so that `notify` need not be called. */
   get isEmpty(): boolean {
     return this.#namespaces.size === 0;
   }

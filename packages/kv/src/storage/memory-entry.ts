@@ -40,7 +40,7 @@ export interface MemoryEntry extends Entry {
 /** An item of the expiry queue, which may outlive the entry. */
 export interface Deadline {
   readonly expires: number;
-  /** Null once the entry was replaced. */
+  /** The entry, or null once it was replaced. */
   entry: MemoryEntry | null;
 }
 

@@ -24,9 +24,9 @@ export function describeBootstrap(
       'never votes. Remove the member and let an empty directory join; if the cluster has not served any client yet, empty the data directories of all members and bootstrap again'
     );
   }
-  if (waitingFor.length === 0) return 'all first members have answered: recording that on disk';
+  if (waitingFor.length === 0) return 'all initial members have answered: recording that on disk';
   return (
-    'a new cluster starts once each of its first members has answered the others: ' +
+    'a new cluster starts once each of its initial members has answered the others: ' +
     `waiting for ${waitingFor.map(nameOf).join(' and ')}. If this lasts, check that it runs, its address, and its log`
   );
 }

@@ -81,10 +81,10 @@ export class FlightRecorder {
       (slot + 1) * FIELDS,
     );
     const type = this.#types[slot]!;
-    const after = `-> messages=${sent} persist=${seq}`;
-    if (from === 0) return `${at} ${type} seq=${x} proposals=${y} applied=${z} ${after}`;
+    const effects = `-> messages=${sent} persist=${seq}`;
+    if (from === 0) return `${at} ${type} seq=${x} proposals=${y} applied=${z} ${effects}`;
 
-    const what: Readonly<Record<string, string>> = {
+    const details: Readonly<Record<string, string>> = {
       AppendEntries: `prev=${x} entries=${y} commit=${z}`,
       AppendEntriesReply: `${y === 1 ? 'match' : 'rejected'}=${x} last=${z}`,
       RequestVote: `last=${x}@${y}`,
@@ -92,6 +92,6 @@ export class FlightRecorder {
       RequestVoteReply: y === 1 ? 'granted' : 'refused',
       PreVoteReply: y === 1 ? 'granted' : 'refused',
     };
-    return `${at} n${from} ${type} term=${term} ${what[type] ?? `offset=${x}`} ${after}`;
+    return `${at} n${from} ${type} term=${term} ${details[type] ?? `offset=${x}`} ${effects}`;
   }
 }

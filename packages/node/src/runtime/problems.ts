@@ -80,7 +80,7 @@ export const PROBLEMS = {
   // Members that start together find each other within a second.
   FOUNDING: {
     level: 'info',
-    meaning: 'the first members have not all answered each other yet',
+    meaning: 'the initial members have not all answered each other yet',
     patience: 3000,
   },
 } as const satisfies Readonly<Record<string, Kind>>;

@@ -279,8 +279,9 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
   const { start } = options;
   if (start.how === 'bootstrap') {
     const ids = start.members.map(({ id }) => id);
-    if (new Set(ids).size !== ids.length) errors.push('Two first members have the same id.');
-    if (!ids.includes(start.id)) errors.push(`Member ${start.id} is not among the first members.`);
+    if (new Set(ids).size !== ids.length) errors.push('Two initial members have the same id.');
+    if (!ids.includes(start.id))
+      errors.push(`Member ${start.id} is not among the initial members.`);
     if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) {
       errors.push('The ids of members must be integers of at least 1.');
     }

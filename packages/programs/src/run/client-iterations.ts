@@ -26,7 +26,7 @@ interface Client {
 export class ClientIterations {
   readonly #world: ProgramWorld;
   readonly #clients: Client[] = [];
-  /** In ppm of the planned rate. */
+  /** The current request rate, in ppm of the planned rate. */
   #rate = 1_000_000;
   #isStopped = false;
 

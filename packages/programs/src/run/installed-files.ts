@@ -1,5 +1,5 @@
 /**
- * Files that an operator installs on a machine before its first start, and later retargets with
+ * Files that an operator installs on a machine before its first start, and later replaces with
  * newer versions, such as renewed certificates.
  */
 import { posix } from 'node:path';

@@ -66,7 +66,7 @@ export class ProgramNemesis extends Injector<Host> {
     this.#world.boot(this.#world.member(id));
   }
 
-  // What is damaged for good needs an operator, and the atlas of the simulator: not here.
+  // Permanent damage is not injected here: it needs an operator and the simulator's fault atlas.
   readonly impaired: readonly MemberId[] = [];
   permits = (): boolean => false;
   amnesia(): void {}

@@ -16,7 +16,7 @@ import type { Tls } from './tls.ts';
 /** A connection of a server, and the request that it is receiving. */
 interface Receiving {
   since: number;
-  /** Null until the headers are complete. */
+  /** The request being parsed. Null until its headers are complete. */
   request: realHttp.IncomingMessage | null;
   readonly onData: () => void;
 }
@@ -34,7 +34,7 @@ interface NodeServer extends EventEmitter {
   closeIdleConnections(): void;
   closeAllConnections(): void;
 }
-/** Without Node's types for listening, which is replaced. */
+/** Node's HTTP server, typed without its `listen`, which this module replaces. */
 const NodeServer = realHttp.Server as unknown as new (
   options: object,
   onRequest?: Listener,

@@ -26,7 +26,7 @@ export interface CheckResult {
   readonly exit: number;
   /** Why the run did not pass, or null if it did. */
   readonly sentence: string | null;
-  /** Null if the check was inconclusive. */
+  /** Whether the history is linearizable. Null if the check was inconclusive. */
   readonly linearizable: boolean | null;
   readonly acknowledgedWrites: number;
   readonly lostWrites: number;

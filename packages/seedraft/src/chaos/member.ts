@@ -16,7 +16,7 @@ export class ChaosMember implements MemberView {
   readonly metDamage = false;
   readonly diskFaults = 'none';
   status: MemberView['status'] = 'down';
-  /** Null if it has not reported a status since its last start. */
+  /** The latest status. Null if the member has reported none since its last start. */
   lastStatus: MemberStatus | null = null;
   /** Whether its process should be running. */
   shouldRun = false;

@@ -18,7 +18,7 @@ export class HistoryRecorder {
   readonly acknowledged = new Map<string, string>();
   /** A message for each answer that broke its protocol. */
   readonly unexpected: string[] = [];
-  /** By the protocol of the client. */
+  /** Operation counts per client protocol. */
   readonly byApi = new Map<ChaosApi, Counts>();
   readonly #began = performance.now();
   readonly #apiOf: (ChaosApi | null)[] = [];

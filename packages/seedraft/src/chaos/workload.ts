@@ -30,7 +30,7 @@ export interface WorkloadOptions {
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #randomness: Randomness;
-  /** In ppm of the planned rate. */
+  /** The current request rate, in ppm of the planned rate. */
   #pace = 1_000_000;
   #running: Promise<unknown> = Promise.resolve();
 

@@ -44,7 +44,7 @@ export interface MemberRow {
   readonly member: Member | null;
   /** The address that was asked. Empty if the member has announced no client address. */
   readonly address: string;
-  /** Null if it did not answer or could not be asked. */
+  /** The member's status. Null if it did not answer or could not be asked. */
   readonly status: MemberStatus | null;
   readonly code: SeedraftErrorCode | null;
   readonly systemCode?: string | undefined;
@@ -210,7 +210,7 @@ export function advice(
 
     const { damaged, founding, configuration } = row.status ?? {};
     if (damaged != null) lines.push(`${name} is damaged: ${damaged}`);
-    if (founding != null) lines.push(`${name} waits for the first members: ${founding}`);
+    if (founding != null) lines.push(`${name} waits for the initial members: ${founding}`);
     if (row.status !== null) {
       const problems = problemsOf(row.status).filter(
         (problem) => !isReportedElsewhere(problem, view),
@@ -283,6 +283,6 @@ function describeMajority(
   }
   return (
     `${answer}, no majority: until ${-spare} more ${spare === -1 ? 'is' : 'are'} back, nothing can be written, and only reads with --consistency stale are served. ` +
-    `If their disks are lost for good: \`${commandLine('debug', 'force-configuration', '--help')}\`.`
+    `If their disks are permanently lost: \`${commandLine('debug', 'force-configuration', '--help')}\`.`
   );
 }

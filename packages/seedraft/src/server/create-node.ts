@@ -62,8 +62,8 @@ export interface CreateNodeOptions {
    */
   readonly apiOrigins?: readonly string[];
   /**
-   * The other first members of a new cluster; each member must list all others. Default: a cluster
-   * of one, which others can join.
+   * The other initial members of a new cluster; each member must list all others. Default: a
+   * cluster of one, which others can join.
    */
   readonly peers?: readonly PeerAddress[];
   /**
@@ -110,8 +110,8 @@ export interface CreateNodeOptions {
    */
   readonly maxStateBytes?: number | string;
   /**
-   * Raises the feature level by itself when every member has supported it for this long, in ms or
-   * as `10m`. Default: only `raiseLevel` does.
+   * Raises the feature level automatically when every member has supported it for this long, in ms
+   * or as `10m`. Default: only `raiseLevel` does.
    */
   readonly raiseLevelAfter?: number | string;
   /**

@@ -1,6 +1,6 @@
 /**
- * Creates a new cluster from a backup: its name, its first members, and their data directories. The
- * new name always differs from the old one. Every handshake contains it, so members of the two
+ * Creates a new cluster from a backup: its name, its initial members, and their data directories.
+ * The new name always differs from the old one. Every handshake contains it, so members of the two
  * clusters can never connect. They must not, since the old cluster knows of writes that the backup
  * lacks.
  */

@@ -1,6 +1,6 @@
 /** Recognises a copy of seedraft in a user's bundle, which lacks its native code and its files. */
 
-/** Undefined in a CommonJS bundle. */
+/** The URL of this module. Undefined in a CommonJS bundle. */
 const url: string | undefined = import.meta.url;
 
 export const isBundled = !/\/(dist\/support\/bundled\.js|src\/support\/bundled\.ts)(\?|$)/.test(

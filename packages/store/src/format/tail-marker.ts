@@ -6,7 +6,7 @@
  *
  * It has two slots, written alternately, each in two copies. Each copy fits one sector of its own
  * page, so a write replaces a copy completely or not at all, and leaves the other slot unchanged.
- * With only one copy, a single misdirected write could set back both the marker and the log
+ * With only one copy, a single misdirected write could roll back both the marker and the log
  * unnoticed.
  */
 import { allocate, type Digest, putList, putNumber, putText } from 'seedraft/codec';

@@ -10,7 +10,7 @@ export type RefusalCode =
   | 'DIRECTORY_DAMAGED'
   | 'FORMAT_NEWER'
   /**
-   * The directory belongs to another member than expected, or its files belong to different
+   * The directory belongs to an unexpected member, or its files belong to different
    * members.
    */
   | 'IDENTITY_MISMATCH'

@@ -105,7 +105,7 @@ class Recovery {
       return this.#damaged('the base record, with which the log begins, is unreadable');
     if (base.incarnation !== marker.incarnation) {
       return this.#damaged(
-        'the tail marker (WITNESS) belongs to another data directory than the database',
+        'the tail marker (WITNESS) and the database belong to different data directories',
       );
     }
 

@@ -26,10 +26,10 @@ import {
 
 export const STATE_DAMAGED = 'STATE_DAMAGED';
 export const STATE_REMEDY =
-  'The next start of this member fetches the state from another one; if there is one, `serve` makes that start by itself. A cluster of one needs a backup: ' +
+  'At its next start this member fetches the state from another member; if there is one, `serve` restarts it automatically. A cluster of one needs a backup: ' +
   '`npx seedraft restore --help`';
 
-/** Without this record, the rows are not used. */
+/** The key of the head record. Without that record, the rows are not used. */
 export const HEAD_KEY = 'head';
 
 /**

@@ -10,7 +10,7 @@ import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
 interface Props {
   readonly arrow: PlacedArrow;
   readonly geometry: Geometry;
-  /** See hueOf. */
+  /** The name of the arrow's colour, from `hueOf`. */
   readonly hue: string;
   /** Sent or received at the selected event. */
   readonly isNow: boolean;
@@ -18,10 +18,11 @@ interface Props {
   readonly onSelect: () => void;
 }
 
-/** The share of the way after which a lost message stops. */
+/** The fraction of its full length at which the arrow of a lost message ends. */
 const LOST_AFTER = 0.55;
 /** Space left for the mark of an event, in pixels. */
 const GAP = 6;
+/** Length of an arrowhead, in pixels. */
 const HEAD = 7;
 
 export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
@@ -70,7 +71,9 @@ interface Point {
 
 const round = (n: number): number => Math.round(n * 10) / 10;
 
-/** The point at `share` of the way, less `gap` pixels. */
+/**
+ * Returns the point at the fraction `share` of the line from `start` to `goal`, less `gap` pixels.
+ */
 function between(start: Point, goal: Point, share: number, gap = 0): Point {
   const [dx, dy] = [goal.x - start.x, goal.y - start.y];
   const length = Math.hypot(dx, dy) || 1;

@@ -85,7 +85,7 @@ export class ClientLimitRules {
     if (operation !== null && (this.#refused.get(operation) ?? 0) >= BOUNDS.refusedAttempts) {
       throw this.#violation(
         'S25.client-retry',
-        msg`repeats ${ref.operation(operation.id)}, which was refused for good`,
+        msg`repeats ${ref.operation(operation.id)}, which was refused permanently`,
       );
     }
 
@@ -123,7 +123,7 @@ export class ClientLimitRules {
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
     throw this.#violation(
       'S25.client-retry',
-      msg`gives up ${ref.operation(id)} with ${outcome.code}, and could repeat it`,
+      msg`gives up ${ref.operation(id)} with ${outcome.code}, although it could retry it`,
     );
   }
 
@@ -212,7 +212,7 @@ export class ClientLimitRules {
     if (times <= BOUNDS.requestsPerSecond) return;
     throw this.#violation(
       'S25.client-retry',
-      msg`has asked ${ref.member(member)} ${times} times in a second, in vain`,
+      msg`has asked ${ref.member(member)} ${times} times in a second without success`,
     );
   }
 

@@ -45,7 +45,7 @@ export class ClientProgressRules {
   #knownMembers: readonly MemberId[] = [];
   /** The members that it has dialed or lost since it last received anything. */
   #tried: MemberId[] = [];
-  /** Since when it has had calls and no open request. */
+  /** The time since which the client has had calls but no open request. */
   #waitsSince = Infinity;
 
   constructor(client: number, options: ProgressOptions) {

@@ -25,7 +25,7 @@ export interface Recording {
   readonly header: RecordingHeader;
   /** Ascending by number; all of the run, unless `header.leftOut` is set. */
   readonly events: readonly RecordedEvent[];
-  /** In the order of sending. In a cut recording an `id` is not the position. */
+  /** The messages, in the order of sending. In a cut recording, `id` is not the array index. */
   readonly messages: readonly RecordedMessage[];
   /** Ascending by event; `stateAt` applies them. */
   readonly states: readonly StateChange[];

@@ -20,7 +20,9 @@ export interface PackedRecording extends Omit<Recording, 'events' | 'messages' |
   readonly states: Columns;
 }
 
-/** By key, the values of all rows; columns in `near` hold differences. */
+/**
+ * A table stored by column. `near` has the integer columns, delta-encoded; `far` has the others.
+ */
 export interface Columns {
   readonly rows: number;
   readonly far: Readonly<Record<string, readonly unknown[]>>;
@@ -57,7 +59,7 @@ export function unpackRecording(packed: PackedRecording): Recording {
   return { ...packed, events, messages, states: rowsOf(packed.states) as unknown as StateChange[] };
 }
 
-/** By the event that received the message. */
+/** Maps each event that received a message to the line that describes the message. */
 function linesOf(messages: readonly RecordedMessage[]): ReadonlyMap<EventNumber, string> {
   const lines = new Map<EventNumber, string>();
   for (const message of messages) {
@@ -72,7 +74,7 @@ function columnsOf(rows: readonly object[]): Columns {
   const near: Record<string, readonly (number | null)[]> = {};
   for (const key of Object.keys(rows[0] ?? {})) {
     const values = rows.map((row) => (row as Record<string, unknown>)[key]);
-    if (values.every(isNear)) near[key] = distances(values);
+    if (values.every(isIntegerOrNull)) near[key] = deltaEncode(values);
     else far[key] = values;
   }
   return { rows: rows.length, far, near };
@@ -97,11 +99,11 @@ function rowsOf({ rows, far, near }: Columns): Record<string, unknown>[] {
   return result;
 }
 
-function isNear(value: unknown): value is number | null {
+function isIntegerOrNull(value: unknown): value is number | null {
   return value === null || Number.isSafeInteger(value);
 }
 
-function distances(values: readonly (number | null)[]): (number | null)[] {
+function deltaEncode(values: readonly (number | null)[]): (number | null)[] {
   let last = 0;
   return values.map((value) => {
     if (value === null) return null;

@@ -83,7 +83,7 @@ class RunRecorder implements Moment {
   readonly #states = new StateLog(this);
   readonly #faults: FaultLog;
   readonly machines = new MachineLog(this);
-  /** Null if the run ended before it had a world. */
+  /** The simulated world. Null if the run ended before it was created. */
   #world: AnyWorld | null = null;
   #messages = new MessageLog(this, RAFT_CONTENTS);
   #notes = new EventNotes(this);

@@ -19,7 +19,7 @@ export class Failure extends Error {
   override readonly name = 'Failure';
 }
 
-/** Text for people: `txt` in RESP3. */
+/** Human-readable text: a verbatim string of format `txt` in RESP3. */
 export class Verbatim {
   readonly text: string;
   constructor(text: string) {
@@ -147,7 +147,7 @@ export class ReplyWriter {
 
 const END = Buffer.from('\r\n');
 
-/** A line break would end the frame early. */
+/** Replaces line breaks with spaces, since they would end the frame early. */
 function onOneLine(text: string): string {
   return text.replace(/[\r\n]/g, ' ');
 }

@@ -132,7 +132,7 @@ function lossWarning(directory: string, { identity, forcing, sentence }: Forceab
       : '- its log holds nothing beyond that.',
     ...gap,
     '- lost: whatever only the other members had, acknowledged or not; the amount cannot be determined here.',
-    '- shut out for good: every other member of the old cluster, with its data. Never restart them where clients can reach them:',
+    '- excluded permanently: every other member of the old cluster, with its data. Never restart them where clients can reach them:',
     '  a majority of the old members would continue as a second cluster.',
   ].join('\n');
 }

@@ -94,7 +94,7 @@ function howToJoin(id: number, peers: readonly string[]): string {
 
 function inAnotherCluster(number: number, address: string): string {
   return (
-    `Member ${number} at ${address} is in a cluster of its own (was it started with -b?). To have it here, losing what it holds: stop it, ` +
+    `Member ${number} at ${address} is in a cluster of its own (was it started with -b?). To add it to this cluster, which discards its data: stop it, ` +
     `remove its ./raft-rocks-${number} and start it without -b.`
   );
 }

@@ -6,12 +6,12 @@
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
-const FIRST = 22_000;
-const AFTER = 32_000;
-/** After this many ports in use in a row, any free port is taken. */
+const MIN_PORT = 22_000;
+const MAX_PORT = 31_999;
+/** The number of random ports to try before letting the system choose one. */
 const TRIES = 100;
 
-/** All ports are held until all are found, so that none is returned twice. */
+/** Returns `count` free ports. Each is held until all are found, so none is returned twice. */
 export async function freePorts(count: number, host = '127.0.0.1'): Promise<number[]> {
   const servers: Server[] = [];
   for (let n = 0; n < count; n += 1) servers.push(await listenSomewhere(host));
@@ -25,7 +25,7 @@ export async function freePorts(count: number, host = '127.0.0.1'): Promise<numb
 async function listenSomewhere(host: string): Promise<Server> {
   for (let tries = 0; tries < TRIES; tries += 1) {
     try {
-      return await listen(host, randomInt(FIRST, AFTER));
+      return await listen(host, randomInt(MIN_PORT, MAX_PORT + 1));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
     }

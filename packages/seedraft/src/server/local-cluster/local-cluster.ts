@@ -37,7 +37,7 @@ export interface LocalClusterOptions {
 }
 
 export interface LocalMember {
-  /** Position in the cluster, from 1; for first members, also the id. */
+  /** Position in the cluster, from 1; for initial members, also the id. */
   readonly position: number;
   readonly name: string;
   readonly data: string;

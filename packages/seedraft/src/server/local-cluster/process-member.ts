@@ -17,7 +17,7 @@ export interface ReadyMessage {
   readonly peerAddress: string;
   readonly clientAddress: string;
   readonly httpAddress: string;
-  /** By protocol, `host:port`. */
+  /** The `host:port` of each protocol. */
   readonly apis: Readonly<Record<string, string>>;
 }
 

@@ -21,7 +21,7 @@ const MAX_PARTS = 10_000;
 export interface ListedObject {
   readonly key: string;
   readonly bytes: number;
-  /** By the clock of the store, ms since 1970. */
+  /** The modification time in ms since 1970, by the store's clock. */
   readonly modified: number;
   /** Changes when the object is written again; '' if the store provides none. */
   readonly tag: string;

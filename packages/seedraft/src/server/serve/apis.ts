@@ -31,7 +31,7 @@ export interface ApiPorts {
 }
 
 export interface Apis {
-  /** By protocol, `host:port`. */
+  /** The `host:port` of each protocol. */
   readonly addresses: Readonly<Record<string, string>>;
   /** Answers open requests, then closes all ports. Further calls have no effect. */
   stop(): Promise<void>;

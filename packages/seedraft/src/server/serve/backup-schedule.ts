@@ -22,7 +22,10 @@ import type { Logger } from './log.ts';
  * others made.
  */
 export interface BackupMetrics {
-  /** In ms since 1970, by the clock of the store or of this member. It is 0 if none is known. */
+  /**
+   * The time of the last successful backup in ms since 1970, by the clock of the store or of this
+   * member. It is 0 if none is known.
+   */
   readonly lastSuccess: number;
   /** URL of that backup. */
   readonly url: string;

@@ -123,7 +123,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'Founding':
       return event.sentence;
     case 'Founded':
-      return 'all first members have answered: the cluster is founded';
+      return 'all initial members have answered: bootstrap is complete';
     case 'Joining':
       return `joining: ${event.step}`;
     case 'Stopping':

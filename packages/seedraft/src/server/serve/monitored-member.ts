@@ -13,7 +13,7 @@ import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './log.ts
 const MAX_EVENTS = 12;
 
 export class MonitoredMember {
-  /** Null while the member is starting. */
+  /** The running member. Null while it is starting. */
   node: RunningNode | null = null;
   /** What the start is waiting for. */
   starting = 'starting: opening its data directory';

@@ -50,15 +50,19 @@ const TABLE = {
   bootstrap: setting(
     toggle,
     false,
-    'create a new cluster, on each of its first members. With --join: only if it does not exist yet',
+    'create a new cluster; give this to each initial member. With --join: only if it does not exist yet',
   ),
-  cluster: setting(text, '', 'with --bootstrap: the name of the cluster, the same on all'),
+  cluster: setting(
+    text,
+    '',
+    'with --bootstrap: the name of the cluster; use the same on each member',
+  ),
   id: setting(
     whole,
     0,
     'with --bootstrap: the id of this member in --members; with --join: the id that `member add` printed',
   ),
-  members: setting(members, [], 'with --bootstrap: all first members, the same on all'),
+  members: setting(members, [], 'with --bootstrap: all initial members; use the same list on each'),
   join: setting(addresses, [], 'join the cluster with these client addresses'),
   peers: setting(
     peers,
@@ -92,32 +96,32 @@ const TABLE = {
     '',
     'address that clients dial, if it differs from --client-listen',
   ),
-  api: setting(apis, [], "speak other systems' client protocols too, each on a port of its own"),
+  api: setting(apis, [], "also serve other systems' client protocols, each on its own port"),
   'api-testing': setting(
     toggle,
     false,
-    'with --api: routes that disconnect the member from the others and connect it again',
+    'with --api: enable routes that disconnect and reconnect this member',
   ),
   'api-tls-only': setting(
     toggle,
     false,
-    'with --api and --client-cert: refuse clients that speak plain text there',
+    'with --api and --client-cert: refuse clients without TLS on those ports',
   ),
   'api-origin': setting(
     origins,
     [],
-    'with --api: origins of web pages that may use HTTP and WebSocket there',
+    'with --api: allowed CORS origins for HTTP and WebSocket on those ports',
   ),
   'election-timeout': setting(
     duration,
     1000,
-    'start an election after one to two times this without a leader',
+    'time without a leader before an election; each wait is 1 to 2 times this',
   ),
   'heartbeat-interval': setting(duration, 200, 'time between two heartbeats of the leader'),
   'lease-reads': setting(
     toggle,
     false,
-    'serve `lease` reads without asking other members, while most members have this on; this and --election-timeout may be changed member by member',
+    'serve `lease` reads without asking other members, if a majority enables this; like --election-timeout, it can be changed one member at a time',
   ),
   durability: setting(
     oneOf('default', 'paranoid'),
@@ -127,12 +131,12 @@ const TABLE = {
   state: setting(
     oneOf('memory', 'disk'),
     'memory',
-    'disk: the state may be larger than the memory; may differ between members, and change at each start',
+    'where the state is kept; on disk it may exceed memory. Members may differ, and may change this at a restart',
   ),
   'state-cache': setting(
     size,
     128 << 20,
-    'with --state disk: memory for the parts of the state that were used last',
+    'with --state disk: size of the cache for recently used state',
   ),
   'snapshot-entries': setting(whole, 200_000, 'take a snapshot after this many entries'),
   'snapshot-bytes': setting(
@@ -153,7 +157,7 @@ const TABLE = {
   'raise-level-after': setting(
     duration,
     0,
-    'raise the feature level by itself when all members have supported it for this long (default: only `level raise` does)',
+    'raise the feature level automatically when all members have supported it for this long (default: only `level raise` does)',
   ),
   backup: setting(
     bucket,
@@ -182,10 +186,10 @@ const TABLE = {
     'file with a secret that all members share and prove to each other',
   ),
   'peer-cert': setting(path, '', 'mutual TLS between members: certificate (PEM)'),
-  'peer-key': setting(path, '', 'its private key'),
+  'peer-key': setting(path, '', 'private key for --peer-cert'),
   'peer-ca': setting(path, '', "CA of the members' certificates (PEM)"),
   'client-cert': setting(path, '', 'TLS for clients: certificate (PEM)'),
-  'client-key': setting(path, '', 'its private key'),
+  'client-key': setting(path, '', 'private key for --client-cert'),
   'client-ca': setting(path, '', 'CA of that certificate, for requests between members (PEM)'),
   'tokens-file': setting(
     path,

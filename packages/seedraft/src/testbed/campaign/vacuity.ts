@@ -35,7 +35,10 @@ export function isFullyRandom(scenario: Scenario): boolean {
   );
 }
 
-/** Only the built-in store has a twin (S28), and only its state can be put on disk by a seed. */
+/**
+ * Only the built-in store has a reference model (S28), and only its state can be put on disk by a
+ * seed.
+ */
 const EXPECTED_OF_USER_MACHINE = {
   ...EVERYTHING,
   faults: EVERYTHING.faults.filter((name) => name !== 'state-on-disk' && name !== 'state-rot'),

@@ -13,7 +13,7 @@ import type { Bundle } from '../config/bundle.ts';
 import { sha256 } from '../run-folder/record.ts';
 import { bundleEarlierMember, bundleMember } from './member-bundle.ts';
 
-/** The exports that are added. */
+/** The exports that `withPrograms` adds to a bundle. */
 export interface Added {
   readonly seedraftPrograms: Readonly<Record<string, string>>;
   readonly seedraftFiles: Copies;
@@ -87,7 +87,8 @@ function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies 
       for (const below of filesIn(location)) {
         const one = path.join(location, below);
         left -= statSync(one).size;
-        if (left < 0) throw new Error(`all files together may have ${MAX_BYTES / 1024 ** 2} MiB`);
+        if (left < 0)
+          throw new Error(`the files of all machines exceed ${MAX_BYTES / 1024 ** 2} MiB`);
         found[below.replaceAll(path.sep, '/')] = readFileSync(one, 'base64');
       }
     } catch (error) {

@@ -63,20 +63,20 @@ export class RemotePrograms implements RecordingPrograms {
 }
 
 function startThread(bundle: Work['bundle']): (request: RunRequest) => Answer {
-  const [work, end] = [new MessageChannel(), new MessageChannel()];
+  const [work, errors] = [new MessageChannel(), new MessageChannel()];
   const signal = new Int32Array(new SharedArrayBuffer(4));
-  const workerData = { bundle, signal, port: work.port2, errorPort: end.port2 };
+  const workerData = { bundle, signal, port: work.port2, errorPort: errors.port2 };
   const thread = new Worker(new URL('./guard.js', import.meta.url), {
     workerData,
-    transferList: [work.port2, end.port2],
+    transferList: [work.port2, errors.port2],
   });
-  for (const one of [thread, work.port1, end.port1]) one.unref();
+  for (const handle of [thread, work.port1, errors.port1]) handle.unref();
 
   return (request) => {
     Atomics.store(signal, 0, 0);
     work.port1.postMessage(request);
     Atomics.wait(signal, 0, 0);
-    const answer = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(end.port1);
+    const answer = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1);
     return answer!.message as Answer;
   };
 }

@@ -8,7 +8,7 @@ import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignVerdict } from '../campaign/verdict.ts';
 
 export interface CampaignReport {
-  /** The counted results. */
+  /** The totals of the campaign. */
   readonly result: Pick<CampaignResult, 'tally' | 'interrupted' | 'wallSeconds' | 'workers'>;
   /** All failures, including those after the counted seeds. */
   readonly failures: readonly DetailedFailure[];
@@ -21,7 +21,7 @@ export interface CampaignReport {
   readonly steer?: string;
   /** The completed seeds, as `1..640` or several ranges. Null if no seed was completed. */
   readonly seeds: string | null;
-  /** Requested seeds that are missing. */
+  /** The requested seeds that were not reached, in the same form. Null if there are none. */
   readonly missing: string | null;
   /** Returns the command that repeats an inconclusive run. */
   readonly lineOf: (undecided: Undecided) => string;

@@ -22,7 +22,7 @@ export class Learning implements Guide {
   readonly #work: CampaignWork;
   readonly #known: SeedsByScenario;
   readonly #names: readonly string[];
-  /** By the name of their scenario. */
+  /** The learner of each scenario, by its name. */
   readonly #learners = new Map<string, Learner>();
   /** The seeds of units that have begun and not ended. */
   readonly #running = new Map<number, string>();

@@ -81,7 +81,7 @@ function fault(length: number): fc.Arbitrary<Fault> {
     windowed(
       'partition',
       fc.record({ around: who }).chain(({ around }) =>
-        // A member that only receives, or only sends, fails in another way than an isolated one.
+        // A member that only receives, or only sends, fails differently from an isolated one.
         fc.constantFrom<object>({ around }, { into: around }, { from: around }),
       ),
     ),
