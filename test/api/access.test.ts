@@ -1,4 +1,4 @@
-/** Tokens: what a port answers whom, in each protocol's own form, where the cluster has any. */
+/** Proves: in a cluster with tokens, each protocol grants and refuses access in its own format. */
 import { once } from 'node:events';
 import type { Access, ProtocolName } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -52,7 +52,7 @@ test.each([
   expect(await ask(base, write, to, body, bearer('nobody'))).toMatchObject({ status: 401 });
 });
 
-test("uring: members are the admin's; a socket has the role it was opened with", async () => {
+test('uring: membership routes need the admin role; a socket keeps the role it was opened with', async () => {
   expect(await ask(at.uring, 'POST', '/uring/1', undefined, bearer('writer'))).toMatchObject({
     status: 401,
   });

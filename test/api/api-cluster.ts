@@ -10,10 +10,7 @@ import {
 import type { RunningNode } from 'seedraft/node';
 import { NodeCluster } from '../node/cluster.ts';
 
-/**
- * On a busy machine nobody loses its place: tests ask the leader and the followers that they found
- * before.
- */
+/** Keeps the leader stable on a busy machine, since tests reuse the leader and followers that they found earlier. */
 const RAFT = {
   electionTimeoutMin: 1000,
   electionTimeoutMax: 1500,
@@ -39,7 +36,7 @@ type ClusterOptions = Pick<ApiOptions, 'limits' | 'answers' | 'access'> & {
 export class ApiCluster {
   readonly nodes: NodeCluster;
   readonly members: ApiMember[] = [];
-  /** A member that stopped still says what it last knew. */
+  /** A stopped member still reports its last known state. */
   readonly #stopped = new Set<number>();
 
   private constructor(nodes: NodeCluster) {
@@ -55,41 +52,41 @@ export class ApiCluster {
       await NodeCluster.start(count, { ...overrides, raft: { ...RAFT, ...raft } }),
     );
     for (const node of cluster.nodes.running()) {
-      const door = new MemberGateway(node, {
+      const gateway = new MemberGateway(node, {
         askLeader: async (request) => (await cluster.nodes.leader()).request(request),
       });
       const listen = { host: '127.0.0.1', port: 0 };
       const api = await openApi({
         protocol,
         listen,
-        door,
+        door: gateway,
         ...options,
         ...(testing && { testing: testing(node) }),
       });
       const [host, port] = api.address.split(':') as [string, string];
       void node.stopped.then(() => cluster.#stopped.add(node.id));
-      cluster.members.push({ id: node.id, node, door, api, host, port: Number(port) });
+      cluster.members.push({ id: node.id, node, door: gateway, api, host, port: Number(port) });
     }
     await cluster.nodes.leader();
-    for (const { door } of cluster.members) await cluster.announced(protocol, door);
+    for (const { door: gateway } of cluster.members) await cluster.announced(protocol, gateway);
     return cluster;
   }
 
-  /** One more port of a member's, over its door. */
+  /** Opens another port on a member, through its gateway. */
   also(
     member: ApiMember,
     protocol: ProtocolName,
     options: Partial<ApiOptions>,
   ): Promise<OpenedApi> {
-    const { door } = member;
-    return openApi({ protocol, listen: { host: '127.0.0.1', port: 0 }, door, ...options });
+    const { door: gateway } = member;
+    return openApi({ protocol, listen: { host: '127.0.0.1', port: 0 }, door: gateway, ...options });
   }
 
-  /** Until this member knows where all of them speak it. */
-  async announced(protocol: ProtocolName, door: MemberGateway): Promise<void> {
+  /** Waits until this member knows every member's address for the protocol. */
+  async announced(protocol: ProtocolName, gateway: MemberGateway): Promise<void> {
     const query = ['scan', '$api', `${protocol}/`, 100, null];
     await this.nodes.until('all addresses', async () => {
-      const reply = await door.ask({ type: 'Query', mode: 'stale', query });
+      const reply = await gateway.ask({ type: 'Query', mode: 'stale', query });
       const items = reply.type === 'Ok' ? (reply.value as { items: unknown[] }).items : [];
       return items.length >= this.members.length;
     });
@@ -100,7 +97,7 @@ export class ApiCluster {
     return this.members.find((member) => member.id === id)!;
   }
 
-  /** One that follows, and knows whom. */
+  /** Returns a follower that knows its leader. */
   async follower(): Promise<ApiMember> {
     const leader = await this.leader();
     return this.nodes.until('a follower', () =>
@@ -111,7 +108,7 @@ export class ApiCluster {
     );
   }
 
-  /** Members stop until those left are no majority, and the one given back knows no leader. */
+  /** Stops members until no majority is left, and returns one that knows no leader. */
   async withoutLeader(): Promise<ApiMember> {
     const last = await this.follower();
     const others = this.members.filter((member) => member !== last);

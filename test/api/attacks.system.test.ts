@@ -1,9 +1,4 @@
-/**
- * Every protocol under the same attacks, in short (`npm run soak -- protocols` is all of it):
- * clients at a non-leader, the leader of real processes killed amid requests, malformed and too
- * large requests, drawn nonsense, hundreds of idle connections, clients that do not read. Right
- * answers in time, nothing done twice, nothing left behind.
- */
+/** Proves that every protocol withstands the same attacks: requests to a follower, the leader's process killed during requests, malformed, oversized and random input, hundreds of idle connections, and clients that do not read. Answers are correct and timely, nothing is applied twice, and nothing leaks. `npm run soak -- protocols` is the long version. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
@@ -18,12 +13,12 @@ interface Found {
 }
 
 let found: readonly Found[];
-let said: string;
+let output: string;
 
 beforeAll(async () => {
   const stdout = await new Promise<string>((resolve) => {
     execFile(process.execPath, [PROGRAM, '--short', '--json'], (_, out, errors) => {
-      said = errors;
+      output = errors;
       resolve(out);
     });
   });
@@ -35,7 +30,7 @@ test.each([
   ['leader killed', PROTOCOLS],
   ['malformed', PROTOCOLS],
   ['malformed input', PROTOCOLS],
-  // A WebSocket is ended by a frame, and not by ending its half.
+  // A WebSocket ends with a close frame, not with a half-close.
   ['sends no more', PROTOCOLS.filter((name) => name !== 'uring socket')],
   ['too large', PROTOCOLS],
   ['idle connections', PROTOCOLS],
@@ -43,6 +38,6 @@ test.each([
 ])('%s', (attack, protocols) => {
   const verdicts = found.filter((one) => one.attack === attack);
   const names = verdicts.map(({ protocol }) => protocol).sort();
-  expect(names, said).toEqual([...protocols].sort());
+  expect(names, output).toEqual([...protocols].sort());
   for (const { protocol, wrong } of verdicts) expect(wrong, protocol).toEqual([]);
 });

@@ -1,7 +1,4 @@
-/**
- * The launchers, as each system's quick start has them: real processes on one port each, started,
- * asked, killed, wiped and started again.
- */
+/** Proves that the launchers work as in each system's quick start: real processes on one port each are started, queried, killed, wiped and restarted. */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -9,7 +6,7 @@ import { freePort } from '../node/free-ports.ts';
 import { ask } from './http-client.ts';
 import { exchange, Launchers } from './launcher.ts';
 
-/** Together: most of their time they wait for processes to start and to elect. */
+/** These run concurrently, since they mostly wait for processes to start and for elections. */
 function launching(name: string, story: (launchers: Launchers) => Promise<void>): void {
   test.concurrent(name, async () => {
     const launchers = new Launchers();
@@ -53,8 +50,7 @@ launching(
       return launchers.lines.some((line) => /a voter$/.test(line)) && peers.length === 2;
     });
     expect(await launchers.end(again, 'SIGTERM')).toBe(0);
-    // All at once, and the same lines once more: nothing is lost, and the third is what it has
-    // become.
+    // Restart all at once with the same commands: nothing is lost, and the third keeps its role.
     await Promise.all([members[0]!, members[1]!].map((member) => launchers.end(member, 'SIGKILL')));
     for (const port of ports) start(port);
     await launchers.until('all is there again', async () => {
@@ -151,7 +147,7 @@ launching(
         },
       ]);
     }
-    // Both at once, the higher first: one after the other.
+    // Start both at once, the higher id first: they join one after the other.
     const added = await Promise.all([
       ask(first, 'POST', '/node/3'),
       ask(first, 'POST', '/uring/2'),

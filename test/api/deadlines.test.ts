@@ -1,4 +1,4 @@
-/** The gateway's time limits, in virtual time. Every protocol waits by them and by no others. */
+/** Proves the gateway's time limits, in virtual time. All protocols use these limits and no others. */
 import { MemberGateway } from 'seedraft/api';
 import { get, put } from 'seedraft/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -9,7 +9,7 @@ const READ = { type: 'Query', mode: 'linearizable', query: get('', 'k') } as con
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Asks a gateway whose member knows this leader (0 is none) and answers by `reply`. */
+/** Sends a request to a gateway whose member knows this leader (0 for none) and answers with `reply`. */
 async function timed(asked, leader, reply, limits = {}) {
   const host = { status: () => ({ id: 1, leader }), request: async (request) => reply(request) };
   const began = performance.now();

@@ -66,7 +66,7 @@ test('at the leader: the golden answers', async () => {
   }
 });
 
-test('what a member says of itself', async () => {
+test('a member reports its own status', async () => {
   const leader = await cluster.leader();
   const follower = await cluster.follower();
   const members = Object.fromEntries(
@@ -121,7 +121,7 @@ test('what a member says of itself', async () => {
   });
 });
 
-test('who does not lead sends the client on, and a client that follows is served (curl -L)', async () => {
+test('a follower redirects, and a client that follows the redirect is served (curl -L)', async () => {
   const leader = at(await cluster.leader());
   const follower = at(await cluster.follower());
   const get = await ask(follower, 'GET', '/colour?x=1');
@@ -143,7 +143,7 @@ test('two writes at once are both answered', async () => {
   expect(answers.map(({ status }) => status)).toEqual([200, 200]);
 });
 
-test('what is malformed, too large, or meant for nobody is answered in its form, and nothing dies', async () => {
+test("malformed, oversized and unroutable requests get distraft's errors, and no member crashes", async () => {
   const leader = at(await cluster.leader());
   expect(await ask(leader, 'POST', '/k', form('x'.repeat(70_000)))).toMatchObject({
     status: 413,
@@ -173,7 +173,7 @@ test('what is malformed, too large, or meant for nobody is answered in its form,
   end();
 });
 
-test('stop and start: no part in Raft, but HTTP goes on; both twice are as once', async () => {
+test('stop and start leave and rejoin Raft while HTTP keeps serving, and are idempotent', async () => {
   const follower = await cluster.follower();
   for (const _ of [1, 2]) {
     expect(await ask(at(follower), 'GET', '/stop')).toMatchObject({

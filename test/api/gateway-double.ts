@@ -1,7 +1,4 @@
-/**
- * A door whose member is what the test says it is: for answers that no real cluster gives whenever
- * it is asked to.
- */
+/** A gateway over a scripted member, for replies that a real cluster does not give on demand. */
 import type { Gateway, GatewayRequest } from 'seedraft/api';
 import type { Member } from 'seedraft/core';
 import type { ClientReply } from 'seedraft/replica';
@@ -50,7 +47,7 @@ export class GatewayDouble implements Gateway {
     return () => {};
   }
 
-  /** Of member 1, in the cluster `here`. */
+  /** Returns the status of member 1 in the cluster `here`. */
   status(): MemberStatus {
     const own = this.members.find(({ id }) => id === 1)!;
     return {

@@ -1,7 +1,4 @@
-/**
- * The door: what is asked at any member is done once or not at all while leaders come and go, and
- * every ask ends in time.
- */
+/** Proves that the gateway applies a request to any member at most once across leader changes, and that every request ends in time. */
 import { MemberGateway } from 'seedraft/api';
 import { get, increment, type KvResult, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
@@ -19,19 +16,19 @@ afterAll(() => cluster.stop());
 test('a write is never applied twice, and every Ok was, while leaders are handed over and stopped', async () => {
   const first = await cluster.leader();
   const bystander = cluster.running().find(({ id }) => id !== first.id)!;
-  const doors = [new MemberGateway(bystander), new MemberGateway(bystander)];
+  const gateways = [new MemberGateway(bystander), new MemberGateway(bystander)];
   const replies: ClientReply[] = [];
   let isOver = false;
   onTestFinished(() => {
     isOver = true;
   });
-  const writers = doors.flatMap((door, writer) =>
+  const writers = gateways.flatMap((gateway, writer) =>
     Array.from({ length: 8 }, async (_, lane) => {
       for (let n = 0; !isOver; n += 1) {
         const key = `${writer}/${lane}/${n}`;
-        // Applied twice it would find itself there.
+        // A second application would find the key already set.
         const command = put('once', key, n, { ifAbsent: true });
-        replies.push(await door.ask({ type: 'Command', command }));
+        replies.push(await gateway.ask({ type: 'Command', command }));
       }
     }),
   );
@@ -59,22 +56,22 @@ test('a write is never applied twice, and every Ok was, while leaders are handed
   expect(new Set(statuses)).toEqual(new Set(['stored']));
 });
 
-test('who wrote at a follower reads it there at once', async () => {
+test('a write through a follower is readable there at once', async () => {
   const leader = await cluster.leader();
   const follower = cluster.running().find(({ id }) => id !== leader.id)!;
-  const door = new MemberGateway(follower);
+  const gateway = new MemberGateway(follower);
   for (let n = 0; n < 20; n += 1) {
-    await door.ask({ type: 'Command', command: put('', 'own', n) });
-    const reply = await door.ask({ type: 'Query', mode: 'stale', query: get('', 'own') });
+    await gateway.ask({ type: 'Command', command: put('', 'own', n) });
+    const reply = await gateway.ask({ type: 'Query', mode: 'stale', query: get('', 'own') });
     expect(reply).toMatchObject({ type: 'Ok', value: { item: { value: n } } });
   }
 });
 
 test('a batch is one entry with a result each; too many at once are refused at once', async () => {
-  const door = new MemberGateway(await cluster.leader(), { maxOpen: 1 });
+  const gateway = new MemberGateway(await cluster.leader(), { maxOpen: 1 });
   const commands = [put('', 'a', 1), get('', 'a')];
-  const open = door.ask({ type: 'Batch', commands });
-  expect(await door.ask({ type: 'Command', command: put('', 'b', 1) })).toMatchObject({
+  const open = gateway.ask({ type: 'Batch', commands });
+  expect(await gateway.ask({ type: 'Command', command: put('', 'b', 1) })).toMatchObject({
     type: 'Refused',
     code: 'OVERLOADED',
   });
@@ -84,18 +81,18 @@ test('a batch is one entry with a result each; too many at once are refused at o
   });
 });
 
-test('writes of one turn are one entry, each with its own result, and none harms another', async () => {
+test('writes of one turn share an entry, and each gets its own independent result', async () => {
   const leader = await cluster.leader();
-  const door = new MemberGateway(cluster.running().find(({ id }) => id !== leader.id)!);
-  await door.ask({ type: 'Command', command: put('shared', 'text', 'no number') });
-  const wished = [
+  const gateway = new MemberGateway(cluster.running().find(({ id }) => id !== leader.id)!);
+  await gateway.ask({ type: 'Command', command: put('shared', 'text', 'no number') });
+  const commands = [
     { type: 'Command', command: put('shared', 'a', 1) },
     { type: 'Command', command: increment('shared', 'n', '2') },
     { type: 'Batch', commands: [increment('shared', 'n', '3'), put('shared', 'b', 'x')] },
     { type: 'Command', command: increment('shared', 'text', '1') },
     { type: 'Command', command: increment('shared', 'n', '5') },
   ] as const;
-  const replies = await Promise.all(wished.map((one) => door.ask(one)));
+  const replies = await Promise.all(commands.map((one) => gateway.ask(one)));
   expect(replies).toMatchObject([
     { value: { status: 'stored' } },
     { value: { status: 'incremented', value: '2' } },
@@ -105,25 +102,25 @@ test('writes of one turn are one entry, each with its own result, and none harms
   ]);
   const indexes = replies.map((reply) => (reply.type === 'Ok' ? reply.index : 0));
   expect(new Set(indexes).size).toBe(1);
-  // What is no command is the machine's to refuse.
+  // The state machine refuses an invalid command.
   const strange = { type: 'Command', command: ['put', 'shared', 'd', 1, null] } as const;
-  expect(await door.ask(strange)).toMatchObject({ type: 'Ok', value: { status: 'refused' } });
-  // What no entry can carry is refused by itself.
+  expect(await gateway.ask(strange)).toMatchObject({ type: 'Ok', value: { status: 'refused' } });
+  // A command that no entry can carry is refused alone.
   const wrong = { type: 'Command', command: put('shared', 'c', Number.NaN) } as const;
-  const [right, refused] = await Promise.all([wished[0], wrong].map((one) => door.ask(one)));
+  const [right, refused] = await Promise.all([commands[0], wrong].map((one) => gateway.ask(one)));
   expect(right).toMatchObject({ type: 'Ok', value: { status: 'stored' } });
   expect(refused).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
 });
 
 test('with a leader cut off from everybody a write ends as unknown or refused', async () => {
   const leader = await cluster.leader();
-  const door = new MemberGateway(leader, { within: 1500, leaderless: 300 });
-  await door.ask({ type: 'Command', command: put('', 'k', 1) });
+  const gateway = new MemberGateway(leader, { within: 1500, leaderless: 300 });
+  await gateway.ask({ type: 'Command', command: put('', 'k', 1) });
   const others = cluster.running().filter(({ id }) => id !== leader.id);
   await Promise.all(others.map((node) => node.stop()));
 
-  const reply = await door.ask({ type: 'Command', command: put('', 'k', 2) });
-  const read = await door.ask({ type: 'Query', mode: 'linearizable', query: get('', 'k') });
+  const reply = await gateway.ask({ type: 'Command', command: put('', 'k', 2) });
+  const read = await gateway.ask({ type: 'Query', mode: 'linearizable', query: get('', 'k') });
 
   expect(reply.type).not.toBe('Ok');
   expect(read).toMatchObject({ type: 'Refused', code: 'NO_LEADER' });

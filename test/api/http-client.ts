@@ -1,4 +1,4 @@
-/** HTTP as a test wants it: one request, its status and what came back, redirects not followed. */
+/** A minimal HTTP client for tests: sends one request, returns status and body, and follows no redirects. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 
@@ -8,7 +8,7 @@ export interface Answered {
   readonly headers: Headers;
 }
 
-/** `body`: an object goes as JSON, a text and bytes as they are. */
+/** Sends a request. An object as `body` is sent as JSON; text and bytes are sent unchanged. */
 export async function ask(
   base: string,
   method: string,
@@ -38,7 +38,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Bytes that no HTTP client would send; what came back, whole. */
+/** Sends raw bytes that no HTTP client would send, and returns the whole response. */
 export async function raw(base: string, bytes: string): Promise<string> {
   const [host, port] = base.split(':') as [string, string];
   const socket = connect(Number(port), host);
@@ -52,7 +52,7 @@ export async function raw(base: string, bytes: string): Promise<string> {
   return whole;
 }
 
-/** Connections that say nothing. Returns how to end them. */
+/** Opens idle connections, and returns a function that closes them. */
 export async function idleConnections(base: string, count: number): Promise<() => void> {
   const [host, port] = base.split(':') as [string, string];
   const sockets = await Promise.all(

@@ -1,7 +1,4 @@
-/**
- * Whatever JSON one protocol stores, every protocol gives back, `__proto__` and other names that
- * every object has included, at any depth: over real sockets, at a real member.
- */
+/** Proves that JSON stored through one protocol is returned unchanged by every protocol, including keys such as `__proto__` at any depth. Uses real sockets and a real member. */
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import fc from 'fast-check';
@@ -53,7 +50,7 @@ async function ws(command: unknown): Promise<unknown> {
 type Put = (key: string, value: unknown) => Promise<unknown>;
 type Get = (key: string) => Promise<unknown>;
 
-const DOORS: Record<string, { readonly put: Put; readonly get: Get }> = {
+const PROTOCOLS: Record<string, { readonly put: Put; readonly get: Get }> = {
   raftnode: {
     put: (key, value) => raftnode({ type: 'put', key, value }),
     get: async (key) => ((await raftnode({ type: 'get', key })).data as { value: unknown }).value,
@@ -87,19 +84,19 @@ const { value } = fc.letrec((tie) => ({
   object: fc.array(fc.tuple(name, tie('value')), { maxLength: 3 }).map(Object.fromEntries),
 }));
 
-test('what one stores, all give back', async () => {
-  const doors = Object.keys(DOORS);
+test('a value stored through one protocol is returned by all', async () => {
+  const gateways = Object.keys(PROTOCOLS);
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...doors), value, async (writer, written) => {
-      await DOORS[writer]!.put('k', written);
-      for (const reader of doors) {
-        const read = await DOORS[reader]!.get('k');
+    fc.asyncProperty(fc.constantFrom(...gateways), value, async (writer, written) => {
+      await PROTOCOLS[writer]!.put('k', written);
+      for (const reader of gateways) {
+        const read = await PROTOCOLS[reader]!.get('k');
         expect(`${reader}: ${canonical(read)}`).toBe(`${reader}: ${canonical(written)}`);
       }
     }),
     {
       numRuns: 60,
-      examples: doors.map((door) => [door, JSON.parse('{"__proto__":{"__proto__":[1]}}')]),
+      examples: gateways.map((gateway) => [gateway, JSON.parse('{"__proto__":{"__proto__":[1]}}')]),
     },
   );
 });

@@ -1,10 +1,10 @@
-/** Which JSON is refused: exactly what would come back as something else. */
+/** Proves that JSON is refused exactly when it would not survive a round trip. */
 import { isUtf8 } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson, parseJsonBytes } from '../../packages/api/src/json-value.ts';
 
-test('every double that JSON.stringify writes is kept, wherever it stands', () => {
+test('every double that JSON.stringify writes is accepted, at any position', () => {
   const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
   const double = fc.oneof(
     finite,

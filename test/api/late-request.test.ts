@@ -1,7 +1,4 @@
-/**
- * Whoever is told that a request came too late can rely on it: the rest of the request may still
- * arrive, and is not carried out.
- */
+/** Proves that a request refused as too slow is never executed, even if the rest of it arrives later. */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';

@@ -1,7 +1,4 @@
-/**
- * Launchers as people start them: real processes in a folder of their own, found by what they
- * answer.
- */
+/** Runs launchers as users do: real processes in their own folder, detected by their responses. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -41,7 +38,7 @@ export class Launchers {
     return code as number | null;
   }
 
-  /** What `look` gives once it gives something; what it throws is "not yet". */
+  /** Polls `look` until it returns a value. An exception counts as "not yet". */
   until<T>(what: string, look: () => Promise<T | false>): Promise<T> {
     let last: unknown = null;
     const notYet = (thrown: unknown): false => {
@@ -58,7 +55,7 @@ export class Launchers {
   }
 }
 
-/** One JSON object to a port, and the one that comes back before it closes. */
+/** Sends one JSON object to a port, and returns the object received before the connection closes. */
 export async function exchange(port: number, request: unknown): Promise<Record<string, unknown>> {
   const socket = connect(port, '127.0.0.1').setEncoding('utf8');
   socket.write(JSON.stringify(request));

@@ -1,15 +1,11 @@
-/**
- * Clients of three systems, on every member, write and read one key while leaders are cut off and
- * handed over; what all of them saw together must be one order. A read from a leader that is none
- * any more, a write that was denied and then appeared, or one applied twice would show here.
- */
+/** Proves linearizability across protocols: clients of three systems write and read one key on every member, while leaders are isolated and leadership is transferred. This detects a read from a deposed leader, a refused write that takes effect, and a write applied twice. */
 import { casRegister, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './launcher.ts';
 
-/** `fail`: certainly not done. `info`: nobody knows. */
+/** `fail` means certainly not applied; `info` means that the outcome is unknown. */
 type End = { readonly type: 'ok'; readonly output: unknown } | { readonly type: 'fail' | 'info' };
 type Kind = 'read' | 'write' | 'cas';
 interface Client {
@@ -19,10 +15,7 @@ interface Client {
 const KEY = 'x';
 let cluster: ApiCluster;
 const clients: Client[] = [];
-/**
- * Of each member one that only reads: nothing that it waits for keeps it from looking while its
- * member is cut off.
- */
+/** One read-only client per member. No pending write blocks it, so it keeps reading while its member is isolated. */
 const readers: Client[] = [];
 
 beforeAll(async () => {
@@ -95,7 +88,7 @@ function uringClient(address: string): Client {
   };
 }
 
-test('one order for all of them, whoever leads', async () => {
+test('the history of all clients is linearizable across leader changes', async () => {
   const operations: Operation[] = [];
   const last: string[] = [];
   let position = 0;

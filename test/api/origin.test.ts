@@ -1,7 +1,4 @@
-/**
- * Web pages: a stranger's may neither read nor write through the browser of somebody who reaches
- * the port; named ones may, as browsers want it.
- */
+/** Proves the origin checks: a foreign web page can neither read nor write through a browser that reaches the port, and allowed origins get the CORS responses that browsers need. */
 import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -10,26 +7,26 @@ import { GatewayDouble, member } from './gateway-double.ts';
 import { raw } from './http-client.ts';
 
 const PAGE = 'http://localhost:3000';
-const door = new GatewayDouble(
+const gateway = new GatewayDouble(
   () => ({ type: 'Ok', index: 1, value: { status: 'ok', previous: null } }),
   [member(1, 'a')],
 );
 let api: OpenedApi;
-/** Beside what the member says of its own ports. */
+/** Added to the ports that the member announces. */
 const askedByClients = (): number =>
-  door.asked.filter((request) => !JSON.stringify(request).includes('$api')).length;
+  gateway.asked.filter((request) => !JSON.stringify(request).includes('$api')).length;
 
 const open = async (origins?: readonly string[], limits = {}): Promise<void> => {
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol: 'uring', listen, door, limits, ...(origins && { origins }) });
+  api = await openApi({ protocol: 'uring', listen, door: gateway, limits, ...(origins && { origins }) });
 };
 
 afterEach(async () => {
   await api.stop();
-  door.asked.length = 0;
+  gateway.asked.length = 0;
 });
 
-/** As a browser sends it, with the page it was for; `headers` end with their line breaks. */
+/** Sends a request as a browser does, with the page's origin. `headers` include their line breaks. */
 const send = (method: string, headers = '', body = ''): Promise<string> =>
   raw(
     api.address,
@@ -38,7 +35,7 @@ const send = (method: string, headers = '', body = ''): Promise<string> =>
 const post = (origin: string) =>
   send('POST', `Origin: ${origin}\r\nContent-Type: text/plain\r\n`, '{"value":1}');
 
-/** The status that a handshake with this origin got; 101: it is open. */
+/** Returns the HTTP status of a WebSocket handshake from this origin (101 if accepted). */
 async function handshake(origin?: string): Promise<number> {
   const socket = new WebSocket(`ws://${api.address}/uring`, origin === undefined ? {} : { origin });
   const status = new Promise<number>((resolve) => {
@@ -55,7 +52,7 @@ async function handshake(origin?: string): Promise<number> {
   return got;
 }
 
-describe('a page of another origin that nobody named', () => {
+describe('a page of an origin that is not allowed', () => {
   test.each(['https://elsewhere.example', 'null', PAGE, 'http://127.0.0.1:1'])(
     '%s: refused with what to do, and nothing is written',
     async (origin) => {
@@ -75,7 +72,7 @@ describe('a page of another origin that nobody named', () => {
   });
 });
 
-test('programs, which say no origin, and pages of this very port notice nothing', async () => {
+test('clients without an origin and same-origin pages are not affected', async () => {
   await open();
   expect(await send('POST', '', '{"value":1}')).toMatch(/^HTTP\/1.1 201/);
   expect(await post(`http://${api.address}`)).toMatch(/^HTTP\/1.1 201/);
@@ -84,7 +81,7 @@ test('programs, which say no origin, and pages of this very port notice nothing'
   expect(askedByClients()).toBe(2);
 });
 
-describe('a page that was named', () => {
+describe('a page of an allowed origin', () => {
   test.each([[[PAGE]], [['*']]])(
     'by %j asks, and its browser is told that it may',
     async (origins) => {
@@ -107,7 +104,7 @@ describe('a page that was named', () => {
     expect(askedByClients()).toBe(0);
   });
 
-  test('does not open the door to another', async () => {
+  test('does not allow other origins', async () => {
     await open([PAGE]);
     expect(await post('http://localhost:3001')).toMatch(/^HTTP\/1.1 403/);
     expect(await handshake('http://localhost:3001')).toBe(403);

@@ -1,7 +1,4 @@
-/**
- * What each protocol says of a write whose outcome nobody knows, of a refused one, how fresh a read
- * it asks for, and what uring pushes of members.
- */
+/** Proves how each protocol reports a refused write and one of unknown outcome, which read consistency it requests, and which membership events uring pushes. */
 import { once } from 'node:events';
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';
@@ -19,21 +16,21 @@ let api: OpenedApi;
 afterEach(() => api.stop());
 
 async function at(protocol: ProtocolName, reply: ClientReply): Promise<GatewayDouble> {
-  const door = new GatewayDouble(() => reply, [member(1, 'one')]);
+  const gateway = new GatewayDouble(() => reply, [member(1, 'one')]);
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol, door, listen, isClientAddress: true });
-  return door;
+  api = await openApi({ protocol, door: gateway, listen, isClientAddress: true });
+  return gateway;
 }
 
 test.each([
   [UNKNOWN, null, 504],
   [REFUSED, false, 503],
-])('a write that ends as %o: raftnode says %o, HTTP %i', async (reply, said, status) => {
+])('a write that ends as %o: raftnode says %o, HTTP %i', async (reply, output, status) => {
   const code = reply.type === 'Unknown' ? 'UNKNOWN' : 'NO_LEADER';
   await at('raftnode', reply);
   const put = { type: 'put', key: 'k', value: 1 };
   const answered = await exchange(Number(api.address.split(':')[1]), put);
-  expect(answered).toMatchObject({ type: 'put', success: said, data: said, code });
+  expect(answered).toMatchObject({ type: 'put', success: output, data: output, code });
   await api.stop();
   await at('uring', reply);
   expect(await ask(api.address, 'POST', '/kv/k', { value: 1 })).toMatchObject({ status });
@@ -43,22 +40,22 @@ test.each([
 });
 
 test('where the disk is full, no leader is asked for', async () => {
-  const sentence = 'The disk is full: the volume of /data has 3 MiB free';
+  const message = 'The disk is full: the volume of /data has 3 MiB free';
   for (const protocol of ['redis', 'uring'] as const) {
-    const door = await at(protocol, REFUSED);
-    door.problems = [{ code: 'DISK_FULL', subject: '', since: 0, sentence }];
+    const gateway = await at(protocol, REFUSED);
+    gateway.problems = [{ code: 'DISK_FULL', subject: '', since: 0, sentence: message }];
     const peer = await RedisPeer.connect({ port: Number(api.address.split(':')[1]) });
-    const said =
+    const output =
       protocol === 'redis'
         ? await peer.ask('SET', 'k', 'v')
         : JSON.stringify((await ask(api.address, 'POST', '/kv/k', { value: 1 })).body);
-    expect(said).toContain(sentence);
+    expect(output).toContain(message);
     peer.end();
     await api.stop();
   }
 });
 
-test('Redis clients learn of a member that cannot read its state what they need to use it', async () => {
+test('a member that cannot read its state still answers the setup commands of Redis clients', async () => {
   await at('redis', REFUSED);
   const peer = await RedisPeer.connect({ port: Number(api.address.split(':')[1]) });
   const info = String(await peer.ask('INFO'));
@@ -91,10 +88,10 @@ test('a member of uring that has no cluster yet says so without waiting for a le
 });
 
 test('raftify reads linearizably, and stale only where it is asked to', async () => {
-  const door = await at('raftify', REFUSED);
+  const gateway = await at('raftify', REFUSED);
   await ask(api.address, 'GET', '/store/k');
   await ask(api.address, 'GET', '/store/k?stale');
-  expect(door.asked).toMatchObject([{ mode: 'linearizable' }, { mode: 'stale' }]);
+  expect(gateway.asked).toMatchObject([{ mode: 'linearizable' }, { mode: 'stale' }]);
 });
 
 test('raftify says of a sketch that it is no value, not that it is missing', async () => {
@@ -105,7 +102,7 @@ test('raftify says of a sketch that it is no value, not that it is missing', asy
 });
 
 test('uring tells its subscribers of members that come and go, and of changes that were missed', async () => {
-  const door = await at('uring', REFUSED);
+  const gateway = await at('uring', REFUSED);
   const socket = new WebSocket(`ws://${api.address}/uring`);
   await once(socket, 'open');
   const messages: unknown[] = [];
@@ -116,11 +113,11 @@ test('uring tells its subscribers of members that come and go, and of changes th
   }
   messages.length = 0;
   const [one, two] = [member(1, 'one'), member(2, 'two')];
-  door.members = [one, two];
-  door.notifyRole('leader');
-  door.members = [one];
-  door.notifyRole('leader');
-  door.onLost();
+  gateway.members = [one, two];
+  gateway.notifyRole('leader');
+  gateway.members = [one];
+  gateway.notifyRole('leader');
+  gateway.onLost();
   while (messages.length < 3) await once(socket, 'message');
   expect(messages).toEqual([
     { Msg: { channel: 'uring', msg: { AddNode: { node: 1, new_node: 2 } } } },

@@ -1,8 +1,4 @@
-/**
- * Requests that a client sends on one connection without waiting for the answers, one by one, each
- * at another moment of the one before it: in every protocol all of them are answered, though
- * nothing more is sent. Over a door that takes some turns of the event loop, as a commit does.
- */
+/** Proves that every protocol answers all pipelined requests without further input, at whichever stage of one request the next arrives. The gateway takes several turns of the event loop, as a commit does. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';

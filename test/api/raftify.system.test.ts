@@ -1,7 +1,4 @@
-/**
- * The HTTP store of raftify's examples over real sockets, against three real members: its routes,
- * and what its own answers hid.
- */
+/** Proves the routes of raftify's example HTTP store, including failures that the original does not report. Uses real sockets and three real members. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask, idleConnections, raw } from './http-client.ts';
@@ -18,7 +15,7 @@ async function on(member: ApiMember, method: string, path: string): Promise<[num
   return [status, body];
 }
 
-test('the store, at a member that does not lead: OK only for what is done', async () => {
+test('at a follower, the store answers OK only for applied writes', async () => {
   const follower = await cluster.follower();
   expect(await on(follower, 'PUT', '/store/1/A')).toEqual([200, 'OK']);
   for (const member of cluster.members) {
@@ -29,7 +26,7 @@ test('the store, at a member that does not lead: OK only for what is done', asyn
   expect(await on(follower, 'GET', '/store/a%20b')).toEqual([200, 'é/']);
 });
 
-test('who leads, how many there are, where they are', async () => {
+test("reports the leader, the cluster size and the peers' addresses", async () => {
   const leader = await cluster.leader();
   const follower = await cluster.follower();
   expect(await on(follower, 'GET', '/leader')).toEqual([200, leader.id]);
@@ -38,7 +35,7 @@ test('who leads, how many there are, where they are', async () => {
   expect(await on(follower, 'GET', '/peers')).toEqual([200, Object.fromEntries(peers)]);
 });
 
-test('leadership goes where it is sent, whoever is asked', async () => {
+test('any member can transfer leadership to the given target', async () => {
   const follower = await cluster.follower();
   expect(await on(follower, 'POST', `/transfer_leader/${follower.id}`)).toEqual([200, 'OK']);
   expect((await cluster.leader()).id).toBe(follower.id);
@@ -49,7 +46,7 @@ test('leadership goes where it is sent, whoever is asked', async () => {
   expect((await cluster.leader()).id).toBe(follower.id);
 });
 
-test('a snapshot is taken, and what cannot be done is said so', async () => {
+test('a snapshot is taken, and an impossible request is refused', async () => {
   const follower = await cluster.follower();
   expect(await on(follower, 'POST', '/snapshot')).toEqual([200, 'OK']);
   expect(follower.node.status().snapshotIndex).toBeGreaterThan(0);
@@ -58,7 +55,7 @@ test('a snapshot is taken, and what cannot be done is said so', async () => {
   expect(await on(follower, 'POST', '/transfer_leader/x')).toMatchObject([400, /^BAD_REQUEST/]);
 });
 
-test('a joint configuration that was to stay is left by /leave_joint, whoever is asked', async () => {
+test('/leave_joint at any member leaves an explicit joint configuration', async () => {
   const follower = await cluster.follower();
   const { id } = follower;
   const roleOf = async () => {
@@ -75,7 +72,7 @@ test('a joint configuration that was to stay is left by /leave_joint, whoever is
   expect(await change('promote', 'single')).toMatchObject({ type: 'Ok' });
 });
 
-test('what is malformed, too large or meant for nobody is answered, and nothing dies', async () => {
+test('malformed, oversized and unroutable requests are answered, and no member crashes', async () => {
   const { api } = await cluster.leader();
   const at = api.address;
   expect(await ask(at, 'POST', '/snapshot', 'x'.repeat(70_000))).toMatchObject({ status: 413 });
@@ -88,7 +85,7 @@ test('what is malformed, too large or meant for nobody is answered, and nothing 
   end();
 });
 
-test('a member leaves, and without a majority nothing is called OK', async () => {
+test('a member leaves, and without a majority no request returns OK', async () => {
   const [leaver] = cluster.members.filter(({ node }) => node.status().role === 'follower');
   expect(await on(leaver!, 'POST', '/leave')).toEqual([200, 'OK']);
   const leader = await cluster.leader();

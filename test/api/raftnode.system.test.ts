@@ -1,7 +1,4 @@
-/**
- * raftnode's protocol over real sockets, against three real members: its documented lines, and what
- * must not happen to anybody who speaks it.
- */
+/** Proves raftnode's documented requests, and how misbehaving clients are handled. Uses real sockets and three real members. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -104,7 +101,7 @@ test('objects on lines keep the connection, each answered on a line, in order', 
   const socket = connect(port, host);
   const lines = Array.from({ length: 50 }, (_, at) => ({ type: 'put', key: 'line', value: at }));
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-  // Cut anywhere: what a packet holds says nothing.
+  // Split anywhere: packet boundaries have no meaning.
   for (let at = 0; at < text.length; at += 37) socket.write(text.slice(at, at + 37));
   socket.end(`${JSON.stringify({ type: 'get', key: 'line' })}\n`);
   const answers = (await wholeOf(socket)).trim().split('\n');
@@ -112,7 +109,7 @@ test('objects on lines keep the connection, each answered on a line, in order', 
   expect(JSON.parse(answers[50]!).data.value).toBe(49);
 });
 
-test('sketches: what was counted and remembered, at any member', async () => {
+test('sketches can be updated and queried at any member', async () => {
   const [first, second] = cluster.members as [ApiMember, ApiMember];
   const elements = Array.from({ length: 500 }, (_, at) => `visitor ${at}`);
   const add = { type: 'hll_add', key: 'visitors', elements };
@@ -134,7 +131,7 @@ test('sketches: what was counted and remembered, at any member', async () => {
   expect(await ask(first, { type: 'hll_add', key: 'x' })).toMatchObject({ code: 'BAD_REQUEST' });
 });
 
-test('whoever takes no answers gets no further ones, and is cut off when that lasts', async () => {
+test('a client that does not read is paused, and eventually disconnected', async () => {
   const leader = await cluster.leader();
   await ask(leader, { type: 'put', key: 'large', value: 'x'.repeat(60_000) });
   const limits = { maxBacklogBytes: 64 * 1024, stall: 1000 };
@@ -145,12 +142,12 @@ test('whoever takes no answers gets no further ones, and is cut off when that la
   late.pause();
   const gone = new Promise((resolve) => late.once('close', resolve));
   late.write(asked);
-  // Only who writes hears of the end without reading.
+  // A client that does not read notices the close only by writing.
   const nudging = setInterval(() => late.write('\n'), 10);
   await gone;
   clearInterval(nudging);
 
-  // One that takes its time gets everything.
+  // A slow reader gets every answer.
   const slow = connect(Number(api.address.split(':')[1]), '127.0.0.1');
   let bytes = 0;
   slow.on('data', (chunk) => {
@@ -164,7 +161,7 @@ test('whoever takes no answers gets no further ones, and is cut off when that la
   await api.stop();
 });
 
-test('what waits for all clients together is bounded too: those go for whom most waits', async () => {
+test('the total backlog is bounded too: clients with the largest backlog are disconnected', async () => {
   const leader = await cluster.leader();
   const limits = { maxAllBacklogBytes: 1024 * 1024 };
   const api = await cluster.also(leader, 'raftnode', { limits });
@@ -190,7 +187,7 @@ test('what waits for all clients together is bounded too: those go for whom most
   await api.stop();
 });
 
-test('whoever says nothing is let go', async () => {
+test('an idle client is disconnected', async () => {
   const limits = { firstRequest: 300 };
   const api = await cluster.also(await cluster.leader(), 'raftnode', { limits });
   const port = Number(api.address.split(':')[1]);
@@ -201,7 +198,7 @@ test('whoever says nothing is let go', async () => {
   await api.stop();
 });
 
-test('whoever asks too often is told', async () => {
+test('a client over the rate limit gets an error', async () => {
   const api = await cluster.also(await cluster.leader(), 'raftnode', {
     limits: { requestsPerSecond: 50 },
   });
@@ -246,7 +243,7 @@ test.each([
   expect(answered.error).toMatch(/\.$|: /);
 });
 
-test('what would be changed is refused in the form of its type, and nothing of it is stored', async () => {
+test('a value that cannot be stored exactly is refused in the format of its request type', async () => {
   const member = await cluster.follower();
   const latin = (text: string) => Buffer.from(text, 'latin1');
   const big = '"key":"unread","value":90071992547409930';
@@ -271,7 +268,7 @@ test('what would be changed is refused in the form of its type, and nothing of i
   });
 });
 
-test('what ends in its midst is told so', async () => {
+test('a truncated request gets an error', async () => {
   const { host, port } = await cluster.leader();
   const socket = connect(port, host);
   socket.end('{"type":"get",');

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Stream } from 'seedraft/sim';
 import type { Argument } from './redis-peer.ts';
 
-/** What two servers may answer differently, and within which bounds it is the same. */
+/** How far the replies of two servers may differ and still count as equal. */
 export type Sameness = 'bytes' | 'seconds' | 'any order';
 
 export interface DrawnCommand {
@@ -61,16 +61,13 @@ const SCRIPTS = [
 ];
 const PATTERNS = ['*', '?', '[a-c]', '[^a]', '\\a', 'a*', '', '*\\', 'h[12]', '??'];
 
-/**
- * Draws of one command. What is in it: the commands of both, right and wrong in every way that has
- * words of its own.
- */
+/** Draws commands that both servers support: valid ones, and an invalid one for each error message. */
 export class CommandDraws {
   readonly #stream: Stream;
-  /** There scripts and sketches do not go together. */
+  /** On this server, scripts and sketches cannot be combined. */
   #isInTransaction = false;
   #lives = 0;
-  /** What the command drawn last wants to be followed by. */
+  /** Commands that should follow the last one drawn. */
   #following: DrawnCommand | null = null;
 
   constructor(stream: Stream) {
@@ -109,7 +106,7 @@ export class CommandDraws {
     return same(this.#string());
   }
 
-  /** Few enough that commands meet. */
+  /** Few enough that commands collide on keys. */
   #key(): Argument {
     return this.pick(KEYS);
   }
@@ -195,7 +192,7 @@ export class CommandDraws {
     }
   }
 
-  /** Another one each time: which of two equal ones ends later is a matter of a millisecond. */
+  /** Differs each time, since the order in which two equal deadlines expire depends on a millisecond. */
   #life(): number {
     this.#lives = (this.#lives + 37) % 300;
     return 50_500 + 1000 * this.#lives;
@@ -209,7 +206,7 @@ export class CommandDraws {
       ['PFADD', key],
       ['PFCOUNT', key, 'h2'],
       ['PFMERGE', 'h2', key],
-      // Of another kind, for the others; nothing else is asked of it.
+      // A key of another type, for the other commands to meet; it is not used otherwise.
       ['SET', 'text', 'abc'],
     ];
     return this.pick(all);
@@ -217,7 +214,7 @@ export class CommandDraws {
 
   #transactional(): Argument[] {
     if (this.#stream.below(4) === 0) {
-      // Watched while it is there: one that is absent, comes and goes is a listed difference.
+      // Watch only existing keys: an absent key that is created and deleted is a documented difference.
       this.#following = same(['WATCH', 'w']);
       return ['SET', 'w', '0'];
     }

@@ -1,7 +1,4 @@
-/**
- * One connection as a Redis client has it, with replies as the bytes they are: nothing between a
- * test and what was sent.
- */
+/** A raw Redis connection. Replies are returned as bytes, with no library in between. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
@@ -33,13 +30,13 @@ export class RedisPeer {
     return new RedisPeer(socket);
   }
 
-  /** The reply, byte for character; `closed` when there is none any more. */
+  /** Returns the reply with one character per byte, or `closed` if the connection has ended. */
   ask(...args: Argument[]): Promise<string> {
     this.socket.write(encoded(args));
     return this.reply();
   }
 
-  /** All in one write; the replies in order. */
+  /** Sends all commands in one write, and returns the replies in order. */
   pipeline(commands: readonly (readonly Argument[])[]): Promise<string[]> {
     this.socket.write(Buffer.concat(commands.map(encoded)));
     return Promise.all(commands.map(() => this.reply()));
@@ -86,7 +83,7 @@ export function encoded(args: readonly Argument[]): Buffer {
   return Buffer.concat(pieces);
 }
 
-/** Behind the reply that begins at `from`; -1: it is not here whole. */
+/** Returns the end offset of the reply that begins at `from`, or -1 if it is incomplete. */
 export function replyEnd(bytes: Buffer, from: number): number {
   const line = bytes.indexOf('\r\n', from);
   if (line < 0) return -1;

@@ -1,7 +1,4 @@
-/**
- * Redis's own programs: its command line, its benchmark, a server to compare with. A machine
- * without them skips, and says what to install.
- */
+/** Runs redis-cli, redis-benchmark and redis-server. If one is missing, its tests are skipped with a hint on what to install. */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '../node/free-ports.ts';
@@ -9,10 +6,7 @@ import { RedisPeer } from './redis-peer.ts';
 
 const INSTALL = 'apt-get install -y redis-tools redis-server';
 
-/**
- * Whether to skip what needs this program, visibly. Throws instead where SEEDRAFT_REQUIRE names
- * `redis`: there nothing may go unproved.
- */
+/** Returns whether to skip the tests that need this program, and prints why. Throws instead if SEEDRAFT_REQUIRE includes `redis`. */
 export function isMissing(program: string, args = ['--version'], install = INSTALL): boolean {
   if (spawnSync(program, args).status === 0) return false;
   const isRequired = (process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes('redis');
@@ -21,7 +15,7 @@ export function isMissing(program: string, args = ['--version'], install = INSTA
   return true;
 }
 
-/** Its output; rejects when it fails or takes too long. */
+/** Returns the program's output. Rejects if it fails or times out. */
 export function run(program: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, { timeout: 120_000 }, (error, stdout, stderr) => {
@@ -37,7 +31,7 @@ export interface RedisServerProcess {
   stop(): Promise<void>;
 }
 
-/** On a free port of this machine; it keeps nothing. */
+/** Starts a server without persistence on a free local port. */
 export async function startRedisServer(): Promise<RedisServerProcess> {
   const port = await freePort();
   const settings = ['--bind', '127.0.0.1', '--save', '', '--appendonly', 'no', '--dir', '/tmp'];

@@ -1,7 +1,4 @@
-/**
- * What users of Redis's libraries do, again and again, and what must be true of it whatever happens
- * to members: each library as it is, told all members as sentinels.
- */
+/** Typical workloads of Redis client libraries, with invariants that must hold whatever happens to members. The libraries are unmodified, and use all members as sentinels. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -15,7 +12,7 @@ import { RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
 import { createSentinel } from 'redis';
 
 const require = createRequire(import.meta.url);
-/** It brings no types. */
+/** This package has no type declarations. */
 export const Redlock = require('redlock') as new (
   clients: readonly Redis[],
   options?: {
@@ -42,7 +39,7 @@ export interface RedisUser {
   end(): unknown;
 }
 
-/** How often something was done that counts up by one. */
+/** Counts the increments of one counter. */
 export class Tally {
   #done = 0;
   #reported = 0;
@@ -58,13 +55,13 @@ export class Tally {
     }
   }
 
-  /** As somebody else counted. */
+  /** Adds the counts of another client. */
   add(done: number, reported: number): void {
     this.#done += done;
     this.#reported += reported;
   }
 
-  /** Null: neither is anything lost, nor was anything done twice, that was not reported. */
+  /** Describes an unreported lost or duplicated increment. Returns null if there is none. */
   flaw(total: number): string | null {
     const most = this.#done + this.#reported;
     if (total >= this.#done && total <= most) return null;
@@ -72,7 +69,7 @@ export class Tally {
   }
 }
 
-/** A value with one writer, and what it may be. */
+/** A value with a single writer, and the values that it may currently hold. */
 class Register {
   #known: unknown[] = [undefined];
 
@@ -93,13 +90,10 @@ class Register {
   }
 }
 
-/** An answer that cannot be: no report of a library's. */
+/** An impossible answer, as opposed to an error reported by a library. */
 export class Wrong extends Error {}
 
-/**
- * Commands under way when a connection ends are reported: by default the library sends them again,
- * and what counts counts twice.
- */
+/** Fails in-flight commands when a connection ends. By default the library resends them, which would apply increments twice. */
 export function ioredis(members: readonly Address[]): Redis {
   const redis = new Redis({
     sentinels: [...members],
@@ -118,7 +112,7 @@ async function nodeRedis(members: readonly Address[]) {
   return await client.on('error', () => {}).connect();
 }
 
-/** What all users of one cluster have in common. */
+/** State shared by all users of one cluster. */
 export class Shared {
   readonly counts = new Map<string, Tally>();
   readonly consumed = new Set<number>();
@@ -134,10 +128,7 @@ export class Shared {
 
 const LOCK_MS = 8000;
 
-/**
- * One of each library, each with connections of its own, at the first of these members as long as
- * that is there.
- */
+/** Creates one user per library, each with its own connections, which prefer the first of these members. */
 export async function usersAt(members: readonly Address[], shared: Shared): Promise<RedisUser[]> {
   const at = String(members[0]!.port);
   return [
@@ -182,7 +173,7 @@ function nodeRedisUser(client: Sentinel, at: string, shared: Shared): RedisUser 
   };
 }
 
-/** Reads and writes what only a lock keeps whole. */
+/** Does a read-modify-write that is only safe under the lock. */
 function redlockUser(redis: Redis, at: string, shared: Shared): RedisUser {
   const locks = new Redlock([redis], { retryCount: -1, retryDelay: 30, retryJitter: 30 });
   const key = 'redlock:count';
@@ -271,10 +262,10 @@ function cacheUser(client: Sentinel, at: string): RedisUser {
   };
 }
 
-/** `python3` may be one without Debian's packages. */
+/** The `python3` on the PATH may lack Debian's packages. */
 export const PYTHON = '/usr/bin/python3';
 
-/** A process of its own. */
+/** Runs in a separate process. */
 export function redisPyUser(members: readonly Address[], shared: Shared): RedisUser {
   const program = fileURLToPath(new URL('./redis-py-user.py', import.meta.url));
   const ports = members.map(({ port }) => String(port));

@@ -1,7 +1,4 @@
-/**
- * What of Redis's protocol is bytes alone: commands out of any pieces, keys as texts and back,
- * patterns, replies.
- */
+/** Proves the byte level of RESP: parsing from any chunks, key encoding, glob patterns and replies. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { isWellFormed } from 'seedraft/codec';
@@ -21,7 +18,7 @@ const line = fc.stringMatching(/^[a-z][a-z "']{0,20}\r?\n$/).map((text) => Buffe
 const tooLarge = fc
   .integer({ min: 4000, max: 9000 })
   .map((length) => encoded(['x', 'y'.repeat(length), 'z']));
-/** Well-formed commands, lines, and whatever else; some of it ends in a flaw. */
+/** Well-formed commands, inline commands and arbitrary bytes; some cause a protocol error. */
 const stream = fc
   .array(fc.oneof(command.map(encoded), tooLarge, line, fc.uint8Array({ maxLength: 8 })), {
     maxLength: 12,
@@ -41,7 +38,7 @@ function parsed(pieces: readonly Uint8Array[]): Parsed[] {
   return all;
 }
 
-test('however the bytes are cut, the commands are the same, and so is where they stop making sense', () => {
+test('commands and protocol errors are the same however the input is split', () => {
   fc.assert(
     fc.property(stream, fc.array(fc.nat({ max: 7 })), (bytes, cuts) => {
       const pieces: Buffer[] = [];
@@ -58,7 +55,7 @@ test('however the bytes are cut, the commands are the same, and so is where they
   );
 });
 
-test('what was encoded comes out as it was; byte by byte costs no more than a few looks at each', () => {
+test('encoded commands parse back unchanged, in linear time even byte by byte', () => {
   fc.assert(
     fc.property(fc.array(command, { maxLength: 20 }), (commands) => {
       const bytes = Buffer.concat(commands.map(encoded));
@@ -84,10 +81,10 @@ test('words of a line: blanks, quotes, escapes', () => {
   expect(words('  set  k\tv ')).toEqual(['set', 'k', 'v']);
   expect(words("\"a b\" 'c d' \"\\x41\\n\\q\" '\\'\\n'")).toEqual(['a b', 'c d', 'A\nq', "'\\n"]);
   expect(words('""')).toEqual(['']);
-  for (const flaw of ['"', "a 'b", '"a"b', '"\\"']) expect(words(flaw)).toBeUndefined();
+  for (const problem of ['"', "a 'b", '"a"b', '"\\"']) expect(words(problem)).toBeUndefined();
 });
 
-test('a key is any bytes, has a text of its own and comes back from it; UTF-8 is itself', () => {
+test('any bytes round-trip as a key through a unique text, and UTF-8 is unchanged', () => {
   const nearly = fc.oneof(
     fc.uint8Array({ maxLength: 12 }),
     fc.string({ unit: 'binary', maxLength: 6 }).map((text) => Buffer.from(text)),
@@ -117,7 +114,7 @@ test('a key is any bytes, has a text of its own and comes back from it; UTF-8 is
     expect(textOf(Buffer.from(text))).toBe(text);
 });
 
-/** The slow obvious twin: every way a star can go. */
+/** Reference matcher: tries every length for each star. */
 function slow(pattern: string, text: string): boolean {
   if (pattern === '') return text === '';
   const [mark] = pattern;
@@ -136,7 +133,7 @@ function slow(pattern: string, text: string): boolean {
   return text[0] === literal && slow(pattern.slice(mark === '\\' ? 2 : 1), text.slice(1));
 }
 
-test('patterns match as the slow twin says; a hostile one is no slower than pattern times text', () => {
+test('patterns agree with the reference matcher, in time bounded by pattern times text', () => {
   const piece = fc.constantFrom('*', '?', 'a', 'b', '[ab]', '[^a]', '\\*', '**');
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 8 });
   fc.assert(

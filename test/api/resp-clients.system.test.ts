@@ -1,7 +1,4 @@
-/**
- * Programs and libraries that know nothing of us, unmodified: redis-cli, redis-benchmark, ioredis
- * and redis (node-redis), at members that do not lead.
- */
+/** Proves that unmodified redis-cli, redis-benchmark, ioredis and node-redis work against followers. */
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -41,7 +38,7 @@ test.skipIf(isMissing('redis-benchmark'))(
   async () => {
     for (const pipelined of [[], ['-P', '16']]) {
       const args = ['-p', String(member.port), '-n', '400', '-c', '20', '-q', ...pipelined];
-      const said = await run('redis-benchmark', [...args, '-t', 'ping,set,get,incr,mset']);
+      const output = await run('redis-benchmark', [...args, '-t', 'ping,set,get,incr,mset']);
       for (const name of [
         'PING_INLINE',
         'PING_MBULK',
@@ -50,9 +47,9 @@ test.skipIf(isMissing('redis-benchmark'))(
         'INCR',
         'MSET \\(10 keys\\)',
       ]) {
-        expect(said).toMatch(new RegExp(`${name}: [\\d.]+ requests per second`));
+        expect(output).toMatch(new RegExp(`${name}: [\\d.]+ requests per second`));
       }
-      expect(said).not.toMatch(/error|WARN/i);
+      expect(output).not.toMatch(/error|WARN/i);
     }
   },
 );

@@ -1,8 +1,4 @@
-/**
- * A real Redis beside us: the same random commands, in the same pipelines, must be answered alike,
- * byte for byte; times to live within five seconds, KEYS in any order. 1,000 of them here;
- * RESP_COMMANDS=10000 makes them more. Listed differences are not drawn: sketches read as values.
- */
+/** Differential test against a real Redis: the same random commands in the same pipelines must get the same replies, byte for byte. TTLs may differ by five seconds, and KEYS in order. It runs 1,000 commands; RESP_COMMANDS=10000 runs more. Documented differences (sketches read as values) are not drawn. */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { ApiCluster } from './api-cluster.ts';
@@ -53,7 +49,7 @@ test.skipIf(isMissing('redis-server'))(
   600_000,
 );
 
-/** A transaction's reply is a list of replies of any sameness. */
+/** A transaction's reply is a list of replies, each with its own comparison. */
 function samenessOf({ args, sameness }: DrawnCommand): Sameness | 'of each' {
   return args[0] === 'EXEC' ? 'of each' : sameness;
 }
@@ -69,7 +65,7 @@ function isAlike(theirs: string, ours: string, sameness: Sameness | 'of each'): 
   );
 }
 
-/** Numbers in their order, the rest in any. */
+/** Compares numbers in order, and the rest in any order. */
 function linesOf(reply: string): { readonly numbers: number[]; readonly others: string } {
   const lines = reply.split('\r\n');
   const numbers = lines.flatMap((line) => (/^:-?\d+$/.test(line) ? [Number(line.slice(1))] : []));

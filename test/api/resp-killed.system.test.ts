@@ -1,8 +1,4 @@
-/**
- * Users of each library at each of three members, in processes of their own, of which the one that
- * leads is killed amid their work. Proves: all of them go on, and nothing is lost, done twice or
- * half done that the library did not report.
- */
+/** Proves that users of each Redis library survive the loss of the leader: all continue, and nothing is lost, duplicated or half applied unless the library reported it. They run against three member processes, and the leader is killed under load. */
 import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
 import { Cluster, type Member } from '../soak/cluster.ts';
@@ -20,10 +16,7 @@ const raft = {
 let cluster: Cluster | null = null;
 afterAll(() => cluster?.end());
 
-/**
- * Resolves when all have done so many turns; rejects at a wrong answer, or with what the late ones
- * were told.
- */
+/** Resolves when all users have done this many iterations. Rejects on a wrong answer, or with the errors of those that are late. */
 async function work(users: readonly RedisUser[]): Promise<void> {
   const reports = new Map<string, string>();
   const all = users.map(async (user) => {
@@ -48,7 +41,7 @@ async function work(users: readonly RedisUser[]): Promise<void> {
   await Promise.race([Promise.all(all), late]);
 }
 
-test('the leader is killed amid the work of users of every library at every member', async () => {
+test('the leader is killed while users of every library work at every member', async () => {
   cluster = await Cluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
   const addresses = cluster.members.map((member) => ({
     host: '127.0.0.1',
@@ -68,15 +61,15 @@ test('the leader is killed amid the work of users of every library at every memb
   await Promise.all([working, leader.killed()]);
   await Promise.all([work(users), leader.start()]);
   await Promise.all(users.map((user) => user.end()));
-  for (const member of cluster.members) expect(await flaws(member, shared)).toEqual([]);
+  for (const member of cluster.members) expect(await problems(member, shared)).toEqual([]);
 });
 
-async function flaws(member: Member, { counts }: Shared): Promise<string[]> {
+async function problems(member: Member, { counts }: Shared): Promise<string[]> {
   const redis = new Redis(member.port('redis'), '127.0.0.1');
   const found = await redis.mget(...counts.keys());
   redis.disconnect();
   return [...counts].flatMap(([key, tally], at) => {
-    const flaw = tally.flaw(Number(found[at]));
-    return flaw === null ? [] : [`${key}: ${flaw}`];
+    const problem = tally.flaw(Number(found[at]));
+    return problem === null ? [] : [`${key}: ${problem}`];
   });
 }

@@ -1,7 +1,4 @@
-/**
- * Libraries that people use with Redis, unmodified: at every member each does what its users do
- * with it. resp-killed.test.ts kills the leader meanwhile.
- */
+/** Proves that popular Redis libraries work unmodified at every member. resp-killed.system.test.ts also kills the leader. */
 import { fileURLToPath } from 'node:url';
 import KeyvRedis from '@keyv/redis';
 import { RedisStore } from 'connect-redis';

@@ -1,24 +1,21 @@
-/**
- * What a Redis client may make a member do by little: nothing that others would notice. Over a door
- * that answers everything, so only the protocol is looked at.
- */
+/** Proves that a small request of a Redis client cannot cause work that affects other clients. The gateway answers everything, so only the protocol is tested. */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { GatewayDouble, member } from './gateway-double.ts';
 
-let door: GatewayDouble;
+let gateway: GatewayDouble;
 let api: OpenedApi;
 
 beforeEach(async () => {
   const ok = { type: 'Ok', index: 1, value: { status: 'stored', revision: 1 } } as const;
-  door = new GatewayDouble(() => ok, [member(1, 'a')]);
-  api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, door });
+  gateway = new GatewayDouble(() => ok, [member(1, 'a')]);
+  api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, door: gateway });
 });
 
 afterEach(() => api.stop());
 
-/** Everything that is answered until the connection ends. */
+/** Returns all replies until the connection ends. */
 function talk(sent: string): Promise<string> {
   const socket = connect(Number(api.address.split(':')[1]), '127.0.0.1', () => socket.end(sent));
   return new Promise((resolve, reject) => {
@@ -47,15 +44,15 @@ test('a transaction may ask the member something, and as much as it says itself'
   expect(heard.endsWith('+PONG\r\n')).toBe(true);
 });
 
-test('a class of a megabyte is not held against ten thousand keys', async () => {
+test('a character class of a megabyte is not matched against ten thousand keys', async () => {
   const keys = Array.from({ length: 10_000 }, (_, at) => `key-${at}`);
-  door.reply = () => ({ type: 'Ok', index: 1, value: { status: 'keys', keys, cursor: 0 } });
+  gateway.reply = () => ({ type: 'Ok', index: 1, value: { status: 'keys', keys, cursor: 0 } });
   const heard = await talk(`KEYS *[${'x'.repeat(60_000)}]\r\nKEYS *-77\r\n`);
   const all = '*1\r\n$6\r\nkey-77\r\n';
   expect(heard).toBe(`-ERR the pattern is too long for this number of keys\r\n${all}`);
 });
 
-test('a name is short: it is kept, and told to whoever asks for the list', async () => {
+test('a client name is limited in length, stored, and shown in the client list', async () => {
   const heard = await talk(`CLIENT SETNAME ${'n'.repeat(257)}\r\nCLIENT GETNAME\r\n`);
   expect(heard).toBe('-ERR Client names have at most 256 characters.\r\n$-1\r\n');
 });
@@ -65,8 +62,8 @@ test.each(['POST / HTTP/1.1\r\n', 'PUT / HTTP/1.1\r\nHOST: 127.0.0.1:6379\r\n'])
   async (head) => {
     const heard = await talk(`${head}Content-Length: 11\r\n\r\nSET a b\r\nPING\r\n`);
     expect(heard).toMatch(/-ERR Protocol error: this port speaks Redis, and not HTTP\r\n$/);
-    // But for the member's own announcement of its address.
-    const asked = door.asked.filter((one) => !JSON.stringify(one).includes('$api'));
+    // Except for the member's announcement of its own address.
+    const asked = gateway.asked.filter((one) => !JSON.stringify(one).includes('$api'));
     expect(asked).toEqual([]);
   },
 );

@@ -1,7 +1,4 @@
-/**
- * Redis's scripts at a member that does not lead: each is one transaction over the keys that it
- * read, whoever changes them meanwhile.
- */
+/** Proves, at a follower, that each Redis script runs as one transaction over the keys that it read, despite concurrent writers. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster } from './api-cluster.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';
@@ -46,7 +43,7 @@ test('a script reads what it wrote, keeps what it does not touch, and may name n
   expect(await peer.ask('MGET', 'new', 'kept')).toBe(`*2\r\n${bulk('5')}${bulk('vw')}`);
 });
 
-test('how long a key has to live is told of this moment, though nobody wrote since', async () => {
+test('a script sees the current TTL of a key, even if nothing was written since', async () => {
   await peer.ask('SET', 'window', 1, 'PX', 60_000);
   // Not a synchronisation: time has to pass with no request at all, and more of it does no harm.
   await new Promise((resolve) => setTimeout(resolve, 300));

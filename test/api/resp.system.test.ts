@@ -1,7 +1,4 @@
-/**
- * Redis's protocol over real sockets against three real members: replies byte for byte, pipelines,
- * transactions, versions, and what strangers send.
- */
+/** Proves the Redis protocol: exact replies, pipelines, transactions, RESP versions and invalid input. Uses real sockets and three real members. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { put } from 'seedraft/kv';
@@ -25,7 +22,7 @@ const NIL = '$-1\r\n';
 const OK = '+OK\r\n';
 const WRONGTYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';
 
-/** Each command with its reply, one after the other, at a member that does not lead. */
+/** Sends each command to a follower in turn, and checks its reply. */
 async function expectAll(lines: readonly (readonly [readonly Argument[], string | RegExp])[]) {
   for (const [command, reply] of lines) {
     const answered = await peer.ask(...command);
@@ -59,7 +56,7 @@ test('plain values: the golden replies, at a member that does not lead', async (
   ]);
 });
 
-test('deadlines: what is left is counted down though nobody writes, and keys go', async () => {
+test('TTLs count down without writes, and keys expire', async () => {
   await expectAll([
     [['SET', 'short', 'v', 'EX', '100'], OK],
     [['TTL', 'short'], /^:(9\d|100)\r\n$/],
@@ -93,7 +90,7 @@ test('deadlines: what is left is counted down though nobody writes, and keys go'
   ]);
 });
 
-test('errors in the words that clients know', async () => {
+test('errors have the texts that Redis clients expect', async () => {
   await peer.ask('SET', 'text', 'abc');
   await expectAll([
     [
@@ -111,7 +108,7 @@ test('errors in the words that clients know', async () => {
   ]);
 });
 
-test('sketches, of Redis and of its Bloom module, and no command of another kind touches them', async () => {
+test('HyperLogLog and Bloom commands work, and commands of other types refuse their keys', async () => {
   await expectAll([
     [['PFADD', 'h', 'a', 'b', 'c'], ':1\r\n'],
     [['PFADD', 'h', 'a'], ':0\r\n'],
@@ -190,7 +187,7 @@ test('a scan gives every key once; keys and values are any bytes', async () => {
   await peer.ask('SELECT', '0');
 });
 
-test('a pipeline is answered in order, whatever stands in it, and is one entry from its first write to its last', async () => {
+test('any pipeline is answered in order, and is one entry from its first write to its last', async () => {
   const before = (await cluster.leader()).node.status().lastIndex;
   const commands: Argument[][] = [];
   for (let n = 0; n < 100; n += 1) commands.push(['GET', 'n'], ['INCR', 'n'], ['PING', n], ['FLY']);
@@ -206,7 +203,7 @@ test('a pipeline is answered in order, whatever stands in it, and is one entry f
   await peer.ask('DEL', 'n');
 });
 
-test('a transaction is one entry: all of it or nothing, and nothing when what was watched has changed', async () => {
+test('a transaction is one atomic entry, and aborts if a watched key has changed', async () => {
   const other = await RedisPeer.connect(await cluster.leader());
   await peer.ask('SET', 'text', 'abc');
   const [, ...queued] = await peer.pipeline([
@@ -242,7 +239,7 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
     [['DISCARD'], OK],
     [['GET', 't'], bulk('mine')],
   ]);
-  // The watch and what it guards in one write: the watch is there before the rest is looked at.
+  // WATCH and its transaction in one write: the watch is set before the rest is processed.
   const together = await peer.pipeline([
     ['WATCH', 't'],
     ['MULTI'],
@@ -253,14 +250,14 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
     ['GET', 't'],
   ]);
   expect(together.slice(-2)).toEqual([`*3\r\n${OK}${OK}${OK}`, bulk('mine')]);
-  // What stands behind a transaction is not undone by it.
+  // An aborted transaction does not undo the commands that follow it.
   await peer.pipeline([['MULTI'], ['SET', 't', 'zero'], ['EXEC'], ['SELECT', '5']]);
   expect(await peer.ask('GET', 't')).toBe(bulk('five'));
   await peer.pipeline([
     ['SELECT', '0'],
     ['SET', 't', 'mine'],
   ]);
-  // What is not carried out sets nothing.
+  // A command that is not executed changes no setting.
   const [, , , aborted, where] = await (async () => {
     await peer.ask('WATCH', 't');
     await other.ask('SET', 't', 'theirs');
@@ -270,7 +267,7 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
   other.end();
 });
 
-test('two who count under a watch never lose an increment', async () => {
+test('two clients that increment under WATCH never lose an update', async () => {
   await peer.ask('SET', 'count', '0');
   const count = async (): Promise<number> => {
     const own = await RedisPeer.connect(await cluster.follower());
@@ -315,16 +312,16 @@ test.each([
   ['more behind a bulk string', begins('*1\r\n$4\r\nPINGPONG\r\n'), 'expected CRLF'],
   ['a line without end', begins('x'.repeat(70_000)), 'too big inline request'],
   ['a quote that nobody closes', begins('SET k "v\r\n'), 'unbalanced quotes in request'],
-])('%s: a protocol error, then the end', async (_, bytes, sentence) => {
+])('%s: a protocol error, then the end', async (_, bytes, message) => {
   const stranger = await RedisPeer.connect(await cluster.leader());
   stranger.socket.write(encoded(['PING']));
   stranger.socket.write(bytes);
   expect(await stranger.reply()).toBe('+PONG\r\n');
-  expect(await stranger.reply()).toContain(`-ERR Protocol error: ${sentence}`);
+  expect(await stranger.reply()).toContain(`-ERR Protocol error: ${message}`);
   expect(await stranger.reply()).toBe('closed');
 });
 
-test('a request that is too large is refused when it has come, and the connection goes on', async () => {
+test('an oversized request is refused once received, and the connection stays open', async () => {
   const large = ['MSET', ...new Array(9).fill('x'.repeat(40_000))];
   const replies = await peer.pipeline([
     ['SET', 'before', '1'],
@@ -356,7 +353,7 @@ test('as many keys as a request holds are deleted, counted and read at once; KEY
   await peer.ask('SELECT', '0');
 });
 
-test('lines typed by hand are served, and who sends no more is answered first', async () => {
+test('inline commands are served, and a half-closed connection still gets its replies', async () => {
   const { host, port } = await cluster.leader();
   const socket = connect(port, host);
   socket.end('\r\nSET typed "by \\x68and"\nGET typed\r\n');
@@ -368,7 +365,7 @@ test('lines typed by hand are served, and who sends no more is answered first', 
   expect(whole).toBe(`${OK}${bulk('by hand')}`);
 });
 
-test('a client that takes nothing is held to a bound and cut off; others are served meanwhile, and nothing more is done for it', async () => {
+test('a client that does not read is limited, then disconnected and its work dropped, while others are served', async () => {
   const slow = await ApiCluster.start('redis', 1, { limits: { stall: 300 } });
   const member = await slow.leader();
   const greedy = await RedisPeer.connect(member);
@@ -382,8 +379,7 @@ test('a client that takes nothing is held to a bound and cut off; others are ser
   await slow.nodes.until('it is cut off', async () =>
     (await calm.ask('INFO', 'clients')).includes('connected_clients:1'),
   );
-  // Each of them takes turns with whatever is still done for who is gone: 500 reads would be over
-  // by then.
+  // These interleave with any remaining work for the closed client, so its 500 reads would be done by then.
   for (let n = 0; n < 50; n += 1) expect(await calm.ask('GET', 'nothing')).toBe(NIL);
   const large = asked.mock.calls.filter(([request]) => JSON.stringify(request).includes('large'));
   expect(large.length).toBeLessThan(250);
@@ -456,10 +452,10 @@ test('without a leader: prompt errors, stale reads by wish, and a stop ends ever
   ]);
   for (const reply of replies) expect(reply).toMatch(/^-CLUSTERDOWN no leader: /);
   expect(waits()).toBeLessThanOrEqual(2);
-  // The watch is not there, so nothing may be done under it.
+  // The watch was not set, so its transaction must not run.
   const [, , executed] = await lonely.pipeline([['MULTI'], ['SET', 'k', 'v'], ['EXEC']]);
   expect(executed).toMatch(/^-EXECABORT /);
-  // What libraries ask before they count a connection as good.
+  // Commands that libraries send before they consider a connection ready.
   const waitsBefore = waits();
   const greeting = await lonely.pipeline([
     ['HELLO', '2'],

@@ -1,9 +1,4 @@
-/**
- * A cluster that was restored from a backup of another one, which still runs: whatever its members
- * say of where the leader is, from their first answer on and over a change of leaders, no client is
- * sent into the old cluster; not by distraft's redirects, nor raftnode's peers, nor the frames of
- * our own protocol.
- */
+/** Proves that a cluster restored from a backup never sends a client to the original cluster, which still runs. Checks distraft's redirects, raftnode's peers and the native protocol, from the first answer on and across a leader change. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -36,7 +31,7 @@ const restored: Restored[] = [];
 beforeAll(async () => {
   old = await ApiCluster.start('distraft', 3);
   for (const member of old.members) await old.also(member, 'raftnode', {});
-  for (const { door } of old.members) await old.announced('raftnode', door);
+  for (const { door: gateway } of old.members) await old.announced('raftnode', gateway);
   const write = inOld('POST', '/colour', form('old'));
   await old.nodes.until('it is written', async () => {
     return ((await write()) as { value?: unknown }).value === 'old';
@@ -51,7 +46,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** At whoever leads the old cluster at the moment. */
+/** Uses the current leader of the old cluster. */
 const inOld = (method: string, key: string, body?: URLSearchParams) => async () =>
   (await ask((await old.leader()).api.address, method, key, body)).body;
 
@@ -90,14 +85,12 @@ async function start({ id, peerAddress, clientAddress }: FirstMember): Promise<R
   });
   if (!started.ok) throw new Error(started.sentence);
   const { node } = started;
-  const door = new MemberGateway(node);
-  const distraft = await openApi({ protocol: 'distraft', door, listen });
-  return { node, distraft, raftnode: await openApi({ protocol: 'raftnode', door, listen }) };
+  const gateway = new MemberGateway(node);
+  const distraft = await openApi({ protocol: 'distraft', door: gateway, listen });
+  return { node, distraft, raftnode: await openApi({ protocol: 'raftnode', door: gateway, listen }) };
 }
 
-/**
- * What every member says, on every way, of where others are. Returns how many redirects there were.
- */
+/** Checks the addresses that every member gives out in every protocol. Returns the number of redirects. */
 async function whereTheySend(values: string): Promise<number> {
   let redirects = 0;
   const http = new Set(restored.map(({ distraft }) => distraft.address));
@@ -131,8 +124,7 @@ test('no client is sent into the cluster that the backup was taken of', async ()
     wires.push(new RawClient(member.clientAddress));
     const welcome = await wires.at(-1)!.hello('', 'new');
     expect(welcome).toMatchObject({ type: 'welcome', clusterId: 'new' });
-    // From the very first moment: alone, not led by anybody, with the old cluster's announcements
-    // in its state.
+    // Check from the start: alone, without a leader, and with the old cluster's announcements in its state.
     const { members: listed } = (
       (await ask(restored.at(-1)!.distraft.address, 'GET', '/')).body as {
         status: { members: object };

@@ -42,7 +42,7 @@ beforeAll(async () => {
     listen: { host: '127.0.0.1', port: 0 },
   }));
   const ports = { apis: settings, credentials, origins: [], hasTesting: false };
-  apis = await openApis(node, { ...ports, isTlsOnly: false }, (said) => warnings.push(said));
+  apis = await openApis(node, { ...ports, isTlsOnly: false }, (output) => warnings.push(output));
   strict = await openApis(node, { ...ports, isTlsOnly: true });
 });
 afterAll(async () => {
@@ -130,7 +130,7 @@ test.each(protocols)(
     const turnedAway = await answer(dial(strict.addresses[protocol]!, false), known, done);
     expect(turnedAway).toMatch(/port speaks TLS/);
     expect(turnedAway).not.toMatch(done);
-    expect(warnings.filter((sentence) => sentence.startsWith(`${protocol}:`))).toEqual([
+    expect(warnings.filter((message) => message.startsWith(`${protocol}:`))).toEqual([
       `${protocol}: 127.0.0.1 connects without TLS, and is accepted; --api-tls-only would refuse it`,
     ]);
   },

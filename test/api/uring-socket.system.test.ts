@@ -144,8 +144,8 @@ test('who subscribes hears of every change once, in order, whoever makes it', as
     { CasConflict: { scope, key: 'p', new: 4, conflict: 3 } },
     { Delete: { scope, key: 'p', old: 3 } },
   ];
-  const told = await listener.until(messages.length);
-  expect(told).toEqual(messages.map((msg) => ({ channel: 'kv', msg })));
+  const received = await listener.until(messages.length);
+  expect(received).toEqual(messages.map((msg) => ({ channel: 'kv', msg })));
 });
 
 test('MRing, and what its channel says of every move', async () => {
@@ -189,8 +189,8 @@ test('MRing, and what its channel says of every move', async () => {
       },
     },
   ];
-  const told = await listener.until(messages.length);
-  expect(told).toEqual(messages.map((msg) => ({ channel: 'mring', msg })));
+  const received = await listener.until(messages.length);
+  expect(received).toEqual(messages.map((msg) => ({ channel: 'mring', msg })));
 });
 
 test('a node may have a name that every object has, and the member that tells of it lives', async () => {
@@ -200,9 +200,9 @@ test('a node may have a name that every object has, and the member that tells of
     const cmd = { AddNode: { rid: 1, node } };
     expect(await listener.ask({ As: { protocol: 'MRing', cmd } })).toMatchObject({ code: 200 });
   }
-  const told = JSON.stringify(await listener.until(2));
-  expect(told).toContain('"relocations":{"n2":{"destinations":{"__proto__":[4,5,6,7]}}}');
-  expect(told).toContain('"__proto__":{"destinations":{"n3":[6,7]}}');
+  const received = JSON.stringify(await listener.until(2));
+  expect(received).toContain('"relocations":{"n2":{"destinations":{"__proto__":[4,5,6,7]}}}');
+  expect(received).toContain('"__proto__":{"destinations":{"n3":[6,7]}}');
 });
 
 test('too large a message ends its own socket and no other', async () => {
@@ -218,13 +218,13 @@ test('roles are told as they change; a stop ends sockets in order', async () => 
   await listener.ask({ Subscribe: { rid: 1, channel: 'uring' } });
   const target = follower.id;
   await (await cluster.leader()).node.request({ type: 'TransferLeadership', target });
-  const told = await listener.until(2);
+  const received = await listener.until(2);
   // However short the candidacy.
   const walk = [
     { node: target, prev_state: 'Follower', next_state: 'Candidate' },
     { node: target, prev_state: 'Candidate', next_state: 'Leader' },
   ];
-  expect(told).toEqual(walk.map((StateChange) => ({ channel: 'uring', msg: { StateChange } })));
+  expect(received).toEqual(walk.map((StateChange) => ({ channel: 'uring', msg: { StateChange } })));
   await follower.api.stop();
   expect(await listener.closed()).toBe(1001);
 });

@@ -28,9 +28,9 @@ export async function benchClient(
     const [address] = (await once(server, 'message')) as [string];
     const maxBatch = operation === 'put in groups' ? 64 : 1;
     const client = await connect({ endpoints: [address], maxBatch });
-    const figures = await measure(client, callers, operation, milliseconds);
+    const results = await measure(client, callers, operation, milliseconds);
     await client.close();
-    return figures;
+    return results;
   } finally {
     server.kill();
   }

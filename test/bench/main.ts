@@ -29,52 +29,52 @@ say(
 if (wants('core')) {
   say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
   report.core = [1, 64].map((batch) => {
-    const figures = benchCore(batch, rounds);
+    const results = benchCore(batch, rounds);
     say(
-      `  batch ${String(batch).padStart(2)}: ${whole(figures.ours)} committed entries/s, peer ${whole(figures.peer)}: ${figures.ratio.toFixed(1)}x; ` +
-        `${figures.ourMessagesPerEntry.toFixed(3)} messages an entry, peer ${figures.peerMessagesPerEntry.toFixed(3)}`,
+      `  batch ${String(batch).padStart(2)}: ${whole(results.ours)} committed entries/s, peer ${whole(results.peer)}: ${results.ratio.toFixed(1)}x; ` +
+        `${results.ourMessagesPerEntry.toFixed(3)} messages an entry, peer ${results.peerMessagesPerEntry.toFixed(3)}`,
     );
-    return figures;
+    return results;
   });
 }
 if (wants('simulator')) {
   say('\nsimulator, by CPU time of one core, every rule on');
-  const figures = benchSimulator(rounds, 60);
+  const results = benchSimulator(rounds, 60);
   const line = (what: string, { objects, bytes }: ByKind): void => {
     const of = ({ median, best, simulatedSecondsPerSecond }: Speed): string =>
       `${whole(median)} events/s (best ${whole(best)}; ${whole(simulatedSecondsPerSecond)} simulated seconds a second)`;
     say(`  ${what}: through objects ${of(objects)}, through bytes ${of(bytes)}`);
   };
-  say(`  warm: ${figures.warmUp} rounds went before those that count`);
+  say(`  warm: ${results.warmUp} rounds went before those that count`);
   say(
-    `  swarm seeds: ${whole(figures.eventsPerSecond)} events/s (a bare event loop: ${whole(figures.bareEventsPerSecond)}; ratio ${figures.ratioToBare.toFixed(3)})`,
+    `  swarm seeds: ${whole(results.eventsPerSecond)} events/s (a bare event loop: ${whole(results.bareEventsPerSecond)}; ratio ${results.ratioToBare.toFixed(3)})`,
   );
-  line('  of these', figures.swarm);
-  line('idle, 5 members', figures.idle);
-  line('100 operations/s, 5 members', figures.loaded);
-  report.simulator = figures;
+  line('  of these', results.swarm);
+  line('idle, 5 members', results.idle);
+  line('100 operations/s, 5 members', results.loaded);
+  report.simulator = results;
 }
 if (wants('programs')) {
   say('\nthree whole members with their clients on simulated machines, by CPU time');
   const all = [];
   for (const rate of [0, 60]) {
-    const figures = await benchPrograms(rate, rounds);
+    const results = await benchPrograms(rate, rounds);
     say(
-      `  ${rate} operations/s: ${whole(figures.simulatedSecondsPerSecond)} simulated seconds a second, ${whole(figures.eventsPerSecond)} events/s; ` +
-        `${whole(figures.operations)} operations a run`,
+      `  ${rate} operations/s: ${whole(results.simulatedSecondsPerSecond)} simulated seconds a second, ${whole(results.eventsPerSecond)} events/s; ` +
+        `${whole(results.operations)} operations a run`,
     );
-    all.push({ rate, ...figures });
+    all.push({ rate, ...results });
   }
   report.programs = all;
 }
 if (wants('check')) {
   say('\nlinearizability, black-box search');
-  const figures = benchCheck();
+  const results = benchCheck();
   say(
-    `  ${whole(figures.operations)} operations of 10 clients on one register: ${figures.verdict} in ${figures.seconds.toFixed(2)} s, ` +
-      `${whole(figures.steps)} steps, ${whole(figures.residentMegabytes)} MB resident`,
+    `  ${whole(results.operations)} operations of 10 clients on one register: ${results.verdict} in ${results.seconds.toFixed(2)} s, ` +
+      `${whole(results.steps)} steps, ${whole(results.residentMegabytes)} MB resident`,
   );
-  report.check = figures;
+  report.check = results;
 }
 if (wants('store')) {
   say(
@@ -82,12 +82,12 @@ if (wants('store')) {
   );
   const all = [];
   for (const inFlight of [1, 16, 64, 256]) {
-    const figures = await benchStore(inFlight, rounds, 1000);
+    const results = await benchStore(inFlight, rounds, 1000);
     say(
-      `  ${String(inFlight).padStart(3)} in flight: ${whole(figures.groupsPerSecond)} groups/s, ${whole(figures.entriesPerSecond)} entries/s; ` +
-        `plain ${whole(figures.plainBatchesPerSecond)} batches/s, ${whole(figures.plainPutsPerSecond)} puts/s: ${figures.ratio.toFixed(2)}x`,
+      `  ${String(inFlight).padStart(3)} in flight: ${whole(results.groupsPerSecond)} groups/s, ${whole(results.entriesPerSecond)} entries/s; ` +
+        `plain ${whole(results.plainBatchesPerSecond)} batches/s, ${whole(results.plainPutsPerSecond)} puts/s: ${results.ratio.toFixed(2)}x`,
     );
-    all.push(figures);
+    all.push(results);
   }
   report.store = all;
 }
@@ -96,11 +96,11 @@ if (wants('client')) {
   const all = [];
   for (const callers of [1, 64, 1000]) {
     for (const operation of ['put', 'put in groups', 'get'] as const) {
-      const figures = await benchClient(callers, operation, 1500);
+      const results = await benchClient(callers, operation, 1500);
       say(
-        `  ${String(callers).padStart(4)} callers, ${operation}: ${whole(figures.perCpuSecond)} a second of the client's CPU (${whole(figures.perSecond)}/s)`,
+        `  ${String(callers).padStart(4)} callers, ${operation}: ${whole(results.perCpuSecond)} a second of the client's CPU (${whole(results.perSecond)}/s)`,
       );
-      all.push(figures);
+      all.push(results);
     }
   }
   report.client = all;

@@ -120,7 +120,7 @@ class Run {
   }
 }
 
-function judge({ cluster, asked }: Run): void {
+function checkRun({ cluster, asked }: Run): void {
   for (const { ask, outcomes, deadline, settledAt } of asked) {
     expect(outcomes).toHaveLength(1);
     expect(settledAt).toBeLessThanOrEqual(deadline);
@@ -164,13 +164,13 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
       run.ask({ type: 'command', command: ['last', i], apart: null }, 2000);
   });
   run.go(60_000);
-  judge(run);
+  checkRun(run);
   for (const last of run.asked.slice(-5)) expect(last.outcomes[0]).toMatchObject({ ok: true });
   return run;
 }
 
 /** A connection broke, unheard, and the faults ended before anybody used it again. */
-const UNHEARD: Knobs = {
+const UNNOTICED_BREAK: Knobs = {
   seed: -108853365,
   refuse: 0,
   unknown: 0,
@@ -209,7 +209,7 @@ describe('against a model cluster', () => {
   test('without sessions: at most once, and no false word', () => {
     fc.assert(
       fc.property(knobs, (k) => void live(k, null)),
-      { numRuns: 25, examples: [[UNHEARD]] },
+      { numRuns: 25, examples: [[UNNOTICED_BREAK]] },
     );
   });
 

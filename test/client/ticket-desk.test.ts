@@ -92,7 +92,7 @@ interface Wish {
   readonly lostDisk: boolean;
 }
 
-const wishes = fc.array(
+const requests = fc.array(
   fc.record({
     address: fc.integer({ min: 1, max: 4 }),
     after: fc.integer({ min: 0, max: 300 }),
@@ -103,7 +103,7 @@ const wishes = fc.array(
 
 test('an id is told for one address only, and what is told stays', async () => {
   await fc.assert(
-    fc.asyncProperty(wishes, fc.infiniteStream(fc.nat()), async (asked, choices) => {
+    fc.asyncProperty(requests, fc.infiniteStream(fc.nat()), async (asked, choices) => {
       const cluster = new ModelCluster((most) => (choices.next().value as number) % most);
       const tell = async ({ address, after, lostDisk }: Wish) => {
         await new Promise((resolve) => setTimeout(resolve, after));
@@ -141,7 +141,7 @@ const committed = (configuration: Configuration): View => ({
 });
 
 /** Shows one view after the other, and the last one for good. */
-function told(...views: readonly View[]) {
+function showing(...views: readonly View[]) {
   const seen = { looks: 0, changes: [] as unknown[] };
   const status = async (): Promise<MemberStatus> => {
     const view = views[Math.min(seen.looks, views.length - 1)]!;
@@ -162,9 +162,9 @@ test('an uncommitted member of another address at the next id leads to no second
   // The leader that appended it is lost, and another client reserves the same id for m1.
   const lost: View = { configuration: at('m2:1'), configurationIndex: 2, commitIndex: 1 };
   const views = [lost, committed(at('m1:1'))];
-  const asked = told(...views);
+  const asked = showing(...views);
   const asking = requestId(asked.desk, 'm1:1', {}, new Deadline({}, 9000));
-  const added = told(...views);
+  const added = showing(...views);
   const m1 = { peerAddress: 'm1:1', clientAddress: 'm1:2' };
   const adding = addMember(added.desk, m1, new Deadline({}, 9000));
   const refusal = expect(adding).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
@@ -181,7 +181,7 @@ test('who joined waits until the joint configuration is left, unless it is to st
     [false, 3],
     [true, 1],
   ] as const) {
-    const cluster = told(...[joint, joint, after].map(committed));
+    const cluster = showing(...[joint, joint, after].map(committed));
     const joining = join(cluster.desk, [{ reservedId: 1 }], { stayJoint }, new Deadline({}, 9000));
     await vi.runAllTimersAsync();
     await joining;
@@ -190,7 +190,7 @@ test('who joined waits until the joint configuration is left, unless it is to st
 });
 
 test('an id that the leader does not know is refused at the first look', async () => {
-  const cluster = told(committed(firstConfiguration([{ ...founder, ...places }])));
+  const cluster = showing(committed(firstConfiguration([{ ...founder, ...places }])));
   const joining = join(cluster.desk, [{ reservedId: 77 }], {}, new Deadline({}, 9000));
   await expect(joining).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', outcome: 'not applied' });
   expect(cluster.seen.looks).toBe(1);

@@ -6,30 +6,30 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Hand, Member } from './hand.ts';
-import { assertLogsMatch, type Happened, Laws } from './laws.ts';
+import type { ManualCluster, Member } from './hand.ts';
+import { assertLogsMatch, type Happened, Invariants } from './laws.ts';
 import {
   assemble,
   flow,
   leaderOf,
-  type Order,
-  order,
+  type Action,
+  action,
   perform,
   propose,
   type Setup,
   setup,
 } from './orders.ts';
 
-class OrderCommand implements fc.Command<Laws, Hand> {
-  readonly order: Order;
-  constructor(drawn: Order) {
+class ActionCommand implements fc.Command<Invariants, ManualCluster> {
+  readonly order: Action;
+  constructor(drawn: Action) {
     this.order = drawn;
   }
   check(): boolean {
     return true;
   }
-  run(laws: Laws, hand: Hand): void {
-    perform(hand, laws, this.order);
+  run(invariants: Invariants, cluster: ManualCluster): void {
+    perform(cluster, invariants, this.order);
   }
   toString(): string {
     return JSON.stringify(this.order);
@@ -37,61 +37,61 @@ class OrderCommand implements fc.Command<Laws, Hand> {
 }
 
 /** Advances all clocks to the earliest deadline, and ticks the members that are due. */
-function pass(hand: Hand): void {
-  const live = [...hand.members.values()].filter(({ raft }) => raft !== null);
+function pass(cluster: ManualCluster): void {
+  const live = [...cluster.members.values()].filter(({ raft }) => raft !== null);
   const waits = live.map(({ raft, clock }) => raft!.deadline - clock);
   const time = Math.max(1, Math.min(1000, ...waits));
   for (const each of live) {
     each.clock += time;
-    if (each.raft!.deadline <= each.clock) hand.step(each, { type: 'Tick' });
+    if (each.raft!.deadline <= each.clock) cluster.step(each, { type: 'Tick' });
   }
 }
 
-function until(hand: Hand, done: () => boolean, what: string): void {
+function until(cluster: ManualCluster, done: () => boolean, what: string): void {
   for (let i = 0; i < 500; i += 1) {
-    flow(hand, 10_000);
-    if (hand.network.length > 0) throw new Error('messages without end');
+    flow(cluster, 10_000);
+    if (cluster.network.length > 0) throw new Error('messages without end');
     if (done()) return;
-    pass(hand);
+    pass(cluster);
   }
   throw new Error(`never: ${what}`);
 }
 
-function inForce(hand: Hand): Member[] {
-  const { members } = leaderOf(hand)!.raft!.configuration;
-  return members.map(({ id }) => hand.member(id));
+function inForce(cluster: ManualCluster): Member[] {
+  const { members } = leaderOf(cluster)!.raft!.configuration;
+  return members.map(({ id }) => cluster.member(id));
 }
 
 /**
  * Checks liveness: all members restart (a broken disk counts as a crash), and no more messages are
  * lost.
  */
-function settle(hand: Hand, laws: Laws): void {
-  hand.isolated.clear();
-  for (const each of hand.members.values()) {
-    if (each.broken) hand.crash(each);
-    if (each.broken) laws.forgive(each);
-    if (each.raft === null) hand.start(each);
+function settle(cluster: ManualCluster, invariants: Invariants): void {
+  cluster.isolated.clear();
+  for (const each of cluster.members.values()) {
+    if (each.broken) cluster.crash(each);
+    if (each.broken) invariants.forgive(each);
+    if (each.raft === null) cluster.start(each);
   }
   let asked = 0;
   const commits = () => {
-    if (laws.committed.some(({ content }) => content === `command command ${asked}`)) return true;
+    if (invariants.committed.some(({ content }) => content === `command command ${asked}`)) return true;
     // If it is refused, for example during a leadership transfer, retry at the next leader.
-    if (!laws.open.has(asked) && leads(hand)) asked = propose(hand, laws, leaderOf(hand)!);
+    if (!invariants.open.has(asked) && leads(cluster)) asked = propose(cluster, invariants, leaderOf(cluster)!);
     return false;
   };
-  until(hand, commits, 'a leader that commits a fresh proposal');
-  until(hand, () => laws.open.size === 0, 'an answer to everything');
-  const hasAll = ({ appliedIndex }: Member) => appliedIndex === laws.committed.length;
-  until(hand, () => leads(hand) && inForce(hand).every(hasAll), 'everyone has everything');
-  assertLogsMatch(hand);
-  const commands = laws.committed.filter(({ content }) => content.startsWith('command'));
+  until(cluster, commits, 'a leader that commits a fresh proposal');
+  until(cluster, () => invariants.open.size === 0, 'an answer to everything');
+  const hasAll = ({ appliedIndex }: Member) => appliedIndex === invariants.committed.length;
+  until(cluster, () => leads(cluster) && inForce(cluster).every(hasAll), 'everyone has everything');
+  assertLogsMatch(cluster);
+  const commands = invariants.committed.filter(({ content }) => content.startsWith('command'));
   const applied = commands.map(({ content }) => content.slice('command '.length));
-  for (const each of inForce(hand)) expect(each.applied).toEqual(applied);
+  for (const each of inForce(cluster)) expect(each.applied).toEqual(applied);
 }
 
-function leads(hand: Hand): boolean {
-  const raft = leaderOf(hand)?.raft;
+function leads(cluster: ManualCluster): boolean {
+  const raft = leaderOf(cluster)?.raft;
   return raft != null && raft.commitIndex === raft.log.lastIndex;
 }
 
@@ -100,18 +100,18 @@ describe('a manually driven cluster', () => {
   const total = new Map<Happened, number>();
 
   it('keeps the invariants, and recovers once faults stop', () => {
-    const commands = fc.commands([order.map((drawn) => new OrderCommand(drawn))], {
+    const commands = fc.commands([action.map((drawn) => new ActionCommand(drawn))], {
       maxCommands: 300,
       size: 'max',
     });
     fc.assert(
       fc.property(setup, commands, (drawn: Setup, drawnOrders) => {
-        const laws = new Laws();
-        const hand = assemble(drawn, laws);
-        fc.modelRun(() => ({ model: laws, real: hand }), drawnOrders);
-        assertLogsMatch(hand);
-        settle(hand, laws);
-        for (const [what, times] of laws.happened) {
+        const invariants = new Invariants();
+        const cluster = assemble(drawn, invariants);
+        fc.modelRun(() => ({ model: invariants, real: cluster }), drawnOrders);
+        assertLogsMatch(cluster);
+        settle(cluster, invariants);
+        for (const [what, times] of invariants.happened) {
           total.set(what, (total.get(what) ?? 0) + times);
         }
       }),

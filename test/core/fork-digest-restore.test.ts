@@ -8,9 +8,9 @@ import fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
 import { defaultConfig, Raft, type RaftOptions } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { Hand, type Member } from './hand.ts';
-import { Laws } from './laws.ts';
-import { order, perform } from './orders.ts';
+import { ManualCluster, type Member } from './hand.ts';
+import { Invariants } from './laws.ts';
+import { action, perform } from './orders.ts';
 import { voters } from './world.ts';
 
 /** One boot of one member: how it was built, and every message that it received. */
@@ -22,21 +22,21 @@ interface Life {
 /** Returns every boot of every member in a cluster that runs `orders`. */
 function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftConfig>): Life[] {
   const lives = new Map<string, Life>();
-  const laws = new Laws();
+  const invariants = new Invariants();
   const times = { electionTimeoutMin: 150, electionTimeoutMax: 300, heartbeatInterval: 50 };
-  const hand = new Hand({
+  const cluster = new ManualCluster({
     config: { ...defaultConfig, ...times, snapshotChunkBytes: 16, ...knobs },
     watch: (member, message) => lifeOf(member).messages.push(message),
   });
   const lifeOf = (member: Member): Life => {
     const key = `${member.id}/${member.boot}`;
-    const known = lives.get(key) ?? { options: bootOptions(hand, member), messages: [] };
+    const known = lives.get(key) ?? { options: bootOptions(cluster, member), messages: [] };
     lives.set(key, known);
     return known;
   };
-  for (const id of [1, 2, 3]) hand.add(id, voters(1, 2, 3));
-  for (const id of [4, 5, 6]) hand.add(id);
-  for (const drawn of orders) perform(hand, laws, drawn);
+  for (const id of [1, 2, 3]) cluster.add(id, voters(1, 2, 3));
+  for (const id of [4, 5, 6]) cluster.add(id);
+  for (const drawn of orders) perform(cluster, invariants, drawn);
   return [...lives.values()].filter(({ messages }) => messages.length > 0);
 }
 
@@ -44,11 +44,11 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
  * The member as `Hand.start` built it, captured at its first message, before its disk changes. Any
  * clock value that is not ahead will do.
  */
-function bootOptions(hand: Hand, member: Member): RaftOptions {
+function bootOptions(cluster: ManualCluster, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;
   return {
     id,
-    config: hand.config,
+    config: cluster.config,
     recovered: {
       hardState: disk.hardState,
       snapshot: disk.snapshot,
@@ -71,7 +71,7 @@ const knobs = fc.record({
 
 /** Prefers long lives, which exercise the most. */
 const someLife: fc.Arbitrary<Life> = fc
-  .record({ orders: fc.array(order, { minLength: 60, maxLength: 150, size: 'max' }), knobs })
+  .record({ orders: fc.array(action, { minLength: 60, maxLength: 150, size: 'max' }), knobs })
   .map(({ orders, knobs: drawn }) => {
     const lives = livesOf(orders, drawn);
     return lives.reduce((best, life) =>

@@ -61,7 +61,7 @@ export interface Member {
 
 export type Watcher = (member: Member, message: Message, effects: Effects) => void;
 
-export interface HandOptions {
+export interface ManualClusterOptions {
   readonly config: RaftConfig;
   /** True if writes complete and entries are applied immediately. */
   readonly prompt?: boolean;
@@ -69,7 +69,7 @@ export interface HandOptions {
   readonly watch?: Watcher;
 }
 
-export class Hand {
+export class ManualCluster {
   readonly members = new Map<MemberId, Member>();
   /** Messages in flight, in the order in which they were sent. */
   network: PeerMessage[] = [];
@@ -81,7 +81,7 @@ export class Hand {
   readonly #prompt: boolean;
   readonly #watch: Watcher | undefined;
 
-  constructor(options: HandOptions) {
+  constructor(options: ManualClusterOptions) {
     this.config = options.config;
     this.#prompt = options.prompt ?? false;
     this.#watch = options.watch;

@@ -15,7 +15,7 @@ import type {
   Reply,
 } from 'seedraft/core';
 import { incomingVoters } from 'seedraft/core';
-import { type Hand, holds, type Member } from './hand.ts';
+import { type ManualCluster, holds, type Member } from './hand.ts';
 
 const text = new TextDecoder();
 
@@ -85,12 +85,12 @@ function isSafeStep(from: Configuration, to: Configuration): boolean {
   return moved.length <= 1;
 }
 
-export class Laws {
+export class Invariants {
   readonly happened = new Map<Happened, number>();
   /** committed[i - 1] is the entry at index i. */
   readonly committed: Committed[] = [];
   readonly open = new Map<number, Request>();
-  hand: Hand | null = null;
+  hand: ManualCluster | null = null;
   readonly #leaders = new Map<number, MemberId>();
   /** By "index@term": what it holds, and the term before it. */
   readonly #entries = new Map<string, string>();
@@ -416,8 +416,8 @@ function freeze(value: unknown): void {
  * At rest: any two logs that share an (index, term) are equal up to it (Figure 3), and so are the
  * state machines.
  */
-export function assertLogsMatch(hand: Hand): void {
-  const rafts = [...hand.members.values()].flatMap(({ raft }) => (raft === null ? [] : [raft]));
+export function assertLogsMatch(cluster: ManualCluster): void {
+  const rafts = [...cluster.members.values()].flatMap(({ raft }) => (raft === null ? [] : [raft]));
   for (const [i, one] of rafts.entries()) {
     for (const other of rafts.slice(i + 1)) {
       const first = Math.max(one.log.firstIndex, other.log.firstIndex);

@@ -6,8 +6,8 @@
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
-import { Hand, type Member } from './hand.ts';
-import type { Laws } from './laws.ts';
+import { ManualCluster, type Member } from './hand.ts';
+import type { Invariants } from './laws.ts';
 import { member, voters } from './world.ts';
 
 /** All ids that may ever be in the cluster. */
@@ -17,7 +17,7 @@ const MEMBERS = 6;
  * `who` is a member id, or 0 for the leader of the latest term. `which` selects a message in
  * flight, modulo their number.
  */
-export type Order =
+export type Action =
   | { readonly type: 'flow'; readonly messages: number }
   | { readonly type: 'elect' | 'tick' | 'answer' | 'apply' | 'stale answer'; readonly who: number }
   | { readonly type: 'crash' | 'restart' | 'campaign' | 'alarm' | 'read'; readonly who: number }
@@ -48,15 +48,15 @@ const change: fc.Arbitrary<MemberChange> = fc.oneof(
   fc.record({ type: fc.constant('remove' as const), id }),
 );
 
-function weighted(table: readonly (readonly [number, fc.Arbitrary<Order>])[]): fc.Arbitrary<Order> {
+function weighted(table: readonly (readonly [number, fc.Arbitrary<Action>])[]): fc.Arbitrary<Action> {
   return fc.oneof(...table.map(([weight, arbitrary]) => ({ weight, arbitrary })));
 }
 
-function to<T extends Order['type']>(type: T, target: fc.Arbitrary<number>): fc.Arbitrary<Order> {
-  return target.map((drawn) => ({ type, who: drawn }) as Order);
+function to<T extends Action['type']>(type: T, target: fc.Arbitrary<number>): fc.Arbitrary<Action> {
+  return target.map((drawn) => ({ type, who: drawn }) as Action);
 }
 
-export const order: fc.Arbitrary<Order> = weighted([
+export const action: fc.Arbitrary<Action> = weighted([
   [12, fc.integer({ min: 1, max: 40 }).map((messages) => ({ type: 'flow', messages }))],
   [5, to('elect', id)],
   [4, to('tick', who)],
@@ -109,21 +109,21 @@ export const setup: fc.Arbitrary<Setup> = fc.record({
 });
 
 /** Creates `size` voters, and further members that wait to be added. */
-export function assemble({ size, knobs }: Setup, laws: Laws): Hand {
+export function assemble({ size, knobs }: Setup, invariants: Invariants): ManualCluster {
   const times = { electionTimeoutMin: 150, electionTimeoutMax: 300, heartbeatInterval: 50 };
   const config = { ...defaultConfig, ...times, transferTimeout: 500, ...knobs };
-  const hand = new Hand({ config, watch: laws.watch });
-  laws.hand = hand;
+  const cluster = new ManualCluster({ config, watch: invariants.watch });
+  invariants.hand = cluster;
   const first: Configuration = voters(...Array.from({ length: size }, (_, i) => i + 1));
   for (let added = 1; added <= MEMBERS; added += 1) {
-    hand.add(added, added <= size ? first : undefined);
+    cluster.add(added, added <= size ? first : undefined);
   }
-  return hand;
+  return cluster;
 }
 
-export function leaderOf(hand: Hand): Member | null {
+export function leaderOf(cluster: ManualCluster): Member | null {
   let latest: Member | null = null;
-  for (const candidate of hand.members.values()) {
+  for (const candidate of cluster.members.values()) {
     if (candidate.raft?.role !== 'leader') continue;
     if (candidate.raft.currentTerm > (latest?.raft?.currentTerm ?? 0)) latest = candidate;
   }
@@ -133,98 +133,98 @@ export function leaderOf(hand: Hand): Member | null {
 /**
  * Disks and state machines keep up, and up to `messages` are delivered in the order they were sent.
  */
-export function flow(hand: Hand, messages: number): void {
-  for (const each of hand.members.values()) hand.carryOut(each);
-  for (let i = 0; i < messages && hand.network.length > 0; i += 1) {
-    const rpc = hand.network[0]!;
-    hand.deliver(rpc);
-    hand.carryOut(hand.member(rpc.to));
+export function flow(cluster: ManualCluster, messages: number): void {
+  for (const each of cluster.members.values()) cluster.carryOut(each);
+  for (let i = 0; i < messages && cluster.network.length > 0; i += 1) {
+    const rpc = cluster.network[0]!;
+    cluster.deliver(rpc);
+    cluster.carryOut(cluster.member(rpc.to));
   }
 }
 
-export function perform(hand: Hand, laws: Laws, drawn: Order): void {
-  if (drawn.type === 'flow') flow(hand, drawn.messages);
-  else if (drawn.type === 'heal') hand.isolated.clear();
+export function perform(cluster: ManualCluster, invariants: Invariants, drawn: Action): void {
+  if (drawn.type === 'flow') flow(cluster, drawn.messages);
+  else if (drawn.type === 'heal') cluster.isolated.clear();
   else if ('which' in drawn) {
-    const rpc = hand.network[drawn.which % Math.max(1, hand.network.length)];
-    if (rpc !== undefined) hand[drawn.type](rpc);
+    const rpc = cluster.network[drawn.which % Math.max(1, cluster.network.length)];
+    if (rpc !== undefined) cluster[drawn.type](rpc);
   } else {
-    const target = drawn.who === 0 ? leaderOf(hand) : hand.member(drawn.who);
+    const target = drawn.who === 0 ? leaderOf(cluster) : cluster.member(drawn.who);
     if (target === null) return;
     if (drawn.type === 'restart') {
-      if (target.raft === null) hand.start(target);
-    } else if (target.raft !== null) performAt(hand, laws, target, drawn);
+      if (target.raft === null) cluster.start(target);
+    } else if (target.raft !== null) performAt(cluster, invariants, target, drawn);
   }
 }
 
-function performAt(hand: Hand, laws: Laws, target: Member, drawn: Order): void {
+function performAt(cluster: ManualCluster, invariants: Invariants, target: Member, drawn: Action): void {
   switch (drawn.type) {
     case 'elect':
-      hand.tick(target);
-      flow(hand, 40);
+      cluster.tick(target);
+      flow(cluster, 40);
       break;
     case 'tick':
-      hand.tick(target);
+      cluster.tick(target);
       break;
     case 'land':
-      hand.land(target, drawn.writes);
+      cluster.land(target, drawn.writes);
       break;
     case 'answer':
-      hand.answer(target);
+      cluster.answer(target);
       break;
     case 'stale answer':
       // A stale completion. Sequence number 0 precedes every write.
-      hand.step(target, { type: 'Persisted', seq: 0 });
+      cluster.step(target, { type: 'Persisted', seq: 0 });
       break;
     case 'apply':
-      hand.apply(target);
+      cluster.apply(target);
       break;
     case 'crash':
-      hand.crash(target);
-      laws.forgive(target);
+      cluster.crash(target);
+      invariants.forgive(target);
       break;
     case 'isolate':
-      hand.isolated.add(target.id);
+      cluster.isolated.add(target.id);
       break;
     case 'compact':
-      hand.compact(target, drawn.keep);
+      cluster.compact(target, drawn.keep);
       break;
     case 'no space':
     case 'broken disk':
-      failDisk(hand, target, drawn.type === 'no space' ? 'NO_SPACE' : 'EIO');
+      failDisk(cluster, target, drawn.type === 'no space' ? 'NO_SPACE' : 'EIO');
       break;
     default:
-      request(hand, laws, target, drawn);
+      request(cluster, invariants, target, drawn);
   }
 }
 
-function failDisk(hand: Hand, target: Member, code: string): void {
+function failDisk(cluster: ManualCluster, target: Member, code: string): void {
   const failed = target.writes.find((write) => write.type === 'persist');
   if (failed?.type !== 'persist') return;
-  hand.step(target, { type: 'PersistFailed', seq: failed.persist.seq, code });
+  cluster.step(target, { type: 'PersistFailed', seq: failed.persist.seq, code });
 }
 
-function request(hand: Hand, laws: Laws, target: Member, drawn: Order): void {
+function request(cluster: ManualCluster, invariants: Invariants, target: Member, drawn: Action): void {
   if (drawn.type === 'propose') {
-    for (let i = 0; i < drawn.count; i += 1) propose(hand, laws, target);
+    for (let i = 0; i < drawn.count; i += 1) propose(cluster, invariants, target);
   } else if (drawn.type === 'read') {
-    hand.step(target, { type: 'Read', id: laws.ask(target, 'read'), mode: 'readIndex' });
-  } else if (drawn.type === 'campaign') hand.step(target, { type: 'Campaign' });
+    cluster.step(target, { type: 'Read', id: invariants.ask(target, 'read'), mode: 'readIndex' });
+  } else if (drawn.type === 'campaign') cluster.step(target, { type: 'Campaign' });
   else if (drawn.type === 'alarm') {
     // The member is told, rightly or wrongly, that its leader is down.
     const id = target.raft?.leader ?? 0;
-    hand.step(target, { type: 'PeerDown', id });
+    cluster.step(target, { type: 'PeerDown', id });
   } else if (drawn.type === 'transfer') {
-    const asked = laws.ask(target, 'transfer');
-    hand.step(target, { type: 'TransferLeadership', id: asked, target: drawn.target });
+    const asked = invariants.ask(target, 'transfer');
+    cluster.step(target, { type: 'TransferLeadership', id: asked, target: drawn.target });
   } else if (drawn.type === 'change') {
     const { changes, mode } = drawn;
-    hand.step(target, { type: 'ChangeMembership', id: laws.ask(target, 'change'), changes, mode });
+    cluster.step(target, { type: 'ChangeMembership', id: invariants.ask(target, 'change'), changes, mode });
   }
 }
 
-export function propose(hand: Hand, laws: Laws, target: Member): number {
-  const asked = laws.ask(target, 'proposal');
-  hand.propose(target, asked, `command ${asked}`);
+export function propose(cluster: ManualCluster, invariants: Invariants, target: Member): number {
+  const asked = invariants.ask(target, 'proposal');
+  cluster.propose(target, asked, `command ${asked}`);
   return asked;
 }

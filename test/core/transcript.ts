@@ -33,7 +33,7 @@ import type {
 } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
 import { formatEntries, formatMessage } from '../../sim/src/raft/trace.ts';
-import { Hand, type Member } from './hand.ts';
+import { ManualCluster, type Member } from './hand.ts';
 import { entriesFrom } from './subject.ts';
 import { member as memberOf, voters } from './world.ts';
 
@@ -64,7 +64,7 @@ export function runTranscript(transcript: string): string {
 }
 
 class Stage {
-  #hand: Hand | null = null;
+  #cluster: ManualCluster | null = null;
   #lines: string[] = [];
   /** The transcript's names for its requests. */
   readonly #names: string[] = [''];
@@ -84,9 +84,9 @@ class Stage {
     return this.#lines;
   }
 
-  get hand(): Hand {
-    if (this.#hand === null) throw new Error('a story begins with its members');
-    return this.#hand;
+  get hand(): ManualCluster {
+    if (this.#cluster === null) throw new Error('a story begins with its members');
+    return this.#cluster;
   }
 
   #all(): Member[] {
@@ -96,71 +96,71 @@ class Stage {
   #assemble(words: readonly string[]): void {
     const knobs = words.filter((word) => word.includes('='));
     const config = { ...CONFIG, ...Object.fromEntries(knobs.map(knob)) } as RaftConfig;
-    this.#hand = new Hand({ config, prompt: true, watch: this.#watch });
+    this.#cluster = new ManualCluster({ config, prompt: true, watch: this.#watch });
     const ids = words.filter((word) => !word.includes('=')).map(idOf);
     for (const id of ids) this.hand.add(id, voters(...ids));
   }
 
   #carry(verb: 'deliver' | 'drop', [link = 'all', all]: readonly string[]): void {
-    const { hand } = this;
+    const { hand: cluster } = this;
     const waiting = () =>
-      hand.network.filter(({ from, to }) => link === 'all' || link === `n${from}->n${to}`);
+      cluster.network.filter(({ from, to }) => link === 'all' || link === `n${from}->n${to}`);
     if (waiting().length === 0) this.#lines.push('nothing is on its way');
     if (link !== 'all' && all === undefined) {
-      for (const rpc of waiting().slice(0, 1)) hand[verb](rpc);
+      for (const rpc of waiting().slice(0, 1)) cluster[verb](rpc);
       return;
     }
     for (let i = 0; i < 10_000; i += 1) {
       const rpc = waiting()[0];
       if (rpc === undefined) return;
-      hand[verb](rpc);
+      cluster[verb](rpc);
     }
     throw new Error('messages without end');
   }
 
   #act(name: string, words: readonly string[]): void {
-    const { hand } = this;
+    const { hand: cluster } = this;
     const [verb = '', first = '', ...rest] = words;
     if (verb === 'joins') {
-      hand.add(idOf(name));
+      cluster.add(idOf(name));
       return;
     }
-    const member = hand.member(idOf(name));
+    const member = cluster.member(idOf(name));
     switch (verb) {
       case 'wakes':
         this.#wake(member, words);
         break;
       case 'tick':
-        hand.tick(member, first === '' ? undefined : Number(first));
+        cluster.tick(member, first === '' ? undefined : Number(first));
         break;
       case 'propose':
-        hand.propose(member, this.#request(first), first);
+        cluster.propose(member, this.#request(first), first);
         break;
       case 'read':
-        hand.step(member, { type: 'Read', id: this.#request(first), mode: 'readIndex' });
+        cluster.step(member, { type: 'Read', id: this.#request(first), mode: 'readIndex' });
         break;
       case 'campaign':
-        hand.step(member, { type: 'Campaign' });
+        cluster.step(member, { type: 'Campaign' });
         break;
       case 'transfer': {
         const id = this.#request(`transfer to ${first}`);
-        hand.step(member, { type: 'TransferLeadership', id, target: idOf(first) });
+        cluster.step(member, { type: 'TransferLeadership', id, target: idOf(first) });
         break;
       }
       case 'change':
         this.#change(member, first as 'single', rest);
         break;
       case 'compact':
-        hand.compact(member, Number(first));
+        cluster.compact(member, Number(first));
         break;
       case 'disk':
         this.#disk(member, first);
         break;
       case 'crash':
-        hand.crash(member);
+        cluster.crash(member);
         break;
       case 'restart':
-        hand.start(member);
+        cluster.start(member);
         break;
       default:
         throw new Error(`nobody knows how to "${verb}"`);
@@ -178,16 +178,16 @@ class Stage {
   }
 
   #disk(member: Member, what: string): void {
-    const { hand } = this;
-    if (what === 'waits') hand.held.add(member.id);
-    else if (what === 'lands') hand.land(member, Infinity);
-    else if (what === 'answers') hand.answer(member);
+    const { hand: cluster } = this;
+    if (what === 'waits') cluster.held.add(member.id);
+    else if (what === 'lands') cluster.land(member, Infinity);
+    else if (what === 'answers') cluster.answer(member);
     else if (what === 'full') {
       const seq = Number.MAX_SAFE_INTEGER;
-      hand.step(member, { type: 'PersistFailed', seq, code: 'NO_SPACE' });
+      cluster.step(member, { type: 'PersistFailed', seq, code: 'NO_SPACE' });
     } else if (what === 'prompt') {
-      hand.held.delete(member.id);
-      hand.carryOut(member);
+      cluster.held.delete(member.id);
+      cluster.carryOut(member);
     } else throw new Error(`no disk ${what}`);
   }
 

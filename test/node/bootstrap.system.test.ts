@@ -21,8 +21,8 @@ test('two of three first members wait for the third and say so; with it they lea
     cluster.running().every((node) => waits.test(node.status().founding ?? '')),
   );
   // Only if it lasts: a cluster that starts as it should says nothing of it.
-  const told = await cluster.event('ProblemRaised', ({ sentence }) => waits.test(sentence));
-  expect(told.level).toBe('info');
+  const reported = await cluster.event('ProblemRaised', ({ sentence }) => waits.test(sentence));
+  expect(reported.level).toBe('info');
   expect(cluster.running().map((node) => node.status().term)).toEqual([0, 0]);
 
   await cluster.boot(3);

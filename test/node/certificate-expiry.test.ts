@@ -10,11 +10,11 @@ const tls = { cert: pem('member.pem'), key: pem('member.key'), ca: pem('ca.pem')
 
 test('in time, and as long as it lasts', () => {
   const { soon, end } = expiryOf(tls)!;
-  const told = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
-  expect(told(soon.getTime() - 1)).toBe(null);
-  expect(told(soon.getTime())).toMatch(
+  const reported = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
+  expect(reported(soon.getTime() - 1)).toBe(null);
+  expect(reported(soon.getTime())).toMatch(
     /^the certificate for members expires on \d{4}-.*: renew it/,
   );
-  expect(told(end.getTime())).toMatch(/^the certificate for members expired on/);
+  expect(reported(end.getTime())).toMatch(/^the certificate for members expired on/);
   expect(expiringCertificate({ peerTls: null, clientTls: null })).toBe(null);
 });

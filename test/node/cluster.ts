@@ -108,11 +108,11 @@ export class NodeCluster {
   /** Its ports are its own, so whoever has one of them is worth knowing. */
   async #takers(id: number): Promise<string> {
     const { peerListen, clientListen } = this.options(id);
-    const flaws = [peerListen, clientListen].map(async (at) => {
-      const flaw = at === null ? null : await probePort(at.host, at.port);
-      return flaw === null ? '' : ` ${at?.port} ${flaw}.`;
+    const problems = [peerListen, clientListen].map(async (at) => {
+      const problem = at === null ? null : await probePort(at.host, at.port);
+      return problem === null ? '' : ` ${at?.port} ${problem}.`;
     });
-    return (await Promise.all(flaws)).join('');
+    return (await Promise.all(problems)).join('');
   }
 
   #note(node: number, event: NodeEvent): void {

@@ -124,9 +124,9 @@ test('whoever comes without TLS, or with a foreign certificate, is told so', asy
   const [host, port] = node.peerAddress.split(':') as [string, string];
   const foreign = { ...certificate('stranger'), ca: pem('ca.pem') };
   const stranger = connectTls({ host, port: Number(port), ...foreign });
-  const told = await new Promise<Buffer>((resolve) => stranger.once('data', resolve));
+  const reported = await new Promise<Buffer>((resolve) => stranger.once('data', resolve));
   stranger.destroy();
-  expect(told.toString('latin1')).toMatch(/its certificate is not accepted: \w+/);
+  expect(reported.toString('latin1')).toMatch(/its certificate is not accepted: \w+/);
   await cluster.event('ConnectionRefused', ({ reason }) => /not accepted: \w+/.test(reason));
 });
 

@@ -22,7 +22,7 @@ const SHOTS = 2000;
  * Each way in which bytes can be no message of a protocol; TRUNCATED and TRAILING are none of a
  * stream.
  */
-const FLAWS = [
+const FRAME_ERRORS = [
   'BAD_MAGIC',
   'BAD_VERSION',
   'BAD_HEADER',
@@ -84,7 +84,7 @@ test('mutated frames at both ports harm nobody', async () => {
     expect(verdicts.get(expected) ?? 0, expected).toBeGreaterThan(0);
   }
   const codes = cluster.events.map((event) => (event.type === 'BadFrame' ? event.code : ''));
-  for (const code of FLAWS) expect(codes).toContain(code);
+  for (const code of FRAME_ERRORS) expect(codes).toContain(code);
   expect(node.status()).toMatchObject({ role: 'leader', term: 1, damaged: null });
   for (let key = 0; key < written; key += 1) {
     good.ask(100_000 + key, { type: 'Query', mode: 'stale', query: get('good', `k${key}`) });

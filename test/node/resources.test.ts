@@ -21,10 +21,10 @@ const MIB = 1024 * 1024;
 function observed() {
   const world = { now: 0, free: 10_000 * MIB, writeAge: 0, state: 0, heap: 0 };
   const clock = { now: () => world.now, after: () => () => {} } as unknown as HostClock;
-  const told: string[] = [];
+  const reported: string[] = [];
   const problems = new Problems(clock, (event) => {
-    if (event.type === 'ProblemRaised') told.push(`+${event.code}`);
-    if (event.type === 'ProblemCleared') told.push(`-${event.code}`);
+    if (event.type === 'ProblemRaised') reported.push(`+${event.code}`);
+    if (event.type === 'ProblemCleared') reported.push(`-${event.code}`);
   });
   const space = (): DiskSpace => ({ directory: '/data', freeBytes: world.free });
   const resources: Resources = {
@@ -42,11 +42,11 @@ function observed() {
     world.now += 1000;
     return problems.list();
   };
-  return { world, told, look };
+  return { world, told: reported, look };
 }
 
 test('a disk that fills up is told before, while and after it is full, once each', () => {
-  const { world, told, look } = observed();
+  const { world, told: reported, look } = observed();
   expect(look()).toEqual([]);
   for (const free of [200, 199, 150, 100]) {
     world.free = free * MIB;
@@ -59,15 +59,15 @@ test('a disk that fills up is told before, while and after it is full, once each
   }
   world.free = 10_000 * MIB;
   for (let i = 0; i < 12; i += 1) look();
-  expect(told).toEqual(['+DISK_LOW', '+DISK_FULL', '-DISK_LOW', '-DISK_FULL']);
+  expect(reported).toEqual(['+DISK_LOW', '+DISK_FULL', '-DISK_LOW', '-DISK_FULL']);
 });
 
 test('a problem that has turned into a worse one is resolved only together with it', () => {
-  const { world, told, look } = observed();
+  const { world, told: reported, look } = observed();
   const stay = (free: number, state: number) => {
     Object.assign(world, { free: free * MIB, state: state * MIB });
     for (let i = 0; i < 15; i += 1) look();
-    return told.splice(0);
+    return reported.splice(0);
   };
   expect(stay(100, 900)).toEqual(['+DISK_LOW', '+STATE_NEAR_LIMIT']);
   expect(stay(10, 1001)).toEqual(['+DISK_FULL', '+STATE_LIMIT']);

@@ -14,10 +14,10 @@ test('an answer ends the patience that earlier silences had earned', () => {
   const onSilent = vi.fn(() => silence.reset());
   const silence = new Silence(new HostClock(() => {}), onSilent);
   const ask = (): void => silence.sent({ type: 'PreVote' } as MemberMessage);
-  for (const patience of [1, 2, 4]) {
+  for (const timeout of [1, 2, 4]) {
     onSilent.mockClear();
     ask();
-    vi.advanceTimersByTime(patience * SILENCE_MS - 1);
+    vi.advanceTimersByTime(timeout * SILENCE_MS - 1);
     expect(onSilent).not.toHaveBeenCalled();
     vi.advanceTimersByTime(1);
     expect(onSilent).toHaveBeenCalledOnce();

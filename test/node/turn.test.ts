@@ -15,14 +15,14 @@ function write(seq: number): Persist {
 }
 
 /** A store that notes what it hears. */
-function noting(told: string[]): Store {
+function noting(reported: string[]): Store {
   return {
-    persist: ({ seq }) => void told.push(`persist ${seq}`),
-    writeSnapshot: (id, offset) => void told.push(`write ${id} ${offset}`),
-    sealSnapshot: ({ id }) => void told.push(`seal ${id}`),
-    readSnapshot: (id) => void told.push(`read ${id}`),
-    dropSnapshot: (id) => void told.push(`drop ${id}`),
-    writeBootstrap: () => void told.push('bootstrap'),
+    persist: ({ seq }) => void reported.push(`persist ${seq}`),
+    writeSnapshot: (id, offset) => void reported.push(`write ${id} ${offset}`),
+    sealSnapshot: ({ id }) => void reported.push(`seal ${id}`),
+    readSnapshot: (id) => void reported.push(`read ${id}`),
+    dropSnapshot: (id) => void reported.push(`drop ${id}`),
+    writeBootstrap: () => void reported.push('bootstrap'),
   };
 }
 
@@ -30,9 +30,9 @@ const nextTurn = () => new Promise((resolve) => setImmediate(() => setImmediate(
 
 describe('one turn', () => {
   test('sends first, then writes; both in order', async () => {
-    const told: string[] = [];
-    const disk = new StoreOutbox(noting(told));
-    const socket = { flush: () => void told.push('sent') };
+    const reported: string[] = [];
+    const disk = new StoreOutbox(noting(reported));
+    const socket = { flush: () => void reported.push('sent') };
     const turn = new Turn(
       () => {
         disk.store.persist(write(1));
@@ -40,28 +40,28 @@ describe('one turn', () => {
         disk.store.writeSnapshot('s', 0, new Uint8Array(1));
         disk.store.dropSnapshot('r');
         disk.store.persist(write(2));
-        told.push('worked');
+        reported.push('worked');
       },
       () => disk.flush(),
     );
     turn.request();
     await nextTurn();
-    expect(told).toEqual(['worked', 'sent', 'persist 1', 'write s 0', 'drop r', 'persist 2']);
+    expect(reported).toEqual(['worked', 'sent', 'persist 1', 'write s 0', 'drop r', 'persist 2']);
     disk.flush();
-    expect(told).toHaveLength(6);
+    expect(reported).toHaveLength(6);
   });
 
   test('writes at once for a follower, but never ahead of a write that waits', () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     let isFollowing = true;
-    const disk = new StoreOutbox(noting(told), () => !isFollowing);
+    const disk = new StoreOutbox(noting(reported), () => !isFollowing);
     disk.store.persist(write(1));
     isFollowing = false;
     disk.store.persist(write(2));
     isFollowing = true;
     disk.store.persist(write(3));
-    expect(told).toEqual(['persist 1']);
+    expect(reported).toEqual(['persist 1']);
     disk.flush();
-    expect(told).toEqual(['persist 1', 'persist 2', 'persist 3']);
+    expect(reported).toEqual(['persist 1', 'persist 2', 'persist 3']);
   });
 });

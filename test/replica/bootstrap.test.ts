@@ -14,7 +14,7 @@ import { incarnationOf, TestCluster } from './cluster.ts';
 const SPACING = 10;
 
 /** A first member whose disk is one configuration; a write reaches it when the test says so. */
-class Founder {
+class BootstrapMember {
   readonly id: number;
   incarnation: string;
   disk: RecoveredMember['core']['configuration'];
@@ -85,7 +85,7 @@ function unbound(members: number) {
 
 /** Everybody, and the messages between them. */
 class Meeting {
-  readonly founders: Founder[] = [];
+  readonly founders: BootstrapMember[] = [];
   readonly underWay: { readonly message: Meet; readonly incarnation: string }[] = [];
   readonly size: number;
 
@@ -94,10 +94,10 @@ class Meeting {
     for (let id = 1; id <= size; id += 1) this.founders.push(this.founder(id));
   }
 
-  founder(id: number, generation = 0): Founder {
+  founder(id: number, generation = 0): BootstrapMember {
     const send = (message: Meet, incarnation: string) =>
       void this.underWay.push({ message, incarnation });
-    return new Founder(id, this.size, send, generation);
+    return new BootstrapMember(id, this.size, send, generation);
   }
 
   deliver(at: number, keep: boolean): void {

@@ -11,7 +11,7 @@ import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { TestCluster } from './cluster.ts';
 import { Ledger } from './ledger.ts';
-import { ObviousModel } from './obvious-model.ts';
+import { ReferenceModel } from './obvious-model.ts';
 
 type Action =
   | {
@@ -133,7 +133,7 @@ function fullReplay(history: readonly Entry[]): { hi: number; lo: number } {
   return state.digest();
 }
 
-function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: ObviousModel): void {
+function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: ReferenceModel): void {
   const results = new Map<string, unknown>();
   for (const { requestId, boots, to, request } of asked) {
     const reply: ClientReply | undefined = cluster.replies.get(requestId);
@@ -149,7 +149,7 @@ function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: Obvi
   for (const runs of Object.values(model.runs)) expect(runs).toBe(1);
 }
 
-function checkMembers(cluster: TestCluster, history: readonly Entry[], model: ObviousModel): void {
+function checkMembers(cluster: TestCluster, history: readonly Entry[], model: ReferenceModel): void {
   const digest = fullReplay(history);
   for (const { replica, machine, death, applied } of cluster.members) {
     expect(death).toBeNull();
@@ -183,7 +183,7 @@ test.prop(
     const asked = carryOut(cluster, actions);
     const history = historyOf(cluster);
     expect(history.at(-1)!.index).toBe(history.length);
-    const model = new ObviousModel(history);
+    const model = new ReferenceModel(history);
     checkAnswers(cluster, asked, model);
     checkMembers(cluster, history, model);
   },

@@ -13,7 +13,7 @@ interface Session {
   results: { sequence: number; value: unknown }[];
 }
 
-export class ObviousModel {
+export class ReferenceModel {
   totals: Record<string, number> = {};
   sessions: Session[] = [];
   time = 0;

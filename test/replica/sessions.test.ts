@@ -13,7 +13,7 @@ import {
 const NO_RESULT = new Uint8Array(0);
 
 /** Dissertation 6.3 word by word: lists, searched from the front. */
-class ObviousSessions {
+class ReferenceSessions {
   sessions: {
     id: number;
     timeout: number;
@@ -100,29 +100,29 @@ describe('session table', () => {
     'equals the obvious one in every answer, and a frozen copy restores to the same future and digest',
     (steps) => {
       const sessions = new Sessions();
-      const obvious = new ObviousSessions();
+      const reference = new ReferenceSessions();
       let time = 0;
       let nextId = 0;
       for (const [i, s] of steps.entries()) {
         if (s.do === 'open') {
           nextId += 1;
           sessions.open(nextId, s.timeout, time);
-          obvious.open(nextId, s.timeout, time);
+          reference.open(nextId, s.timeout, time);
         } else if (s.do === 'close') {
-          expect(sessions.close(s.id)).toBe(obvious.close(s.id));
+          expect(sessions.close(s.id)).toBe(reference.close(s.id));
         } else if (s.do === 'pass') {
           time += s.time;
-          expect(expireAll(sessions, time)).toEqual(obvious.expire(time));
+          expect(expireAll(sessions, time)).toEqual(reference.expire(time));
         } else {
           const admission = sessions.admit(s.id, s.sequence, s.firstIncomplete, time);
-          expect(admission).toEqual(obvious.admit(s.id, s.sequence, s.firstIncomplete, time));
+          expect(admission).toEqual(reference.admit(s.id, s.sequence, s.firstIncomplete, time));
           if (admission === 'execute') {
             sessions.remember(s.id, s.sequence, new Uint8Array([i]));
-            obvious.remember(s.id, s.sequence, new Uint8Array([i]));
+            reference.remember(s.id, s.sequence, new Uint8Array([i]));
           }
         }
-        expect(sessions.nextDeadline).toBe(obvious.nextDeadline);
-        expect(sessions.size).toBe(obvious.sessions.length);
+        expect(sessions.nextDeadline).toBe(reference.nextDeadline);
+        expect(sessions.size).toBe(reference.sessions.length);
       }
       const copy = new Sessions();
       copy.open(99, 5, 0);

@@ -98,13 +98,13 @@ describe("the paper's stories", () => {
     const { trace = [] } = run(scenarioToPlan(load('paper/figure-8.yaml'), '1'), {
       record: { trace: true },
     });
-    const told = trace.join('\n');
-    expect(told).toMatch(/n1 becomes leader in term 2/);
-    expect(told).toMatch(/n5 becomes leader in term 3/);
-    expect(told).toMatch(/n1 becomes leader in term 4/);
-    expect(told).toMatch(/n3 persist seq=\d+ term=4 vote=n1 entries=2@2/);
-    expect(told).toMatch(/n5 becomes leader in term 5/);
-    expect(told).toMatch(/n3 persist seq=\d+ term=5 vote=n5 truncate=2\.\. entries=2@3/);
+    const text = trace.join('\n');
+    expect(text).toMatch(/n1 becomes leader in term 2/);
+    expect(text).toMatch(/n5 becomes leader in term 3/);
+    expect(text).toMatch(/n1 becomes leader in term 4/);
+    expect(text).toMatch(/n3 persist seq=\d+ term=4 vote=n1 entries=2@2/);
+    expect(text).toMatch(/n5 becomes leader in term 5/);
+    expect(text).toMatch(/n3 persist seq=\d+ term=5 vote=n5 truncate=2\.\. entries=2@3/);
   });
 
   test('single-server bug: the second change has to wait', () => {

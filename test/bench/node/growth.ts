@@ -155,12 +155,12 @@ function barsOf({ keys, cells: { ours, etcd } }: Row): Bar[] {
 function shown({ perSecond, smallest, p99, memberCores, ownMegabytes, failed }: GrownCell): string {
   const cores = memberCores.reduce((sum, one) => sum + one, 0);
   const beside = smallest ? ` (${smallest.map(Math.round).join(' and ')} at ${SMALLEST} keys)` : '';
-  const figures = [
+  const results = [
     `${perSecond.toFixed(0)} puts/s${beside}`,
     `p99 ${p99.toFixed(0)} ms`,
     `${((cores * 1e6) / perSecond).toFixed(0)} us of CPU each`,
     `${ownMegabytes.toFixed(0)} MB`,
   ];
-  if (failed > 0) figures.push(`${failed} failed`);
-  return figures.join(', ');
+  if (failed > 0) results.push(`${failed} failed`);
+  return results.join(', ');
 }

@@ -183,18 +183,18 @@ function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   );
 }
 
-function latency(figures: Figures | null): string {
-  return figures === null ? '' : `${figures.p50.toFixed(1)} | ${figures.p99.toFixed(1)}`;
+function latency(results: Figures | null): string {
+  return results === null ? '' : `${results.p50.toFixed(1)} | ${results.p99.toFixed(1)}`;
 }
 
-function cores(figures: Figures | null): string {
-  if (figures === null) return '';
-  const members = figures.memberCores.map((one) => one.toFixed(2)).join(' ');
-  return `${members} | ${figures.loadCores.toFixed(2)}`;
+function cores(results: Figures | null): string {
+  if (results === null) return '';
+  const members = results.memberCores.map((one) => one.toFixed(2)).join(' ');
+  return `${members} | ${results.loadCores.toFixed(2)}`;
 }
 
-function memory(figures: Figures | null): string {
-  return figures === null ? '' : figures.residentMegabytes.map((one) => one.toFixed(0)).join(' ');
+function memory(results: Figures | null): string {
+  return results === null ? '' : results.residentMegabytes.map((one) => one.toFixed(0)).join(' ');
 }
 
 function line(cells: readonly string[]): string {

@@ -12,11 +12,11 @@ import { MUTANTS } from '../mutants.ts';
 import { mapConcurrently } from '../parallel.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
-import { drawn, type Mistake, mistakesIn, type Room, SOURCE_FOLDERS } from './mistakes.ts';
+import { drawn, type Mutation, mutationsIn, type PackageName, SOURCE_FOLDERS } from './mistakes.ts';
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';
-import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMistake } from './trial.ts';
+import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMutation } from './trial.ts';
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
 
@@ -61,16 +61,16 @@ function positive(name: string, text: string): number {
   throw new UsageError(`--${name} takes a whole number from 1 on, not ${text}`);
 }
 
-function roomsOf(text: string): Room[] {
+function packagesOf(text: string): PackageName[] {
   return text.split(',').map((name) => {
-    if (Object.hasOwn(SOURCE_FOLDERS, name)) return name as Room;
+    if (Object.hasOwn(SOURCE_FOLDERS, name)) return name as PackageName;
     throw new UsageError(
       `--rooms takes some of ${Object.keys(SOURCE_FOLDERS).join(',')}, not ${name}`,
     );
   });
 }
 
-function shardOf(sample: readonly Mistake[], text: string): Mistake[] {
+function shardOf(sample: readonly Mutation[], text: string): Mutation[] {
   const [part = 0, parts = 0] = text.split('/').map(Number);
   if (!(Number.isSafeInteger(parts) && Number.isSafeInteger(part) && part >= 1 && part <= parts)) {
     throw new UsageError(`--shard takes a part and the number of parts, such as 2/3, not ${text}`);
@@ -78,13 +78,13 @@ function shardOf(sample: readonly Mistake[], text: string): Mistake[] {
   return sample.filter((_, place) => place % parts === part - 1);
 }
 
-async function chosen(ids: readonly string[]): Promise<Mistake[]> {
+async function chosen(ids: readonly string[]): Promise<Mutation[]> {
   const sample = positive('sample', values.sample);
-  const all = await mistakesIn(roomsOf(values.rooms));
+  const all = await mutationsIn(packagesOf(values.rooms));
   if (positionals.length === 0) return shardOf(drawn(all, sample, values.draw), values.shard);
   return ids.map((id) => {
-    const mistake = all.find((known) => known.id === id);
-    if (mistake !== undefined) return mistake;
+    const mutation = all.find((known) => known.id === id);
+    if (mutation !== undefined) return mutation;
     throw new UsageError(`no mistake ${id}: its line has changed, or it is in another room`);
   });
 }
@@ -109,27 +109,27 @@ function lineOf(fate: Fate): string {
 }
 
 function scoreOf(fates: readonly Fate[]): string[] {
-  const rooms = Object.keys(SOURCE_FOLDERS).filter((room) =>
-    fates.some((fate) => fate.room === room),
+  const packages = Object.keys(SOURCE_FOLDERS).filter((packageName) =>
+    fates.some((fate) => fate.room === packageName),
   );
-  return [...rooms, 'all'].map((room) => {
-    const drawn = fates.filter((fate) => room === 'all' || fate.room === room);
+  return [...packages, 'all'].map((packageName) => {
+    const drawn = fates.filter((fate) => packageName === 'all' || fate.room === packageName);
     const here = drawn.filter(({ rule }) => rule !== NOT_COMPILED);
     const harmful = here.filter((fate) => fate.rule !== null || !isHarmless(fate));
     const dead = harmful.filter(({ rule }) => rule !== null).length;
     const share = ((100 * dead) / Math.max(1, harmful.length)).toFixed(1);
     const rest = `${here.length - harmful.length} harmless, ${drawn.length - here.length} not compiled`;
-    return `${room.padEnd(8)} ${dead} of ${harmful.length} found (${share} %), ${rest}`;
+    return `${packageName.padEnd(8)} ${dead} of ${harmful.length} found (${share} %), ${rest}`;
   });
 }
 
 async function racers(): Promise<Planted[]> {
   const planted = MUTANTS.filter(({ id }) => positionals.includes(id));
-  const mistakes = await chosen(positionals.filter((id) => !planted.some((one) => one.id === id)));
-  if (positionals.length > 0) return [...planted, ...mistakes];
+  const mutations = await chosen(positionals.filter((id) => !planted.some((one) => one.id === id)));
+  if (positionals.length > 0) return [...planted, ...mutations];
   const fates = known(values.results);
-  const seedOf = ({ id }: Mistake): number => fates.get(id)?.seed ?? 0;
-  const found = mistakes.filter((mistake) => seedOf(mistake) > 0);
+  const seedOf = ({ id }: Mutation): number => fates.get(id)?.seed ?? 0;
+  const found = mutations.filter((mutation) => seedOf(mutation) > 0);
   if (found.length === 0) throw new UsageError('--race needs IDs, or the --results of this sample');
   return found
     .sort((one, other) => seedOf(other) - seedOf(one))
@@ -141,27 +141,27 @@ type Options = Pick<Race, 'seeds' | 'workers'> & Omit<Search, 'lists'>;
 async function score({ seeds: count, workers, ...search }: Options): Promise<string[]> {
   const fates = known(values.results);
   const seeds = swarmSeeds(count, '', values.steer);
-  const mistakes = await chosen(positionals);
+  const mutations = await chosen(positionals);
   const note = (fate: Fate): void => {
     fates.set(fate.id, fate);
     console.log(lineOf(fate));
     if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify(fate)}\n`);
   };
-  const open = (): Mistake[] => mistakes.filter(({ id }) => !fates.has(id));
+  const open = (): Mutation[] => mutations.filter(({ id }) => !fates.has(id));
   // Whoever makes such a mistake also removes the names that it leaves unused.
   const types = new TypeChecker(open(), { noUnusedLocals: false, noUnusedParameters: false });
-  for (const mistake of open()) {
-    if (types.errorsWith(mistake).length > 0)
-      note(fateOf(mistake, { rule: NOT_COMPILED, seed: 0 }));
-    else if (positionals.length === 0 && isHarmless(mistake)) note(fateOf(mistake, ALIVE));
+  for (const mutation of open()) {
+    if (types.errorsWith(mutation).length > 0)
+      note(fateOf(mutation, { rule: NOT_COMPILED, seed: 0 }));
+    else if (positionals.length === 0 && isHarmless(mutation)) note(fateOf(mutation, ALIVE));
   }
   const occasions = await occasionsOf(open(), { lists: [seeds], ...search });
-  await mapConcurrently(open(), workers, async (mistake) => {
+  await mapConcurrently(open(), workers, async (mutation) => {
     note(
-      await tryMistake(mistake, { seeds, met: occasions.seeds.get(mistake.id)! }, search.folder),
+      await tryMutation(mutation, { seeds, met: occasions.seeds.get(mutation.id)! }, search.folder),
     );
   });
-  return scoreOf(mistakes.map(({ id }) => fates.get(id)!));
+  return scoreOf(mutations.map(({ id }) => fates.get(id)!));
 }
 
 async function main(): Promise<void> {

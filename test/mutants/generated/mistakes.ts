@@ -22,10 +22,10 @@ export const SOURCE_FOLDERS = {
   wire: 'packages/wire/src',
   client: 'packages/client/src/engine',
 } as const;
-export type Room = keyof typeof SOURCE_FOLDERS;
+export type PackageName = keyof typeof SOURCE_FOLDERS;
 
-export interface Mistake extends Planted {
-  readonly room: Room;
+export interface Mutation extends Planted {
+  readonly room: PackageName;
   readonly line: number;
   readonly at: number;
   /** `value`: an expression that may be wrapped in a call. */
@@ -79,29 +79,29 @@ const LOGGER = {
  * All mistakes in these rooms, in the order of files and lines. Ids stay the same while file, line
  * and mistake do.
  */
-export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
-  const found: Mistake[] = [];
+export async function mutationsIn(packages: readonly PackageName[]): Promise<Mutation[]> {
+  const found: Mutation[] = [];
   const ids = new Map<string, number>();
-  for (const room of rooms) {
-    const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[room]), {
+  for (const packageName of packages) {
+    const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[packageName]), {
       recursive: true,
       encoding: 'utf8',
     });
     for (const name of names.sort()) {
       if (!name.endsWith('.ts') || name === 'index.ts') continue;
-      const file = `${SOURCE_FOLDERS[room]}/${name}`;
+      const file = `${SOURCE_FOLDERS[packageName]}/${name}`;
       if (OUTSIDE.has(file) || READS_FILES.test(file)) continue;
-      for (const mistake of await mistakesOf(room, file)) {
-        const count = (ids.get(mistake.id) ?? 0) + 1;
-        ids.set(mistake.id, count);
-        found.push(count === 1 ? mistake : { ...mistake, id: `${mistake.id}-${count}` });
+      for (const mutation of await mutationsOf(packageName, file)) {
+        const count = (ids.get(mutation.id) ?? 0) + 1;
+        ids.set(mutation.id, count);
+        found.push(count === 1 ? mutation : { ...mutation, id: `${mutation.id}-${count}` });
       }
     }
   }
   return found;
 }
 
-async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
+async function mutationsOf(packageName: PackageName, file: string): Promise<Mutation[]> {
   const text = readFileSync(path.join(ROOT, file), 'utf8');
   const lines = text.split('\n');
   const starts = [0];
@@ -127,7 +127,7 @@ async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
       .digest('hex')
       .slice(0, 10);
     const title = `${shown[1]} becomes ${shown[2]}`;
-    return { id, title, room, file, line: start.line + 1, find, replace, at, kind };
+    return { id, title, room: packageName, file, line: start.line + 1, find, replace, at, kind };
   });
 }
 
@@ -140,12 +140,12 @@ function shorten(code: string): string {
  * `count` of the mistakes, drawn by `seed`. A change of the code replaces only the mistakes that it
  * touches.
  */
-export function drawn(all: readonly Mistake[], count: number, seed: string): Mistake[] {
-  const rank = ({ id }: Mistake): string =>
+export function drawn(all: readonly Mutation[], count: number, seed: string): Mutation[] {
+  const rank = ({ id }: Mutation): string =>
     createHash('sha256').update(`${seed}/${id}`).digest('hex');
   return all
-    .map((mistake) => ({ mistake, rank: rank(mistake) }))
+    .map((mutation) => ({ mistake: mutation, rank: rank(mutation) }))
     .sort((one, other) => (one.rank < other.rank ? -1 : 1))
     .slice(0, count)
-    .map(({ mistake }) => mistake);
+    .map(({ mistake: mutation }) => mutation);
 }

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
 import type { Patch, Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
-import type { Mistake } from './mistakes.ts';
+import type { Mutation } from './mistakes.ts';
 
 export interface Occasions {
   /**
@@ -21,7 +21,7 @@ export interface Occasions {
 }
 
 interface Probe {
-  readonly mistake: Mistake;
+  readonly mistake: Mutation;
   readonly before: string;
   readonly after: string;
 }
@@ -33,14 +33,14 @@ const EFFECT = /[\w\]>.]\(|[^=!<>]=[^=]|\+\+|--|<<=|>>=|\b(?:await|yield|new|del
 const isPure = (code: string): boolean => !EFFECT.test(code.replace(QUESTION, ' ('));
 
 /** Null: no probe fits there, and all seeds count. */
-function probeFor(mistake: Mistake): Probe | null {
-  const { id, kind, find, replace } = mistake;
-  if (kind === 'block') return { mistake, before: `{ probes.reach('${id}');`, after: '}' };
+function probeFor(mutation: Mutation): Probe | null {
+  const { id, kind, find, replace } = mutation;
+  if (kind === 'block') return { mistake: mutation, before: `{ probes.reach('${id}');`, after: '}' };
   if (kind === 'other') return null;
   if (!isPure(find) || !isPure(replace)) {
-    return { mistake, before: `(probes.reach('${id}'), `, after: ')' };
+    return { mistake: mutation, before: `(probes.reach('${id}'), `, after: ')' };
   }
-  return { mistake, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
+  return { mistake: mutation, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
 }
 
 /** The whole file with its probes, of which one may lie inside another. */
@@ -62,7 +62,7 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
   return { file, find: text, replace: `import { probes } from ${source};${parts.join('')}`, at: 0 };
 }
 
-const sizeOf = ({ mistake }: Probe): number => mistake.find.length;
+const sizeOf = ({ mistake: mutation }: Probe): number => mutation.find.length;
 
 export interface Search {
   /** Lists of seeds of the swarm. */
@@ -76,15 +76,15 @@ const WARM_UP = targetOf('swarm', seedRange(1_000_001, 40));
 
 /** Runs the seeds once, with a probe for each mistake that a machine has made. */
 export async function occasionsOf(
-  mistakes: readonly (Mistake | Planted)[],
+  mutations: readonly (Mutation | Planted)[],
   { lists, secondsEach, folder }: Search,
 ): Promise<Occasions> {
-  if (mistakes.length === 0) return { seeds: new Map(), seconds: {} };
-  const probes = mistakes.flatMap((mistake) => ('kind' in mistake && probeFor(mistake)) || []);
-  const [first, ...also] = [...new Set(probes.map(({ mistake }) => mistake.file))].map((file) =>
+  if (mutations.length === 0) return { seeds: new Map(), seconds: {} };
+  const probes = mutations.flatMap((mutation) => ('kind' in mutation && probeFor(mutation)) || []);
+  const [first, ...also] = [...new Set(probes.map(({ mistake: mutation }) => mutation.file))].map((file) =>
     patchOf(
       file,
-      probes.filter(({ mistake }) => mistake.file === file),
+      probes.filter(({ mistake: mutation }) => mutation.file === file),
     ),
   );
   const planted = first === undefined ? [] : [{ id: 'probes', title: 'probes', ...first, also }];
@@ -94,8 +94,8 @@ export async function occasionsOf(
     const targets = lists.map((seeds) => targetOf('swarm', seeds));
     const { met, seconds } = await ground.probe({ targets, ...(secondsEach && { secondsEach }) });
     const all = lists.flat().filter((seed) => seed in seconds);
-    const seeds = new Map(mistakes.map(({ id }): [string, readonly string[]] => [id, all]));
-    for (const { mistake } of probes) seeds.set(mistake.id, met[mistake.id] ?? []);
+    const seeds = new Map(mutations.map(({ id }): [string, readonly string[]] => [id, all]));
+    for (const { mistake: mutation } of probes) seeds.set(mutation.id, met[mutation.id] ?? []);
     return { seeds, seconds };
   } finally {
     await ground.stop();

@@ -39,7 +39,7 @@ const secondsOf = (laps: readonly Lap[]): number => median(laps.map(({ seconds }
 const findsOf = (laps: readonly Lap[]): number => laps.filter(({ isFound }) => isFound).length;
 
 /** Prints a line for each mistake, and returns the summary. */
-export async function race(mistakes: readonly Planted[], options: Race): Promise<string[]> {
+export async function race(mutations: readonly Planted[], options: Race): Promise<string[]> {
   const { files, seeds, secondsEach, workers, folder } = options;
   const ranges = files.map(
     (file, n): Range => ({
@@ -48,10 +48,10 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
     }),
   );
   const lists = ranges.flatMap(({ plain, steered }) => [plain, steered]);
-  const occasions = await occasionsOf(mistakes, { lists, secondsEach, folder });
-  const results = await mapConcurrently(mistakes, workers, async (mistake) => {
+  const occasions = await occasionsOf(mutations, { lists, secondsEach, folder });
+  const results = await mapConcurrently(mutations, workers, async (mutation) => {
     const laps: BySwarm<Lap[]> = { plain: [], steered: [] };
-    const hunter = new Hunter(mistake, folder);
+    const hunter = new Hunter(mutation, folder);
     for (const range of ranges) {
       for (const swarm of SWARMS)
         laps[swarm].push(await lapOf(hunter, range[swarm], occasions, secondsEach));
@@ -60,7 +60,7 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
     const told = SWARMS.map(
       (swarm) => `${swarm} ${secondsOf(laps[swarm]).toFixed(1)} s (${findsOf(laps[swarm])} finds)`,
     );
-    console.log(`${mistake.id}  ${told.join(', ')}  ${mistake.file}`);
+    console.log(`${mutation.id}  ${told.join(', ')}  ${mutation.file}`);
     return laps;
   });
   return summaryOf(results);

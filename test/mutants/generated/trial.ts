@@ -3,7 +3,7 @@
  */
 import { HuntProcess, targetOf } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
-import type { Mistake, Room } from './mistakes.ts';
+import type { Mutation, PackageName } from './mistakes.ts';
 
 /** Ten times what the longest seeds take on a quiet machine: then the run never ends. */
 const LONGEST_MS = 40_000;
@@ -18,7 +18,7 @@ export const NOT_COMPILED = 'not compiled';
 
 export interface Fate {
   readonly id: string;
-  readonly room: Room;
+  readonly room: PackageName;
   readonly file: string;
   readonly line: number;
   readonly title: string;
@@ -36,25 +36,25 @@ export interface Fate {
 
 type End = Pick<Fate, 'rule' | 'seed'>;
 
-export function fateOf(mistake: Mistake, end: End, occasions = 0, seconds = 0): Fate {
-  const { id, room, file, line, title } = mistake;
-  return { id, room, file, line, title, ...end, occasions, seconds };
+export function fateOf(mutation: Mutation, end: End, occasions = 0, seconds = 0): Fate {
+  const { id, room: packageName, file, line, title } = mutation;
+  return { id, room: packageName, file, line, title, ...end, occasions, seconds };
 }
 
 /**
  * `seeds`: all that look for it, in their order; `met`: those of them in which it changes anything.
  */
-export async function tryMistake(
-  mistake: Mistake,
+export async function tryMutation(
+  mutation: Mutation,
   { seeds, met }: Readonly<Record<'seeds' | 'met', readonly string[]>>,
   folder: string,
 ): Promise<Fate> {
   const began = performance.now();
-  const hunter = new Hunter(mistake, folder);
+  const hunter = new Hunter(mutation, folder);
   const find = await hunter.firstFind(met);
   await hunter.leave();
   const end = find === null ? ALIVE : { rule: find.rule, seed: seeds.indexOf(find.seed) + 1 };
-  return fateOf(mistake, end, met.length, Math.round((performance.now() - began) / 100) / 10);
+  return fateOf(mutation, end, met.length, Math.round((performance.now() - began) / 100) / 10);
 }
 
 /** Runs seeds with one mistake, in a process that it starts when it needs one. */
@@ -63,8 +63,8 @@ export class Hunter {
   readonly #folder: string;
   #ground: HuntProcess | null = null;
 
-  constructor(mistake: Planted, folder: string) {
-    this.mistake = mistake;
+  constructor(mutation: Planted, folder: string) {
+    this.mistake = mutation;
     this.#folder = folder;
   }
 

@@ -345,7 +345,7 @@ test('a protocol that acknowledges what was refused is found out', async () => {
 });
 
 test('a member that was told to stop and runs on is a finding, and is put to an end', async () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const cluster = await ChaosCluster.plan({
     plan: chaosPlan(
       flagScenario({ members: 1, clients: 1, rate: 1, milliseconds: 1000, state: 'memory' }),
@@ -354,7 +354,7 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
     apis: [],
     data: path.join(place, 'stay/data'),
     logs: path.join(place, 'stay/logs'),
-    log: (sentence) => told.push(sentence),
+    log: (sentence) => reported.push(sentence),
     stopWithin: 0,
   });
   try {
@@ -363,7 +363,7 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
     cluster.restartGracefully(member!);
     // Nobody ends within no time; the next process of it runs.
     await expect.poll(() => cluster.findings).toEqual(['n1 was told to stop, and runs 0 s later']);
-    expect(told).toContain(cluster.findings[0]);
+    expect(reported).toContain(cluster.findings[0]);
     await expect.poll(() => member!.status).toBe('up');
   } finally {
     await cluster.stop();

@@ -17,6 +17,6 @@ test.each([
 ])('%j', (words, offered) => {
   const ask = `${script}
 COMP_WORDS=(seedraft "$@"); COMP_CWORD=$#; _seedraft; echo "\${COMPREPLY[*]}"`;
-  const said = execFileSync('bash', ['-c', ask, 'bash', ...words], { encoding: 'utf8' });
-  expect(said).toBe(`${offered}\n`);
+  const output = execFileSync('bash', ['-c', ask, 'bash', ...words], { encoding: 'utf8' });
+  expect(output).toBe(`${offered}\n`);
 });

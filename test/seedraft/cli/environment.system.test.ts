@@ -18,9 +18,9 @@ async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...a
 
 // Not even root makes folders there.
 test.skipIf(!existsSync('/sys/kernel'))('cluster up where nobody may write', async () => {
-  const { code, said } = await seedraft('/sys', {}, 'cluster', 'up');
+  const { code, said: output } = await seedraft('/sys', {}, 'cluster', 'up');
   expect(code).toBe(EXIT.usage);
-  expect(said).toMatch(
+  expect(output).toMatch(
     /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
   );
   const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));

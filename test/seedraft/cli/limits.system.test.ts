@@ -49,14 +49,14 @@ async function serve(shell: string, environment: NodeJS.ProcessEnv = {}): Promis
     env: { ...process.env, NO_COLOR: '1', ...environment },
   });
   members.push(member);
-  const said: string[] = [];
-  const found = (what: RegExp): string => what.exec(said.join('\n'))?.[1] ?? '';
+  const output: string[] = [];
+  const found = (what: RegExp): string => what.exec(output.join('\n'))?.[1] ?? '';
   await new Promise<void>((resolve, reject) => {
     createInterface({ input: member.stderr! }).on('line', (line) => {
-      said.push(line);
+      output.push(line);
       if (found(/serves redis at (\S+)/) !== '' && found(/(is leader)/) !== '') resolve();
     });
-    member.once('exit', () => reject(new Error(said.join('\n'))));
+    member.once('exit', () => reject(new Error(output.join('\n'))));
   });
   const redis = Number(found(/serves redis at \S+:(\d+)/));
   return {
@@ -67,14 +67,14 @@ async function serve(shell: string, environment: NodeJS.ProcessEnv = {}): Promis
   };
 }
 
-async function page(doors: Doors, name: string): Promise<string> {
-  return await (await fetch(`${doors.figures}/${name}`)).text();
+async function page(listeners: Doors, name: string): Promise<string> {
+  return await (await fetch(`${listeners.figures}/${name}`)).text();
 }
 
 test('a small heap: writes are refused before it is full, deletions are not, and it starts again', async () => {
   const heap = { NODE_OPTIONS: '--max-old-space-size=96 --max-semi-space-size=4' };
-  let doors = await serve('', heap);
-  let client = await connect({ endpoints: [doors.clients] });
+  let listeners = await serve('', heap);
+  let client = await connect({ endpoints: [listeners.clients] });
   let count = 0;
   const fill = async (): Promise<never> => {
     for (;;) {
@@ -92,26 +92,26 @@ test('a small heap: writes are refused before it is full, deletions are not, and
   });
   expect(count).toBeGreaterThan(20_000);
   await expect
-    .poll(() => page(doors, 'readyz'))
+    .poll(() => page(listeners, 'readyz'))
     .toMatch(/ready\n.*reached its share of the JavaScript heap/s);
   expect(await client.kv('').delete('key1')).toBeTruthy();
   await client.close();
-  await end(doors.member);
+  await end(listeners.member);
 
-  doors = await serve('', heap);
-  client = await connect({ endpoints: [doors.clients] });
+  listeners = await serve('', heap);
+  client = await connect({ endpoints: [listeners.clients] });
   expect(await client.query(['get', '', 'key2'])).toMatchObject({ item: { value: 2 } });
   expect(await client.query(['get', '', 'key1'])).toEqual({ status: 'missing' });
   await client.close();
 });
 
 test('idle clients leave the descriptors that the store, peers and /metrics need', async () => {
-  const doors = await serve('ulimit -n 160; ');
-  const client = await connect({ endpoints: [doors.clients] });
+  const listeners = await serve('ulimit -n 160; ');
+  const client = await connect({ endpoints: [listeners.clients] });
   await client.kv().put('first', 1);
   const closed: Promise<unknown>[] = [];
   for (let i = 0; i < 250; i += 1) {
-    const socket = dial(doors.redis, '127.0.0.1').on('error', () => {});
+    const socket = dial(listeners.redis, '127.0.0.1').on('error', () => {});
     sockets.push(socket);
     closed.push(once(socket, 'close'));
   }
@@ -119,8 +119,8 @@ test('idle clients leave the descriptors that the store, peers and /metrics need
   // LevelDB begins its next log after 4 MiB.
   for (let i = 0; i < 60; i += 1) await client.kv().put('key', `${i % 10}`.repeat(100_000));
   await expect
-    .poll(() => page(doors, 'readyz'))
+    .poll(() => page(listeners, 'readyz'))
     .toMatch(/New clients are refused: .* raise the limit/);
-  await expect.poll(() => page(doors, 'metrics')).toMatch(/^seedraft_problem\{.*CLIENTS_REFUSED/m);
+  await expect.poll(() => page(listeners, 'metrics')).toMatch(/^seedraft_problem\{.*CLIENTS_REFUSED/m);
   await client.close();
 });

@@ -21,11 +21,11 @@ afterAll(() => cluster.stop());
 
 function start(...args) {
   const child = spawn(process.execPath, [BIN, ...args], { env });
-  const said = { out: '', err: '' };
-  child.stdout.on('data', (bytes) => (said.out += bytes));
-  child.stderr.on('data', (bytes) => (said.err += bytes));
-  const ended = once(child, 'close').then(([code]) => ({ code, ...said }));
-  return { child, said, ended };
+  const output = { out: '', err: '' };
+  child.stdout.on('data', (bytes) => (output.out += bytes));
+  child.stderr.on('data', (bytes) => (output.err += bytes));
+  const ended = once(child, 'close').then(([code]) => ({ code, ...output }));
+  return { child, said: output, ended };
 }
 
 test('the command runs under the lock, and its exit code is passed on', async () => {

@@ -21,11 +21,11 @@ const HOUR = 3_600_000;
 
 let server: S3Server;
 let cluster: NodeCluster;
-let said: string[];
+let output: string[];
 const schedules = new Map<number, BackupSchedule>();
 
 beforeEach(async () => {
-  said = [];
+  output = [];
   server = new S3Server('backups');
   await server.start();
   for (const [name, value] of Object.entries(server.environment)) vi.stubEnv(name, value);
@@ -48,7 +48,7 @@ async function scheduled(size: number, plan: BackupPlan): Promise<void> {
 }
 
 async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
-  const say = (_: unknown, text: string): unknown => said.push(`n${node.id} ${text}`);
+  const say = (_: unknown, text: string): unknown => output.push(`n${node.id} ${text}`);
   const logger = { info: say, warn: say, error: say } as unknown as Logger;
   const backups = new S3Backups(await S3Bucket.open('backups', ''), 'team/');
   const made = new BackupSchedule(backups, plan, logger);
@@ -57,7 +57,7 @@ async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
   made.begin(node);
 }
 
-const figuresOf = (node: RunningNode) => schedules.get(node.id)!.metrics;
+const metricsOf = (node: RunningNode) => schedules.get(node.id)!.metrics;
 const keys = () => server.keys('backups');
 /** Whole objects; the leader reads its own back, a new one reads what it finds. */
 const reads = () =>
@@ -68,7 +68,7 @@ const puts = () => server.asked.filter(({ method }) => method === 'PUT').length;
 async function handOver(): Promise<RunningNode> {
   const old = await cluster.leader();
   const isNew = (node: RunningNode): boolean =>
-    node.id !== old.id && figuresOf(node).duration === 0;
+    node.id !== old.id && metricsOf(node).duration === 0;
   const target = cluster.running().find(isNew)!.id;
   return cluster.until('another leads', async () => {
     const leader = await cluster.leader();
@@ -80,7 +80,7 @@ async function handOver(): Promise<RunningNode> {
 
 async function firstBackup(): Promise<void> {
   const leader = await cluster.leader();
-  await cluster.until('a first backup', () => figuresOf(leader).lastSuccess > 0);
+  await cluster.until('a first backup', () => metricsOf(leader).lastSuccess > 0);
 }
 
 test('the leader alone, one an interval, and only so many are kept', async () => {
@@ -100,7 +100,7 @@ test('the leader alone, one an interval, and only so many are kept', async () =>
       ? [`${event.node}`]
       : [],
   );
-  const makers = said.flatMap((line) => /^n(\d) backup up to/.exec(line)?.[1] ?? []);
+  const makers = output.flatMap((line) => /^n(\d) backup up to/.exec(line)?.[1] ?? []);
   expect(makers.length).toBeGreaterThanOrEqual(4);
   expect(makers.filter((maker) => !leaders.includes(maker))).toEqual([]);
   // However late each of them was, none was early; clocks of two kinds differ by little.
@@ -112,8 +112,8 @@ test('a new leader finds the last one in the store, and makes none before it is 
   await scheduled(3, { every: HOUR, keep: 0 });
   await firstBackup();
   const next = await handOver();
-  await cluster.until('it has looked', () => reads() === 2 && figuresOf(next).lastSuccess > 0);
-  expect(figuresOf(next).url).toBe(`s3://backups/${keys()[0]}`);
+  await cluster.until('it has looked', () => reads() === 2 && metricsOf(next).lastSuccess > 0);
+  expect(metricsOf(next).url).toBe(`s3://backups/${keys()[0]}`);
   expect(puts()).toBe(1);
 });
 
@@ -134,12 +134,12 @@ test('leadership is lost during an upload: that one is given up, the new leader 
   await blocked;
   const before = await cluster.leader();
   const next = await handOver();
-  await cluster.until('the new leader has made one', () => figuresOf(next).duration > 0);
+  await cluster.until('the new leader has made one', () => metricsOf(next).duration > 0);
   // Who still wanted it there would try again now.
   release('SlowDown');
   await schedules.get(before.id)!.stop();
   expect(keys()).toHaveLength(1);
-  expect(figuresOf(before)).toMatchObject({ lastSuccess: 0, duration: 0, failuresTotal: 0 });
+  expect(metricsOf(before)).toMatchObject({ lastSuccess: 0, duration: 0, failuresTotal: 0 });
   // The state is held by nobody any more.
   const free = await before.backup();
   expect(free).toMatchObject({ ok: true });
@@ -150,19 +150,19 @@ test('the store is away: said, counted, tried again; it is back: done, and the f
   await server.stop();
   await scheduled(1, { every: 400, keep: 0 });
   const node = cluster.node(1);
-  await cluster.until('two failures', () => figuresOf(node).failuresTotal >= 2);
-  expect(figuresOf(node).failure).toMatch(/^S3_UNREACHABLE: .*cannot be reached/);
-  expect(said.join('\n')).toMatch(/backup failed: S3_UNREACHABLE: .*; the next try is in 0\.\d s/);
+  await cluster.until('two failures', () => metricsOf(node).failuresTotal >= 2);
+  expect(metricsOf(node).failure).toMatch(/^S3_UNREACHABLE: .*cannot be reached/);
+  expect(output.join('\n')).toMatch(/backup failed: S3_UNREACHABLE: .*; the next try is in 0\.\d s/);
   await server.start();
-  await cluster.until('a backup', () => figuresOf(node).duration > 0);
-  const figures = figuresOf(node);
-  expect(figures).toMatchObject({ failure: '', interval: 400 });
-  const page = await metricsText(NO_METRICS, figures);
+  await cluster.until('a backup', () => metricsOf(node).duration > 0);
+  const metrics = metricsOf(node);
+  expect(metrics).toMatchObject({ failure: '', interval: 400 });
+  const page = await metricsText(NO_METRICS, metrics);
   const shown = (name: string) =>
     Number(new RegExp(`^seedraft_backup_${name} (\\S+)$`, 'm').exec(page)![1]);
-  expect(shown('last_success_timestamp_seconds')).toBeCloseTo(figures.lastSuccess / 1000, 2);
+  expect(shown('last_success_timestamp_seconds')).toBeCloseTo(metrics.lastSuccess / 1000, 2);
   expect(shown('failures_total')).toBeGreaterThanOrEqual(2);
-  const { bytes } = server.objects.get(figures.url.slice('s3://'.length))!;
+  const { bytes } = server.objects.get(metrics.url.slice('s3://'.length))!;
   expect(shown('size_bytes')).toBe(bytes.length);
   expect(shown('duration_seconds')).toBeGreaterThan(0);
 });
@@ -176,16 +176,16 @@ test('a store that loses metadata gets one backup an interval, and it is said on
   await cluster.until('it has looked again', () => lists() >= 2);
   await schedules.get(1)!.stop();
   expect(puts()).toBe(1);
-  expect(said.filter((line) => /does not return the metadata/.test(line))).toHaveLength(1);
-  expect(said.join('\n')).not.toMatch(/belongs to another cluster/);
+  expect(output.filter((line) => /does not return the metadata/.test(line))).toHaveLength(1);
+  expect(output.join('\n')).not.toMatch(/belongs to another cluster/);
 });
 
 test('credentials that may not delete: backups are made and count, and it is said once how older ones go', async () => {
   server.meanwhile = ({ method }) => (method === 'DELETE' ? 'AccessDenied' : undefined);
   await scheduled(1, { every: 200, keep: 1 });
   await cluster.until('four of them', () => keys().length >= 4);
-  expect(figuresOf(cluster.node(1))).toMatchObject({ failure: '', failuresTotal: 0 });
-  expect(said.filter((line) => /may not delete .*--backup-keep 0/.test(line))).toHaveLength(1);
+  expect(metricsOf(cluster.node(1))).toMatchObject({ failure: '', failuresTotal: 0 });
+  expect(output.filter((line) => /may not delete .*--backup-keep 0/.test(line))).toHaveLength(1);
 });
 
 test('one that is not whole does not count for the next leader; one of another cluster of that name counts for nobody', async () => {
@@ -195,13 +195,13 @@ test('one that is not whole does not count for the next leader; one of another c
   server.objects.set(stranger, { bytes, metadata, modified: new Date() });
   await scheduled(3, { every: HOUR, keep: 1 });
   await firstBackup();
-  expect(said.join('\n')).toMatch(/entry-999999\.backup belongs to another cluster/);
+  expect(output.join('\n')).toMatch(/entry-999999\.backup belongs to another cluster/);
   const [path] = [...server.objects.keys()].filter((key) => key !== stranger);
   const object = server.objects.get(path!)!;
   server.objects.set(path!, { ...object, bytes: object.bytes.subarray(0, -3) });
   const next = await handOver();
-  await cluster.until('another one', () => figuresOf(next).duration > 0);
-  expect(said.join('\n')).toMatch(/newest backup is damaged.*ends before its last record/);
+  await cluster.until('another one', () => metricsOf(next).duration > 0);
+  expect(output.join('\n')).toMatch(/newest backup is damaged.*ends before its last record/);
   await cluster.until('the bad one is gone', () => keys().length === 2);
   expect(server.objects.has(stranger)).toBe(true);
   expect(server.objects.has(path!)).toBe(false);

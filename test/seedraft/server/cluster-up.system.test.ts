@@ -22,7 +22,7 @@ let api: number;
 const command = (...words: string[]) => runSeedraft({ cwd: folder }, ...words);
 
 /** Resolves once some line of the cluster's says so. */
-function said(what: RegExp): Promise<void> {
+function output(what: RegExp): Promise<void> {
   return new Promise((resolve, reject) => {
     if (lines.some((line) => what.test(line))) return resolve();
     const listen = (line: string) => what.test(line) && resolve();
@@ -56,8 +56,8 @@ beforeAll(async () => {
       for (const listen of listeners) listen(line);
     });
   }
-  await said(/A cluster of 3 runs/);
-  await said(/is leader in term/);
+  await output(/A cluster of 3 runs/);
+  await output(/is leader in term/);
 });
 
 afterAll(() => {
@@ -180,8 +180,8 @@ test("another system's clients are served at the ports that were asked for, and 
     const { data } = await ask(api + at, { type: 'get', key: 'from' });
     expect(data.value).toBe('raftnode');
   }
-  const said = await command('kv', 'get', 'from');
-  expect(said).toMatchObject({ code: 0, stdout: 'raftnode\n' });
+  const output = await command('kv', 'get', 'from');
+  expect(output).toMatchObject({ code: 0, stdout: 'raftnode\n' });
 });
 
 test('a second one is refused here, and a cluster that is not there is said so', async () => {
@@ -227,7 +227,7 @@ test('ports that are taken are all named before anything starts, with who has th
 test('of a member that was killed, status says what is known and how it is started again; and so it is', async () => {
   const [first] = runningMembers();
   process.kill(first!.pid, 'SIGKILL');
-  await said(/n1 was ended by SIGKILL; 2 of 3 are left, a majority\. Start it again/);
+  await output(/n1 was ended by SIGKILL; 2 of 3 are left, a majority\. Start it again/);
   await expect.poll(async () => (await command('status')).code).toBe(0);
   const { stdout } = await command('status');
   expect(stdout).toMatch(/^1 +n1 +no answer +voter( +\?){7} +127\.0\.0\.1:\d+$/m);

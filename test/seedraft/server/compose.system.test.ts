@@ -45,9 +45,9 @@ test('clients on the host reach whoever leads', async () => {
         .replace('0.0.0.0:7402', at(id, 2))
         .replace('/run/secrets', folder);
     const [, listened] = environment.SEEDRAFT_CLIENT_LISTEN!.split(':');
-    const told = environment.SEEDRAFT_CLIENT_ADVERTISE!;
-    expect(ports, name).toContain(`${told}:${listened}`);
-    published.push(here(told));
+    const reported = environment.SEEDRAFT_CLIENT_ADVERTISE!;
+    expect(ports, name).toContain(`${reported}:${listened}`);
+    published.push(here(reported));
     const settings = Object.entries(environment).map(([key, value]) => [key, here(value)]);
     running.push(new ServedMember(['--data', name], folder, Object.fromEntries(settings)));
   }

@@ -116,7 +116,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   }));
   const members = addresses.map(({ peer, client }, at) => `${at + 1}=${peer}/${client}`).join(',');
   const names = new Set<string>();
-  const figuresAt = new Set<string>();
+  const metricsAddresses = new Set<string>();
   const started: Promise<unknown>[] = [];
   for (const id of ['1', '2', '3']) {
     const flags = ['--data', `new/n${id}`, '--members', members, '--id', id, '--json'];
@@ -125,7 +125,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
     const shown = JSON.parse(made.stdout);
     expect(shown).toMatchObject({ index, stateDigest, id: Number(id) });
     names.add(shown.clusterId);
-    figuresAt.add(/ --http-listen (127\.0\.0\.1:\d+)$/.exec(shown.start)?.[1] ?? 'nowhere');
+    metricsAddresses.add(/ --http-listen (127\.0\.0\.1:\d+)$/.exec(shown.start)?.[1] ?? 'nowhere');
     if (id === '1') {
       const again = await command('restore', 'a.backup', ...flags);
       expect(again).toMatchObject({ code: 64 });
@@ -138,8 +138,8 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   await Promise.all(started);
   expect(names.size).toBe(1);
   // All on one machine: each line that starts a member names another port for its figures.
-  expect(figuresAt.size).toBe(3);
-  for (const at of figuresAt) expect(members).not.toContain(at);
+  expect(metricsAddresses.size).toBe(3);
+  for (const at of metricsAddresses) expect(members).not.toContain(at);
   const [name] = [...names];
   expect(name).toMatch(/^old-restored-[0-9a-f]{8}$/);
 

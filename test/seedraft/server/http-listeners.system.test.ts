@@ -20,7 +20,7 @@ const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 let cluster: NodeCluster;
 let apis: Apis;
-let door: HttpListener;
+let listener: HttpListener;
 
 beforeAll(async () => {
   cluster = await NodeCluster.start(1);
@@ -31,10 +31,10 @@ beforeAll(async () => {
   apis = await openApis(node, { apis: settings, credentials, ...flags });
   const watched = new MonitoredMember();
   watched.begin(node);
-  door = await openHttpListener(LOOPBACK, watched);
+  listener = await openHttpListener(LOOPBACK, watched);
 });
 afterAll(async () => {
-  await door.close();
+  await listener.close();
   await apis.stop();
   await cluster.stop();
 });
@@ -85,27 +85,27 @@ const target = fc.array(piece, { minLength: 1, maxLength: 6 }).map((pieces) => p
 const method = fc.constantFrom('GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT', 'BREW');
 
 test('every door answers every request line in HTTP', async () => {
-  const doors = [door.address, ...Object.values(apis.addresses)];
-  expect(doors).toHaveLength(1 + HTTP_PROTOCOLS.length);
-  const property = fc.asyncProperty(method, target, async (verb, path) => {
-    const answers = await Promise.all(doors.map((at) => ask(at, `${verb} ${path} HTTP/1.1`)));
+  const listeners = [listener.address, ...Object.values(apis.addresses)];
+  expect(listeners).toHaveLength(1 + HTTP_PROTOCOLS.length);
+  const property = fc.asyncProperty(method, target, async (command, path) => {
+    const answers = await Promise.all(listeners.map((at) => ask(at, `${command} ${path} HTTP/1.1`)));
     // CONNECT is closed without a word.
-    if (verb !== 'CONNECT')
+    if (command !== 'CONNECT')
       for (const status of answers) expect(status).toBeGreaterThanOrEqual(100);
   });
   await fc.assert(property, { seed: 1, numRuns: 60 });
-  expect(await ask(door.address, 'GET /healthz HTTP/1.1')).toBe(200);
+  expect(await ask(listener.address, 'GET /healthz HTTP/1.1')).toBe(200);
 });
 
 test.each(['//', '/\\', '//a:b', '/%', '/%ff%', '/metrics/', '//metrics', `/${'x'.repeat(8000)}`])(
   'the port for figures: %j is not there',
   async (path) => {
-    expect(await ask(door.address, `GET ${path} HTTP/1.1`)).toBe(404);
+    expect(await ask(listener.address, `GET ${path} HTTP/1.1`)).toBe(404);
   },
 );
 
 test('the query and the absolute form of a proxy change nothing', async () => {
   for (const path of ['/healthz?', '/healthz?a=//', `http://${formatAddress(LOOPBACK)}/healthz`]) {
-    expect(await ask(door.address, `GET ${path} HTTP/1.1`), path).toBe(200);
+    expect(await ask(listener.address, `GET ${path} HTTP/1.1`), path).toBe(200);
   }
 });

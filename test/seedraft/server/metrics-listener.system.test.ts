@@ -24,7 +24,7 @@ afterAll(() => {
 
 /** Resolves with where its figures are. */
 function serve(...flags: string[]): Promise<string> {
-  return serving(...flags).then(({ figures }) => figures);
+  return serving(...flags).then(({ figures: metrics }) => metrics);
 }
 
 interface Doors {
@@ -42,16 +42,16 @@ function serving(...flags: string[]): Promise<Doors> {
   );
   children.push(child);
   return new Promise((resolve, reject) => {
-    const said: string[] = [];
+    const output: string[] = [];
     const isAll = flags.includes('--api');
     createInterface({ input: child.stderr! }).on('line', (line) => {
-      said.push(line);
-      const found = (what: RegExp) => what.exec(said.join('\n'))?.[1] ?? '';
-      const figures = found(/metrics at (http:\/\/[^/]+)/);
+      output.push(line);
+      const found = (what: RegExp) => what.exec(output.join('\n'))?.[1] ?? '';
+      const metrics = found(/metrics at (http:\/\/[^/]+)/);
       const [clients, uring] = [found(/clients at (\S+)/), found(/serves uring at (\S+)/)];
-      if (isAll ? uring !== '' : figures !== '') resolve({ figures, clients, uring });
+      if (isAll ? uring !== '' : metrics !== '') resolve({ figures: metrics, clients, uring });
     });
-    child.once('exit', () => reject(new Error(said.join('\n'))));
+    child.once('exit', () => reject(new Error(output.join('\n'))));
   });
 }
 
@@ -84,8 +84,8 @@ test('a member that is told to stop while it starts ends, though nobody ever let
 test('a first member whose others are not there yet says whom it waits for', async () => {
   const members = '1=127.0.0.1:1/127.0.0.1:2,2=127.0.0.1:3/127.0.0.1:4';
   const birth = ['--bootstrap', '--cluster', 'c', '--id', '1', '--members', members];
-  const doors = await serving(...birth, '--data', 'founder', '--api', 'uring=127.0.0.1:0');
-  const at = doors.figures;
+  const listeners = await serving(...birth, '--data', 'founder', '--api', 'uring=127.0.0.1:0');
+  const at = listeners.figures;
   await expect
     .poll(() => get(`${at}/readyz`))
     .toEqual([503, expect.stringMatching(/waiting for n2 at 127\.0\.0\.1:3/)]);
@@ -94,12 +94,12 @@ test('a first member whose others are not there yet says whom it waits for', asy
   expect(page).toMatch(/^seedraft_is_started 1$/m);
   expect(page).toMatch(/^seedraft_raft_leader_id 0$/m);
   // Whoever asks is told the same, not to try again.
-  const [code, refusal] = await get(`http://${doors.uring}/kv/k`);
+  const [code, refusal] = await get(`http://${listeners.uring}/kv/k`);
   expect([code, JSON.parse(refusal).error]).toEqual([
     503,
     expect.stringMatching(/waiting for n2 at/),
   ]);
-  const wire = new RawClient(doors.clients);
+  const wire = new RawClient(listeners.clients);
   await wire.hello();
   wire.ask(1, { type: 'Query', mode: 'linearizable', query: ['get', '', 'k'] });
   const reply = await wire.message();
@@ -113,38 +113,38 @@ test('a first member whose others are not there yet says whom it waits for', asy
 const NOBODY = { node: () => null, starting: () => 'starting', backups: () => null };
 
 test('a member whose thread is busy is alive to those who ask, and not ready', async () => {
-  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   // This thread, which is the member's, waits here until the other process has its answer.
   const ask = (path: string): string => {
-    const asking = `fetch('http://${door.address}/${path}').then((r) => r.text()).then(console.log)`;
+    const asking = `fetch('http://${listener.address}/${path}').then((r) => r.text()).then(console.log)`;
     return String(execFileSync(process.execPath, ['-e', asking]));
   };
   expect(ask('readyz')).toMatch(/^starting: has been opening its data directory for \d+ s$/m);
-  door.started();
+  listener.started();
   expect([ask('healthz'), ask('healthz')]).toEqual(['alive\n\n', 'alive\n\n']);
   expect(ask('readyz')).toMatch(/^busy: /);
-  await door.close();
+  await listener.close();
 });
 
 test('a path that is not served gets 404, and a port that is taken is said', async () => {
-  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   for (const path of ['//', '/\\', '//a:b', '/%', `/${'x'.repeat(9000)}`]) {
-    expect(await get(`http://${door.address}${path}`)).toEqual([404, expect.any(String)]);
+    expect(await get(`http://${listener.address}${path}`)).toEqual([404, expect.any(String)]);
   }
-  const port = Number(door.address.split(':')[1]);
+  const port = Number(listener.address.split(':')[1]);
   await expect(openHttpListener({ host: '127.0.0.1', port }, NOBODY)).rejects.toThrow(/EADDRINUSE/);
-  await door.close();
+  await listener.close();
 });
 
 test('connections that ask for nothing keep nobody out who asks whether the member lives', async () => {
-  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
-  const [host, port] = door.address.split(':');
+  const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const [host, port] = listener.address.split(':');
   const idle = Array.from({ length: 300 }, () => {
     const socket = connect(Number(port), host).on('error', () => {});
     return { socket, isOpen: once(socket, 'connect') };
   });
   await Promise.all(idle.map(({ isOpen }) => isOpen));
-  expect(await get(`http://${door.address}/healthz`)).toEqual([200, 'alive\n']);
+  expect(await get(`http://${listener.address}/healthz`)).toEqual([200, 'alive\n']);
   for (const { socket } of idle) socket.destroy();
-  await door.close();
+  await listener.close();
 });

@@ -28,7 +28,7 @@ afterAll(async () => {
 });
 
 /** Resolves once a member has said something like it, after its name. */
-async function said(pattern: RegExp): Promise<string> {
+async function output(pattern: RegExp): Promise<string> {
   for (;;) {
     const line = lines.find((one) => pattern.test(one));
     if (line !== undefined) return line;
@@ -86,7 +86,7 @@ test('a member that must drop committed entries says so as an error, and names t
   });
   await setBack();
   await cluster.start(two).ready;
-  await said(/^n[13] .*warn .*member 2 has lost entries \d+ to \d+, which it had acknowledged/);
+  await output(/^n[13] .*warn .*member 2 has lost entries \d+ to \d+, which it had acknowledged/);
   await stop(one);
   await put('precious', two, three);
   await setBack();
@@ -94,5 +94,5 @@ test('a member that must drop committed entries says so as an error, and names t
   await Promise.all([one, two].map((member) => cluster.start(member).ready));
   await put('late', one, two);
   await cluster.start(three).ready;
-  await said(/^n3 .*error .*drops entr(y \d+|ies \d+ to \d+), although committed/);
+  await output(/^n3 .*error .*drops entr(y \d+|ies \d+ to \d+), although committed/);
 });

@@ -30,7 +30,7 @@ function serve(...flags: string[]): ServedMember {
 test('a survivor that goes on alone, elsewhere: its cluster knows where it is', async () => {
   const base = await freePorts(20);
   const at = (home: number, kind: number) => `127.0.0.1:${base + 10 * home + kind}`;
-  const [peer, client, figures] = [at(1, 0), at(1, 1), at(1, 2)];
+  const [peer, client, metrics] = [at(1, 0), at(1, 1), at(1, 2)];
   const old = ['--peer-listen', at(0, 0), '--client-listen', at(0, 1), '--http-listen', at(0, 2)];
   const member = serve('--data', 'alone', '--bootstrap', '--cluster', 'green', ...old);
   await until('it has begun', () => isReady(at(0, 2)));
@@ -43,9 +43,9 @@ test('a survivor that goes on alone, elsewhere: its cluster knows where it is', 
   );
   const { start } = JSON.parse(stdout) as { readonly start: string };
   const flags = start.slice(start.indexOf(' serve ') + ' serve '.length).split(' ');
-  serve(...flags, '--http-listen', figures);
+  serve(...flags, '--http-listen', metrics);
   await until('the log says where it is', async () => {
-    const [only] = (await statusAt(figures))?.configuration.members ?? [];
+    const [only] = (await statusAt(metrics))?.configuration.members ?? [];
     return only?.peerAddress === peer && only.clientAddress === client;
   });
 });

@@ -176,10 +176,10 @@ describe('a cluster of three', () => {
     // The leader may not have heard of all versions yet.
     for (const line of recipe('level raise')) await until(line, () => run(line).catch(() => null));
     for (const line of recipe('member ticket')) {
-      const said = await run(line);
+      const output = await run(line);
       const host = / ticket (\w):/.exec(line)?.[1];
       if (host === undefined) continue;
-      const start = /Start it with:\n.* serve (.*)$/m.exec(said)![1]!;
+      const start = /Start it with:\n.* serve (.*)$/m.exec(output)![1]!;
       members.set(host, new ServedMember(start.split(' '), folder, MEMBER));
     }
     const list = () => run('seedraft member list --endpoints a:7401');

@@ -140,12 +140,12 @@ describe('settings that belong together', () => {
 
   test('with --join beside it, --bootstrap begins the cluster only where none has begun, and whoever is not listed joins', () => {
     const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', join: 'a:2' };
-    const wish = { endpoints: ['a:2'], promote: true };
+    const joinRequest = { endpoints: ['a:2'], promote: true };
     expect(start({ ...flags, id: '2' }).start).toMatchObject({
       how: 'bootstrap',
-      unlessBegun: wish,
+      unlessBegun: joinRequest,
     });
-    expect(start({ ...flags, id: '3' }).start).toEqual({ how: 'join', ...wish });
+    expect(start({ ...flags, id: '3' }).start).toEqual({ how: 'join', ...joinRequest });
   });
 
   test('a cluster of one needs no list', () => {

@@ -82,8 +82,8 @@ test('a leader within seconds is promised only while no member says why there is
   const sentence = 'no leader is known, though a majority of the voters is connected';
   const problems = [{ code: 'NO_LEADER', subject: '', sentence, since: 0 }];
   const stuck = answers(status(1, three, { problems }));
-  const said = advice(combineAnswers([stuck, ...all.slice(1)]), nobody);
-  expect(said).toEqual([`n1 reports: ${sentence}`]);
+  const output = advice(combineAnswers([stuck, ...all.slice(1)]), nobody);
+  expect(output).toEqual([`n1 reports: ${sentence}`]);
   const unwilling = [{ code: 'PEER_REFUSED', subject: '2', sentence: 'its certificate', since: 0 }];
   const apart = answers(status(1, three, { problems: unwilling }));
   expect(advice(combineAnswers([apart, ...all.slice(1)]), nobody).join()).not.toMatch(promise);
@@ -123,17 +123,17 @@ test('when all is well nothing is said', () => {
 });
 
 test('the feature level is told with what keeps it from rising', () => {
-  const told = (facts: Partial<MemberStatus>) =>
+  const reported = (facts: Partial<MemberStatus>) =>
     levelLine(combineAnswers([answers(status(1, three, { role: 'leader', ...facts }))]));
   const heldBack = 'n3 still runs 0.1.0';
-  expect(told({})).toBeNull();
-  expect(told({ level: 1, highestLevel: 2, heldBack })).toMatch(
+  expect(reported({})).toBeNull();
+  expect(reported({ level: 1, highestLevel: 2, heldBack })).toMatch(
     /level 1; 2 is not possible yet: n3 still/,
   );
-  expect(told({ level: 1, highestLevel: 2, heldBack: null })).toBe(
+  expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toBe(
     'feature level 1 (this version supports 2)',
   );
-  expect(told({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
+  expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
 test('a leader of an older term is none', () => {
@@ -169,10 +169,10 @@ test('an id that nobody has taken is not started; a removed member is told from 
     [1, true],
     [0, true],
   ]);
-  const said = advice(seen, nobody).join('\n');
-  expect(said).toMatch(/n4 has an id but has never been started: .*member remove 4/);
-  expect(said).toMatch(/n1 was removed from the cluster: stop it/);
-  expect(said).toMatch(/the member at x:9 does not answer/);
+  const output = advice(seen, nobody).join('\n');
+  expect(output).toMatch(/n4 has an id but has never been started: .*member remove 4/);
+  expect(output).toMatch(/n1 was removed from the cluster: stop it/);
+  expect(output).toMatch(/the member at x:9 does not answer/);
 });
 
 test('while voters change, a majority of both halves must answer', () => {

@@ -153,10 +153,10 @@ test.each(VERSIONS)(
     await restart(members[0]!, CURRENT);
     await restart(members[1]!, CURRENT);
     const operate = async (...words: string[]): Promise<string> => {
-      const told = await command(CURRENT, ...words, '--endpoints', endpoints.join()).catch(
+      const reported = await command(CURRENT, ...words, '--endpoints', endpoints.join()).catch(
         stderrOf,
       );
-      return told.trim();
+      return reported.trim();
     };
     const HELD_BACK = 'n3 still runs 0.1.0';
     await expect.poll(() => operate('status')).toContain(`2 is not possible yet: ${HELD_BACK}`);

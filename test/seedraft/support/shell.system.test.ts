@@ -64,9 +64,9 @@ test.each([
   const script = `import { commandLine, withLocalCommands } from ${JSON.stringify(shell)};
     console.log(commandLine('run', 'calm') + withLocalCommands(': see \`npx seedraft status\`'));`;
   const words = ['--input-type=module', '-e', script];
-  const said = execFileSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
+  const output = execFileSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
   rmSync(folder, { recursive: true });
-  expect(said).toBe(`${command} run calm: see \`${command} status\`\n`);
+  expect(output).toBe(`${command} run calm: see \`${command} status\`\n`);
 });
 
 /**
@@ -74,8 +74,8 @@ test.each([
  * installed; the command writes what works here.
  */
 test('every message names a command so that it can be pasted', async () => {
-  const verbs = (await program(undefined)).commands.map((verb) => verb.name()).join('|');
-  const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${verbs})\\b.*`, 'g');
+  const commands = (await program(undefined)).commands.map((command) => command.name()).join('|');
+  const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${commands})\\b.*`, 'g');
   const ownForm = /.*npx seedraft.*/g;
   const found = sources().flatMap((file) => {
     const code = readFileSync(path.join(TOP, file), 'utf8').replaceAll(COMMENTS, '');

@@ -181,11 +181,11 @@ describe('a campaign of a protocol, merged', () => {
     expect((await seedraft(folder, 'fuzz', 'swarm', ...flags)).code).toBe(10);
     const small = ['--config', CONFIG, '--runs', '20'];
     const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-13', ...small);
-    const [, told = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
-    expect(told).toBe('runs/swarm-seed-13/shrunk/swarm-atomicity.test.ts');
-    const written = readFileSync(path.join(folder, told), 'utf8');
+    const [, reported = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
+    expect(reported).toBe('runs/swarm-seed-13/shrunk/swarm-atomicity.test.ts');
+    const written = readFileSync(path.join(folder, reported), 'utf8');
     const [, imported = ''] = /^import config from "(.*)";$/m.exec(written) ?? [];
-    expect(path.resolve(folder, path.dirname(told), imported)).toBe(path.join(folder, CONFIG));
+    expect(path.resolve(folder, path.dirname(reported), imported)).toBe(path.join(folder, CONFIG));
     const merged = await seedraft(folder, 'corpus', 'merge', '13.ndjson');
     expect([merged.code, merged.stderr]).toEqual([10, '']);
     expect(merged.stdout).toContain('No participant is told to commit what another');
@@ -250,8 +250,8 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       writeFileSync(path.join(folder, `seedraft.config.${ending}`), text);
       return folder;
     });
-    const said = await loadConfigs(...folders, withFiles());
-    expect(said).toEqual(Array(8).fill(['Error', 'this one was loaded']));
+    const output = await loadConfigs(...folders, withFiles());
+    expect(output).toEqual(Array(8).fill(['Error', 'this one was loaded']));
   });
 
   describe('in a workspace', () => {
@@ -285,13 +285,13 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       write('packages/shop/tsconfig.json', JSON.stringify({ compilerOptions: { paths } }));
       write('packages/shop/src/words.ts', 'export const say = (all: string[]) => all.join();');
       const imports = names.map((name, at) => `import { word as w${at} } from '@own/${name}';`);
-      const said = `say([${names.map((_, at) => `w${at}`).join()}])`;
+      const output = `say([${names.map((_, at) => `w${at}`).join()}])`;
       write(
         'packages/shop/seedraft.config.ts',
         [
           "import { say } from '~/words';",
           ...imports,
-          ES.replace("'this one was loaded'", said),
+          ES.replace("'this one was loaded'", output),
         ].join('\n'),
       );
       return path.join(folder, 'packages/shop');
@@ -388,8 +388,8 @@ describe('a mistake in a config is exit 64 and has a place', () => {
     ['shape', `${HEAD}export default { machine, model };`, /workload must be a function/],
   ];
   test('when it is loaded', async () => {
-    const said = await loadConfigs(...LOADED.map(([name, config]) => wrong(name, config)));
-    expect(said).toEqual(
+    const output = await loadConfigs(...LOADED.map(([name, config]) => wrong(name, config)));
+    expect(output).toEqual(
       LOADED.map(([, , message]) => ['UsageError', expect.stringMatching(message)]),
     );
   });

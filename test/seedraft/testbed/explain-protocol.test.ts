@@ -100,8 +100,8 @@ test('a write that a crash met was kept or undone, as the disk says', () => {
       liveness: false,
       faults: [200, 600, 1000].map((at) => ({ at: `${at}ms`, crash })),
     });
-    const deeds = events.flatMap(({ did }) => did);
-    return new Set(deeds.flatMap((deed) => (deed.type === 'write' ? [deed.fate] : [])));
+    const actions = events.flatMap(({ did }) => did);
+    return new Set(actions.flatMap((deed) => (deed.type === 'write' ? [deed.fate] : [])));
   };
   expect(fatesOf('kept')).toEqual(new Set(['durable', 'kept']));
   expect(fatesOf('dropped')).toEqual(new Set(['durable', 'undone']));
@@ -109,16 +109,16 @@ test('a write that a crash met was kept or undone, as the disk says', () => {
 
 describe('the planted bug', () => {
   test('is explained by its own events', () => {
-    const told = whys(recording).join('\n');
-    expect(told).toMatch(
+    const reported = whys(recording).join('\n');
+    expect(reported).toMatch(
       /n1 answers operation 2: "booked"; n1 begins to write {"2":"commit"}, which was lost when it went down; n1 sends Commit to n2 \(lost on the way\), n3/,
     );
-    expect(told).toMatch(/disk-error: the next write of n1 fails/);
-    expect(told).toMatch(/n3 receives Commit {"tx":2} from n1/);
-    expect(told).toMatch(/n1 starts from its disk/);
-    expect(told).toMatch(/n1 receives Ask {"tx":2} from n2; n1 sends Abort to n2/);
+    expect(reported).toMatch(/disk-error: the next write of n1 fails/);
+    expect(reported).toMatch(/n3 receives Commit {"tx":2} from n1/);
+    expect(reported).toMatch(/n1 starts from its disk/);
+    expect(reported).toMatch(/n1 receives Ask {"tx":2} from n2; n1 sends Abort to n2/);
     expect(whys(recording).at(-1)).toMatch(/^here the rule is broken: n2 receives Abort {"tx":2}/);
-    expect(told).not.toMatch(/"tx":[013-9]/);
+    expect(reported).not.toMatch(/"tx":[013-9]/);
   });
 
   test('in words: the rule, a paragraph, a table', () => {
@@ -276,8 +276,8 @@ describe('gossip: members send their whole state again and again', () => {
     const [first, ...more] = whys(broken);
     expect(first).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     expect(more.join('\n')).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
-    const told = explanationText(explain(broken, false)).replaceAll('\n', ' ');
-    expect(told).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
+    const reported = explanationText(explain(broken, false)).replaceAll('\n', ' ');
+    expect(reported).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
   });
 
   test('then each member hears of them once, and all other gossip is one line with a count', () => {

@@ -38,9 +38,9 @@ function planOf(schedule: string, voters: number, { bytes = false, seed = '1' }:
 }
 
 /** The simulator with one bug in it, built once. */
-const houses = new Map<string, Promise<{ record: typeof record }>>();
+const builds = new Map<string, Promise<{ record: typeof record }>>();
 
-async function houseWith(id: string): Promise<{ record: typeof record }> {
+async function simulatorWith(id: string): Promise<{ record: typeof record }> {
   const file = path.join(place, `${id}.mjs`);
   const bug = MUTANTS.filter((one) => one.id === id);
   await buildWith(bug, 'sim/src/index.ts', file);
@@ -53,9 +53,9 @@ async function planted(
   voters: number,
   setting: Setting = {},
 ): Promise<Recording> {
-  const house = houses.get(id) ?? houseWith(id);
-  houses.set(id, house);
-  return (await house).record(planOf(schedule, voters, setting)).recording;
+  const pending = builds.get(id) ?? simulatorWith(id);
+  builds.set(id, pending);
+  return (await pending).record(planOf(schedule, voters, setting)).recording;
 }
 
 const UNSYNCED = `

@@ -61,10 +61,10 @@ test('a failing run leaves a page in its folder, and report draws it again', asy
 
   const drawn = await node(BIN, 'report', 'runs/never-seed-1', '--json');
   expect(drawn.code).toBe(0);
-  const told = JSON.parse(drawn.out);
-  expect(told).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
-  expect(told.bytes).toBeLessThan(1_000_000);
-  expect(reportIn(file).runs[0]?.recording.events.length).toBe(told.runs[0].events);
+  const reported = JSON.parse(drawn.out);
+  expect(reported).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
+  expect(reported.bytes).toBeLessThan(1_000_000);
+  expect(reportIn(file).runs[0]?.recording.events.length).toBe(reported.runs[0].events);
 });
 
 test('a scenario and a seed are drawn too, to the file that was named', async () => {

@@ -49,14 +49,14 @@ function liveALittle(seed: number): { disk: ByteDisk; host: TestHost; acknowledg
 }
 
 /** The verdict on the directory as it is, without opening it. */
-function judge(disk: ByteDisk) {
+function verdictOf(disk: ByteDisk) {
   return recover(scanLevelDirectory(disk.files));
 }
 
 /**
  * Fails unless everything is there, or what is missing is said with the newest hard state known.
  */
-function expectNoSilentLoss(verdict: ReturnType<typeof judge>, what: string): string {
+function expectNoSilentLoss(verdict: ReturnType<typeof verdictOf>, what: string): string {
   if (verdict.outcome === 'damaged' || verdict.outcome === 'refused') {
     return verdict.sentence.length > 20 ? verdict.outcome : 'no sentence';
   }
@@ -83,7 +83,7 @@ describe('every place of a small directory', () => {
   it('each byte flipped: never a silent loss, and the rest of the directory is enough in many places', () => {
     const { disk } = liveALittle(2);
     const seen = tally();
-    expectNoSilentLoss(judge(disk), 'untouched');
+    expectNoSilentLoss(verdictOf(disk), 'untouched');
     for (const name of disk.files.list()) {
       const size = disk.files.size(name);
       for (let offset = 0; offset < size; offset += 1) {
@@ -91,11 +91,11 @@ describe('every place of a small directory', () => {
         if (name === TAIL_MARKER_FILE && offset % 4096 >= 160) continue;
         const mask = 1 << (offset % 8);
         disk.files.flip(name, offset, mask);
-        seen.note(expectNoSilentLoss(judge(disk), `${name} byte ${offset}`));
+        seen.note(expectNoSilentLoss(verdictOf(disk), `${name} byte ${offset}`));
         disk.files.flip(name, offset, mask);
       }
     }
-    expect(judge(disk).outcome).toBe('intact');
+    expect(verdictOf(disk).outcome).toBe('intact');
     expect(seen.of.get('repairable')).toBeGreaterThan(100);
   });
 
@@ -104,7 +104,7 @@ describe('every place of a small directory', () => {
     for (const lost of liveALittle(1).disk.files.list()) {
       const { disk } = liveALittle(1);
       disk.files.remove(lost);
-      outcomes.set(lost.replace(/\d+/, 'n'), expectNoSilentLoss(judge(disk), `without ${lost}`));
+      outcomes.set(lost.replace(/\d+/, 'n'), expectNoSilentLoss(verdictOf(disk), `without ${lost}`));
     }
     expect(outcomes.get('CURRENT')).toBe('repairable');
     expect(outcomes.get('MANIFEST-n')).toBe('repairable');
@@ -122,7 +122,7 @@ describe('every place of a small directory', () => {
       for (let kept = size - 1; kept >= 0; kept -= 1) {
         disk.files.truncate(log, kept);
         // A cut in the middle of what is otherwise whole: only the witness can tell.
-        const outcome = expectNoSilentLoss(judge(disk), `${log} cut to ${kept}`);
+        const outcome = expectNoSilentLoss(verdictOf(disk), `${log} cut to ${kept}`);
         expect(outcome).not.toBe('intact');
       }
     }
@@ -141,7 +141,7 @@ describe('every place of a small directory', () => {
       disk.crash('kept');
       host.crash();
       disk.files.remove(logs[0]!);
-      expect(judge(disk).outcome).not.toBe('intact');
+      expect(verdictOf(disk).outcome).not.toBe('intact');
       return;
     }
     throw new Error('no switch of logs was seen');
@@ -151,7 +151,7 @@ describe('every place of a small directory', () => {
     for (let seed = 1; seed <= 30; seed += 1) {
       const { disk } = liveALittle(seed);
       expect(disk.inject({ kind: 'read-error' })).toBe(true);
-      expectNoSilentLoss(judge(disk), `seed ${seed}`);
+      expectNoSilentLoss(verdictOf(disk), `seed ${seed}`);
     }
   });
 });
@@ -224,11 +224,11 @@ describe('what recovery hands on', () => {
       disk.persist(write(1, 1, entries(1, 30, 1, 100)));
       disk.crash('torn');
       host.crash();
-      const first = judge(disk);
+      const first = verdictOf(disk);
       if (first.outcome !== 'intact' || first.cut === null) continue;
       disk.recover();
       disk.crash('kept');
-      const second = judge(disk);
+      const second = verdictOf(disk);
       expect(second).toMatchObject({ outcome: 'intact', cut: null });
       return;
     }
@@ -239,7 +239,7 @@ describe('what recovery hands on', () => {
     const { disk } = liveALittle(1);
     const log = disk.files.list().find((name) => name.endsWith('.log'))!;
     disk.files.truncate(log, 0);
-    const verdict = judge(disk);
+    const verdict = verdictOf(disk);
     if (verdict.outcome !== 'repairable') throw new Error(verdict.outcome);
     expect(verdict.sentence).toMatch(
       /; entr(y|ies) .*17 missing: the log is known up to \d+ of 17$/,
