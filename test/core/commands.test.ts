@@ -1,13 +1,13 @@
 /**
  * Proves: no sequence of deliveries, losses, duplicates, ticks, writes, crashes, compactions,
- * membership changes and transfers that fast-check generates violates the invariants in laws.ts;
+ * membership changes and transfers that fast-check generates violates the invariants in invariants.ts;
  * and once faults stop, the cluster elects a leader, answers all pending requests and converges.
  * SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ManualCluster, Member } from './hand.ts';
-import { assertLogsMatch, type Happened, Invariants } from './laws.ts';
+import type { ManualCluster, Member } from './manual-cluster.ts';
+import { assertLogsMatch, type Happened, Invariants } from './invariants.ts';
 import {
   assemble,
   flow,
@@ -18,7 +18,7 @@ import {
   propose,
   type Setup,
   setup,
-} from './orders.ts';
+} from './actions.ts';
 
 class ActionCommand implements fc.Command<Invariants, ManualCluster> {
   readonly order: Action;

@@ -8,9 +8,9 @@ import fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
 import { defaultConfig, Raft, type RaftOptions } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { ManualCluster, type Member } from './hand.ts';
-import { Invariants } from './laws.ts';
-import { action, perform } from './orders.ts';
+import { ManualCluster, type Member } from './manual-cluster.ts';
+import { Invariants } from './invariants.ts';
+import { action, perform } from './actions.ts';
 import { voters } from './world.ts';
 
 /** One boot of one member: how it was built, and every message that it received. */

@@ -33,7 +33,7 @@ import type {
 } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
 import { formatEntries, formatMessage } from '../../sim/src/raft/trace.ts';
-import { ManualCluster, type Member } from './hand.ts';
+import { ManualCluster, type Member } from './manual-cluster.ts';
 import { entriesFrom } from './subject.ts';
 import { member as memberOf, voters } from './world.ts';
 

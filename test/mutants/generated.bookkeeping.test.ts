@@ -7,7 +7,7 @@ import path from 'node:path';
 import { transform } from 'esbuild';
 import { expect, test } from 'vitest';
 import { HARMLESS } from './generated/harmless.ts';
-import { drawn, mutationsIn } from './generated/mistakes.ts';
+import { drawn, mutationsIn } from './generated/mutations.ts';
 import { applyMutant } from './mutant.ts';
 import { ROOT } from './root.ts';
 

@@ -11,7 +11,7 @@ import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { TestCluster } from './cluster.ts';
 import { Ledger } from './ledger.ts';
-import { ReferenceModel } from './obvious-model.ts';
+import { ReferenceModel } from './reference-model.ts';
 
 type Action =
   | {

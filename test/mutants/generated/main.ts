@@ -12,7 +12,7 @@ import { MUTANTS } from '../mutants.ts';
 import { mapConcurrently } from '../parallel.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
-import { drawn, type Mutation, mutationsIn, type PackageName, SOURCE_FOLDERS } from './mistakes.ts';
+import { drawn, type Mutation, mutationsIn, type PackageName, SOURCE_FOLDERS } from './mutations.ts';
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
 import type { Patch, Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
-import type { Mutation } from './mistakes.ts';
+import type { Mutation } from './mutations.ts';
 
 export interface Occasions {
   /**

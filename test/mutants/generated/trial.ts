@@ -3,7 +3,7 @@
  */
 import { HuntProcess, targetOf } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
-import type { Mutation, PackageName } from './mistakes.ts';
+import type { Mutation, PackageName } from './mutations.ts';
 
 /** Ten times what the longest seeds take on a quiet machine: then the run never ends. */
 const LONGEST_MS = 40_000;

@@ -6,8 +6,8 @@
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
-import { ManualCluster, type Member } from './hand.ts';
-import type { Invariants } from './laws.ts';
+import { ManualCluster, type Member } from './manual-cluster.ts';
+import type { Invariants } from './invariants.ts';
 import { member, voters } from './world.ts';
 
 /** All ids that may ever be in the cluster. */

@@ -5,7 +5,7 @@
  */
 import { type Bounds, DEFAULT_BOUNDS, Exploration } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { leastPortrait, type Scene, type Sitter, walkNaively } from './naive.ts';
+import { leastPortrait, type Scene, type Sitter, walkNaively } from './reference-explorer.ts';
 
 const CHANCES = { crashes: 0, entries: 4, duplicates: 12, heartbeats: 16 } as const;
 
