@@ -12,7 +12,7 @@ const gateway = new GatewayDouble(
   [member(1, 'a')],
 );
 let api: OpenedApi;
-/** Added to the ports that the member announces. */
+/** Counts requests, except the member's announcements of its own ports. */
 const askedByClients = (): number =>
   gateway.asked.filter((request) => !JSON.stringify(request).includes('$api')).length;
 

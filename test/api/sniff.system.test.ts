@@ -1,7 +1,4 @@
-/**
- * One port for our own frames and another protocol: each is told by its first bytes, however they
- * are cut.
- */
+/** Proves that one port serves the native protocol and another one, told apart by their first bytes however these are split. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';
@@ -23,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('our client and theirs, at one port', async () => {
+test('a native client and a foreign client share one port', async () => {
   expect(await exchange(port(), { type: 'put', key: 'k', value: 'v' })).toMatchObject({
     data: true,
   });
@@ -32,7 +29,7 @@ test('our client and theirs, at one port', async () => {
   await client.close();
 });
 
-test('a frame that comes byte by byte is one all the same', async () => {
+test('a frame is recognised when it arrives byte by byte', async () => {
   const socket = connect(port(), '127.0.0.1').setNoDelay(true);
   const decoder = new FrameDecoder();
   const welcome = new Promise((resolve) => {
@@ -49,7 +46,7 @@ test('a frame that comes byte by byte is one all the same', async () => {
   socket.destroy();
 });
 
-test('who says nothing, or half of a mark, is let go; what is no protocol gets the form of the port', async () => {
+test("a silent client or half a magic number times out; unknown bytes get an error in the port's protocol", async () => {
   for (const bytes of ['', ']', ']\u0001']) {
     const socket = connect(port(), '127.0.0.1');
     if (bytes !== '') socket.write(bytes);

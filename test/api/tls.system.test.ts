@@ -50,10 +50,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/**
- * A write without a token, and one with it, in the words of each protocol; and what its answer to
- * the latter has.
- */
+/** Returns, for each protocol, a write without a token, a write with one, and the expected part of the answer to the latter. */
 const WRITES: Readonly<Record<ProtocolName, readonly [open: string, known: string, done: RegExp]>> =
   {
     redis: ['SET a 1\r\n', 'AUTH let-me-in\r\nSET a 1\r\n', /\+OK\r\n\+OK/],
@@ -99,7 +96,7 @@ function dial(address: string, isTls: boolean): Socket | TLSSocket {
   return isTls ? connectTls({ ...to, ca: pem('ca.pem') }) : connectTcp(to);
 }
 
-/** All that comes until `enough` of it came, or the connection ended. */
+/** Returns the bytes received until `enough` matches or the connection ends. */
 function answer(socket: Socket, request: string, enough: RegExp): Promise<string> {
   return new Promise((resolve) => {
     let text = '';

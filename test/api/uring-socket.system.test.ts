@@ -1,7 +1,4 @@
-/**
- * uring's WebSocket over real sockets, against three real members: every protocol of it, one after
- * the other and by As, and what is pushed.
- */
+/** Proves uring's WebSocket: every subprotocol, through Select and through As, and pushed events. Uses real sockets and three real members. */
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -10,7 +7,7 @@ import { ApiCluster } from './api-cluster.ts';
 let cluster: ApiCluster;
 let socket: TestSocket;
 
-/** Answers in the order they came; what is pushed beside them. */
+/** Collects answers in order of arrival, separately from pushed events. */
 class TestSocket {
   readonly #socket: WebSocket;
   readonly #answers: unknown[] = [];
@@ -118,7 +115,7 @@ test.each([
   expect(await socket.ask({ Get: { rid: 9, key: 'n' } })).toMatchObject({ rid: 9, data: 'y' });
 });
 
-test('what cannot be kept exactly is refused under its rid, where that is one', async () => {
+test('a value that cannot be stored exactly is refused, with its rid if that is valid', async () => {
   const kv = '"key":"n","store":9007199254740993';
   const refused = { code: 400, data: { code: 'BAD_VALUE' } };
   expect(await socket.ask(`{"Put":{"rid":7,${kv}}}`)).toMatchObject({ ...refused, rid: 7 });
@@ -128,7 +125,7 @@ test('what cannot be kept exactly is refused under its rid, where that is one', 
   expect(await socket.ask(rid)).toMatchObject({ ...refused, rid: null });
 });
 
-test('who subscribes hears of every change once, in order, whoever makes it', async () => {
+test('a subscriber gets every change once and in order, from any writer', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   expect(await listener.ask({ Subscribe: { rid: 1, channel: 'kv' } })).toMatchObject({ code: 200 });
   await socket.ask({ Put: { rid: 1, key: 'p', store: 1 } });
@@ -148,7 +145,7 @@ test('who subscribes hears of every change once, in order, whoever makes it', as
   expect(received).toEqual(messages.map((msg) => ({ channel: 'kv', msg })));
 });
 
-test('MRing, and what its channel says of every move', async () => {
+test('MRing works, and its channel reports every relocation', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'mring' } });
   const other = await TestSocket.open((await cluster.leader()).api.address);
@@ -193,7 +190,7 @@ test('MRing, and what its channel says of every move', async () => {
   expect(received).toEqual(messages.map((msg) => ({ channel: 'mring', msg })));
 });
 
-test('a node may have a name that every object has, and the member that tells of it lives', async () => {
+test('a node may be named like a property of Object without crashing the member', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'mring' } });
   for (const node of ['__proto__', 'n3']) {
@@ -212,14 +209,14 @@ test('too large a message ends its own socket and no other', async () => {
   expect(await socket.ask({ Get: { rid: 1, key: 'n' } })).toMatchObject({ data: 'y' });
 });
 
-test('roles are told as they change; a stop ends sockets in order', async () => {
+test('role changes are pushed; a stop closes sockets cleanly', async () => {
   const follower = await cluster.follower();
   const listener = await TestSocket.open(follower.api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'uring' } });
   const target = follower.id;
   await (await cluster.leader()).node.request({ type: 'TransferLeadership', target });
   const received = await listener.until(2);
-  // However short the candidacy.
+  // Even a very short candidacy is reported.
   const walk = [
     { node: target, prev_state: 'Follower', next_state: 'Candidate' },
     { node: target, prev_state: 'Candidate', next_state: 'Leader' },

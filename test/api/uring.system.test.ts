@@ -8,7 +8,7 @@ import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask, idleConnections, raw } from './http-client.ts';
 
 let cluster: ApiCluster;
-/** The leader first, as its suite has it. */
+/** The leader comes first, as in uring's own suite. */
 let members: string[];
 let documented: { address: string; stop(): Promise<void> };
 
@@ -30,7 +30,7 @@ const on = (member: number, method: string, path: string, body?: unknown) =>
     'content-type': 'applicaiton/json',
   });
 
-test('its acceptance suite, every step as it stands there', async () => {
+test("passes uring's acceptance suite, step by step", async () => {
   expect(await acceptance(on)).toEqual([]);
 });
 
@@ -74,7 +74,7 @@ test.each([
   ['POST', '/uring/9', undefined, 200, false],
   ['POST', '/node/2', undefined, 200, true],
 ])('%s %s', async (method, path, sent, status, body) => {
-  // At a follower: it makes no difference.
+  // A follower must give the same answers.
   expect(await on(2, method, path, sent)).toMatchObject({ status, body });
 });
 
@@ -101,7 +101,7 @@ test('the ring: sizes, nodes and their vnodes, in both forms of answer', async (
     { id: 'n2', vnodes: [4, 5, 6, 7] },
   ];
   expect((await on(3, 'POST', '/mring/node', { node: 'n2' })).body).toEqual(two);
-  // Once more changes nothing.
+  // Repeating it changes nothing.
   expect((await on(3, 'POST', '/mring/node', { node: 'n2' })).body).toEqual(two);
   expect((await on(1, 'GET', '/mring/node')).body).toEqual(two);
   expect((await on(1, 'DELETE', '/mring/node/n1')).body).toEqual([
@@ -109,12 +109,12 @@ test('the ring: sizes, nodes and their vnodes, in both forms of answer', async (
   ]);
 });
 
-test('a member that nobody knows is not added, and the answer says how to', async () => {
+test('an unknown member is not added, and the answer explains how to add it', async () => {
   const answered = await on(1, 'POST', '/node/9');
   expect(answered).toMatchObject({ status: 500, body: { code: 'UNKNOWN_MEMBER' } });
 });
 
-test('what is malformed is answered, and nothing dies', async () => {
+test('malformed requests are answered, and no member crashes', async () => {
   expect(await ask(members[1]!, 'POST', '/kv/k', 'nonsense')).toMatchObject({
     status: 400,
     body: { code: 'NOT_JSON' },

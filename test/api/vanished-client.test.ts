@@ -1,7 +1,4 @@
-/**
- * Machines lose their power without a word. What their clients held at a member's ports for the
- * protocols is given back.
- */
+/** Proves that a member frees the connections of clients that vanished without closing them, as after a power loss. */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';
@@ -9,7 +6,7 @@ import type * as listener from '../../packages/api/src/listener.ts';
 import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
-/** Ends when its one connection has, s. */
+/** The test ends when its only connection does. In seconds. */
 async function member(load: Load): Promise<number> {
   const { listen } = load('.') as typeof listener;
   const { performance } = load('perf_hooks') as typeof import('node:perf_hooks');

@@ -1,8 +1,4 @@
-/**
- * A bare event loop: the simulator's own queue and keyed draws, with 5 imaginary members that only
- * answer each other. What is left when Raft, disks, clients and rules are taken away; the
- * simulator's speed is printed as a ratio to it.
- */
+/** A baseline for the simulator's speed: its event queue and keyed draws, with 5 stub members that only answer each other. It has no Raft, disks, clients or rules. */
 import { EventQueue, expandSeed, Randomness } from 'seedraft/sim';
 
 const MEMBERS = 5;

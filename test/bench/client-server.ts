@@ -1,4 +1,4 @@
-/** The other end of `client.ts`: tells its parent where it listens, and ends with it. */
+/** The server process for `client.ts`. It reports its address to its parent, and exits with it. */
 import { TestServer } from '../client/server.ts';
 
 const server = await TestServer.start();

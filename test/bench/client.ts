@@ -1,8 +1,4 @@
-/**
- * What the client itself costs: closed-loop callers on one connection to a server that answers at
- * once, in a process of its own. Told per second of the client's CPU, since the server and the
- * machine's other work would else be measured too.
- */
+/** Measures the client's own cost: closed-loop callers share one connection to a separate process that answers at once. Rates are per second of the client's CPU time, to exclude the server and other load. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

@@ -10,7 +10,7 @@ export interface CheckResults {
   readonly operations: number;
   readonly seconds: number;
   readonly steps: number;
-  /** Resident memory of the process after judging, in MB. */
+  /** Resident memory of the process after the check, in MB. */
   readonly residentMegabytes: number;
   readonly verdict: string;
 }

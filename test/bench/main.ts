@@ -1,7 +1,4 @@
-/**
- * `npm run bench [-- --json] [core|simulator|programs|check|store|client]`: speeds, each beside a
- * peer or a bare twin in the same run. Prints; never fails for speed.
- */
+/** `npm run bench [-- --json] [core|simulator|programs|check|store|client]` measures each speed beside another implementation or a baseline in the same run. It only prints, and never fails for being slow. */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { benchClient } from './client.ts';

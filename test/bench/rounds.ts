@@ -36,7 +36,7 @@ export interface Steady {
 
 /** A round that is faster than all before it by less than this is no longer warming up. */
 const STEADY = 1.03;
-/** So many such rounds in a row: an engine compiles in bursts. */
+/** The warm-up ends after this many such rounds in a row, since V8 compiles in bursts. */
 const CALM_ROUNDS = 2;
 const MAX_WARM_UP = 6;
 

@@ -69,7 +69,7 @@ interface Batch {
 
 const batch = (list: readonly Plan[]): Batch => ({ plans: list, events: 0, simulatedSeconds: 0 });
 
-/** Runs them all; returns how many events that were. */
+/** Runs all plans, and returns the number of events. */
 function runAll(contestant: Batch): number {
   let events = 0;
   let micros = 0;

@@ -1,7 +1,4 @@
-/**
- * A member that listens on any free port may say port 0 of itself. The client goes on at the
- * address it was given; its process does not end.
- */
+/** Proves that a client keeps the address it was given, and does not crash, when a member announces port 0. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

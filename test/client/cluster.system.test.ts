@@ -1,8 +1,4 @@
-/**
- * Proves with three real processes over real disks, whose leader is killed with SIGKILL while
- * requests are under way: each write that the client answers was applied exactly once, each that it
- * fails says so truly, and a watcher ends with exactly what is there.
- */
+/** Proves with three real processes, whose leader is killed with SIGKILL under load: each acknowledged write was applied exactly once, each failed write reports its true outcome, and a watcher ends with the exact state. */
 import { connect, type Kv, SeedraftError } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { Cluster } from '../soak/cluster.ts';
@@ -16,7 +12,7 @@ class Workload {
   readonly unknown = new Set<string>();
   isOver = false;
 
-  /** A key that its own writer finds taken was written twice. */
+  /** A writer that finds its own key taken has been applied twice. */
   async run(kv: Kv, worker: number): Promise<void> {
     for (let i = 0; !this.isOver; i += 1) {
       const key = `w${worker}/${String(i).padStart(6, '0')}`;
@@ -31,7 +27,7 @@ class Workload {
   }
 }
 
-/** What a watcher knows, kept up to date until the key `end` comes. */
+/** Returns a watcher's view, updated until the key `end` arrives. */
 async function follow(kv: Kv): Promise<Set<string>> {
   const known = new Set<string>();
   for await (const event of kv.watch('')) {
@@ -79,7 +75,7 @@ test('the leader is killed under load, again and again', async () => {
   }
   for (const key of workload.stored) expect(there).toContain(key);
   for (const key of workload.lost) expect(there).not.toContain(key);
-  // Sessions outlive an election: nothing needed to be given up.
+  // Sessions survive elections, so no write had to be abandoned.
   expect([workload.unknown.size, workload.lost.size]).toEqual([0, 0]);
   expect(await watcher).toEqual(there);
   await client.close();

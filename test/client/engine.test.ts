@@ -1,9 +1,4 @@
-/**
- * Proves, against a model cluster that is as unpleasant as the protocol allows: a write that was
- * answered was executed exactly once and with that very answer; one that failed as `not applied`
- * never was nor will be; none is executed twice; every call ends once, by its deadline; and when
- * the faults end, everything is answered.
- */
+/** Proves, against a model cluster as hostile as the protocol allows: an acknowledged write ran exactly once, with that result; one that failed as `not applied` never runs; none runs twice; every call ends once, by its deadline; and after the faults end, every call is answered. */
 
 import fc from 'fast-check';
 import { type Ask, Call, Engine, type Outcome } from 'seedraft/client/engine';
@@ -18,7 +13,7 @@ interface Asked {
   settledAt: number;
 }
 
-/** Often none or few: one fault hides what another would show. */
+/** Often zero or low, since one fault can mask another. */
 const probability = (max: number) =>
   fc
     .tuple(fc.constantFrom(0, 0.1, 1), fc.double({ min: 0, max, noNaN: true }))
@@ -85,7 +80,7 @@ class Run {
     return asked;
   }
 
-  /** Something that a user might do. */
+  /** Performs a random user action. */
   something(id: number): void {
     const { random } = this.cluster;
     const dice = random();
@@ -114,7 +109,7 @@ class Run {
     }
   }
 
-  /** Until nothing happens any more, or `until`. */
+  /** Runs until no events are left, or until `until`. */
   go(until: number): void {
     while (this.cluster.now < until && this.cluster.step());
   }
@@ -152,8 +147,7 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
   arrive();
   run.go(12_000);
   cluster.heal();
-  // A break that nobody heard of outlives the faults, and without a session whoever meets it first
-  // is told `unknown`, truly: one for each member.
+  // An unnoticed broken connection outlasts the faults. Without a session, its next write rightly ends as `unknown`: at most one per member.
   const rounds = sessionTimeout === null ? MODEL_ADDRESSES.length : 0;
   for (let round = 0; round < rounds; round += 1) {
     const ask: Ask = { type: 'command', command: ['finds out', round], apart: null };
@@ -169,7 +163,7 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
   return run;
 }
 
-/** A connection broke, unheard, and the faults ended before anybody used it again. */
+/** A connection broke unnoticed, and the faults ended before it was used again. */
 const UNNOTICED_BREAK: Knobs = {
   seed: -108853365,
   refuse: 0,
@@ -183,7 +177,7 @@ const UNNOTICED_BREAK: Knobs = {
 };
 
 describe('against a model cluster', () => {
-  test('with sessions: exactly once, and no false word', () => {
+  test('with sessions: exactly once, and every reported outcome is true', () => {
     const seen = { unknowns: 0, cuts: 0, expiries: 0, redirects: 0, duplicates: 0, groups: 0 };
     const codes = new Map<string, number>();
     fc.assert(
@@ -199,21 +193,21 @@ describe('against a model cluster', () => {
       }),
       { numRuns: 60 },
     );
-    // The runs went where it matters.
+    // The runs reached the interesting cases.
     for (const count of Object.values(seen)) expect(count).toBeGreaterThan(0);
     for (const code of ['ok', 'TIMEOUT unknown', 'TIMEOUT not applied', 'ABORTED unknown']) {
       expect(codes.get(code)).toBeGreaterThan(0);
     }
   });
 
-  test('without sessions: at most once, and no false word', () => {
+  test('without sessions: at most once, and every reported outcome is true', () => {
     fc.assert(
       fc.property(knobs, (k) => void live(k, null)),
       { numRuns: 25, examples: [[UNNOTICED_BREAK]] },
     );
   });
 
-  test('a session is kept alive while it is used, and given back when it is not', () => {
+  test('a session is kept alive while in use, and closed when idle', () => {
     const cluster = new ModelCluster({
       seed: 1,
       refuse: 0,

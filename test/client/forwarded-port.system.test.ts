@@ -1,7 +1,4 @@
-/**
- * A client behind one forwarded port: the leader's address leads nowhere from there, and the member
- * that it reaches passes its writes on.
- */
+/** Proves that a client behind one forwarded port works: it cannot reach the leader, so the member that it reaches forwards its writes. */
 import { connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

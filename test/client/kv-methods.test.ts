@@ -1,7 +1,4 @@
-/**
- * Every command of the built-in machine as a method, at three real members: what each returns, what
- * it throws, and that none is left out.
- */
+/** Proves that every command of the built-in state machine has a client method, and what each returns and throws. Uses three real members. */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

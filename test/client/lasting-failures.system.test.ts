@@ -1,8 +1,4 @@
-/**
- * Proves that a client does not wait for what time does not heal: settings for TLS that do not fit,
- * another protocol's port, an unknown token beside a member that is down. Each fails at once, with
- * a code and a sentence that names the cause and the remedy.
- */
+/** Proves that a client does not retry permanent failures: mismatched TLS settings, another protocol's port, or an unknown token while a member is down. Each fails at once, with a code and a message that names the cause and a remedy. */
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Server } from 'node:net';
@@ -32,11 +28,11 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-/** Ends every connection with these bytes, once something came. */
+/** Answers the first data on each connection with these bytes, then closes it. */
 const answering = (bytes: Uint8Array | string): Promise<string> =>
   listening(createServer((socket) => void socket.once('data', () => socket.end(bytes))));
 
-/** Never by a timeout: the client may wait for ever. */
+/** No timeout can cause the failure, since the client may wait for ever. */
 async function refusals(endpoints: readonly string[], options: object = {}) {
   const timeouts = { connect: Infinity, dial: 1e9 };
   const asked = [

@@ -58,14 +58,14 @@ test('a lock whose holder is gone expires; one that is kept outlives its ttl', a
   await taken.release();
 });
 
-test('everybody hears who is elected, and when nobody is', async () => {
+test('observers learn who is elected, and when nobody is', async () => {
   const [a, b, observer] = [await client(), await client(), await client()];
   const heard = observer.holders('scheduler');
   expect((await heard.next()).value).toBeNull();
   const one = await a.elect('scheduler', 'a:80');
   expect((await heard.next()).value).toEqual({ value: 'a:80' });
   const other = b.elect('scheduler', 'b:80');
-  // Another lock whose name begins alike is none of its business.
+  // Another lock with the same prefix must not affect it.
   await (await b.lock('scheduler of another kind')).release();
   await one.release();
   expect((await heard.next()).value).toBeNull();

@@ -1,7 +1,4 @@
-/**
- * People write `1000h`, and programs `Infinity`. Node turns a delay above 24 days into 1 ms, and
- * warns of it.
- */
+/** Proves that very long timeouts such as `1000h` and `Infinity` work. Node turns a delay above 24 days into 1 ms, with a warning. */
 import { connect, openBackup } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

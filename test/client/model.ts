@@ -1,9 +1,4 @@
-/**
- * A cluster that keeps every promise of the protocol and not one more, in virtual time: it answers
- * late or never, refuses, loses its place with requests open and carries them out much later or not
- * at all, forgets sessions, names wrong leaders, and its connections break with bytes on the way in
- * both directions. What it executed is the truth that a client's words are held against.
- */
+/** A model cluster in virtual time that gives the protocol's guarantees and no more. It answers late or never, refuses, loses leadership with open requests and executes them later or never, forgets sessions, names wrong leaders, and breaks connections with data in flight. The client's reported outcomes are checked against what it executed. */
 
 import type { Engine, Port } from 'seedraft/client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
@@ -14,13 +9,13 @@ export interface Knobs {
   /** In [0, 1]. */
   readonly refuse: number;
   readonly unknown: number;
-  /** Of what ended as unknown: what is carried out, later. */
+  /** The share of requests with an unknown outcome that are executed later. */
   readonly late: number;
   readonly cut: number;
   readonly expire: number;
   readonly wrongLeader: number;
   readonly credits: number;
-  /** ms, at most. */
+  /** The maximum, in milliseconds. */
   readonly delay: number;
 }
 
@@ -51,7 +46,7 @@ interface Wire {
   readonly member: number;
   isOpen: boolean;
   isGreeted: boolean;
-  /** The client knows that it is not. */
+  /** True once the client knows that the connection is closed. */
   isOver: boolean;
   /** Bytes leave each end in order: nothing arrives before what was sent earlier. */
   toClientAt: number;
@@ -72,7 +67,7 @@ export class ModelCluster implements Port {
   readonly #events: { at: number; order: number; run: () => void }[] = [];
   readonly #wires = new Map<number, Wire>();
   readonly #sessions = new Map<number, ModelSession>();
-  /** What the client said it has: per session, the highest firstIncomplete it ever sent. */
+  /** The highest firstIncomplete that the client has sent, by session. */
   readonly #saidComplete = new Map<number, number>();
   #order = 0;
   #index = 0;
@@ -106,12 +101,12 @@ export class ModelCluster implements Port {
     this.#events.splice(at, 0, event);
   }
 
-  /** From now on everything works. */
+  /** Ends all faults. */
   heal(): void {
     this.#isHealed = true;
   }
 
-  /** One thing happens. False: nothing ever will. */
+  /** Runs one event. Returns false if none is left. */
   step(): boolean {
     const event = this.#events[0];
     const deadline = this.engine.deadline(this.now);
@@ -240,7 +235,7 @@ export class ModelCluster implements Port {
       }
       reply({ type: 'Unknown', index: this.#index, term: 1 });
     } else {
-      // Committed some time after it came, answered some time after that.
+      // Commit and reply each follow after a delay.
       this.after(this.#delay(), () => reply(this.#execute(request)));
     }
   }
@@ -260,7 +255,7 @@ export class ModelCluster implements Port {
     }
   }
 
-  /** Some members tell their clients, and some are wrong. */
+  /** Some members notify their clients, and some name the wrong leader. */
   #tellNews(): void {
     for (const wire of this.#wires.values()) {
       if (!wire.isOpen || !wire.isGreeted || this.random() < 0.3) continue;
@@ -343,7 +338,7 @@ export class ModelCluster implements Port {
     if (!wire.isOpen) return;
     this.seen.cuts += 1;
     wire.isOpen = false;
-    // Half of the breaks are never heard of by the client.
+    // The client never learns of half of the broken connections.
     if (this.random() < 0.5 && !wire.isOver) {
       wire.isOver = true;
       this.engine.closed(this.now, wire.id, 'cut');
@@ -355,7 +350,7 @@ export class ModelCluster implements Port {
     return this.#leader;
   }
 
-  /** What no client may do, whatever happens to it. */
+  /** Checks the rules that a client must keep under any fault. */
   #watchConduct(frame: ClientFrame): void {
     if (frame.type !== 'request') return;
     const { request } = frame;

@@ -1,8 +1,4 @@
-/**
- * Proves one by one, with the test in the members' place, what the client does at each turn a
- * request can take: that it sends again under the same session and sequence, what it never sends
- * again, and which word it gives its caller.
- */
+/** Proves, with scripted members, how the client handles each course of a request: what it resends under the same session and sequence, what it never resends, and which outcome it reports. */
 import { describe, expect, test } from 'vitest';
 import { Script, type Sent } from './script.ts';
 
@@ -13,7 +9,7 @@ const commandsOf = ({ request }: Sent) =>
 const firstIncompleteOf = ({ request }: Sent) =>
   'firstIncomplete' in request ? request.firstIncomplete : 0;
 
-describe('a write whose fate is open', () => {
+describe('a write with an unknown outcome', () => {
   test('is sent again under its session and sequence, and answered with the first result', () => {
     const s = new Script();
     const connection = s.withSession();
@@ -29,7 +25,7 @@ describe('a write whose fate is open', () => {
     expect(asked.outcome).toEqual({ ok: true, index: 9, value: 'result' });
   });
 
-  test('stays unknown when a later try is refused for good', () => {
+  test('stays unknown when a retry is refused permanently', () => {
     const s = new Script();
     s.withSession();
     const asked = s.command('x');
@@ -58,7 +54,7 @@ describe('a write whose fate is open', () => {
     expect(s.news()).toHaveLength(2);
     s.cut(connection);
     s.welcome(null, 1);
-    // One credit: y waits for the fate of x.
+    // With one credit, y waits for the outcome of x.
     s.refuse(s.next(), 'SESSION_EXPIRED');
     s.wait(20_000);
     expect(s.news()).toEqual([]);
@@ -110,7 +106,7 @@ describe('a write whose fate is open', () => {
   });
 });
 
-describe('a write that certainly did nothing', () => {
+describe('a write that was certainly not applied', () => {
   test('follows the redirect at once', () => {
     const s = new Script();
     s.withSession();
@@ -122,7 +118,7 @@ describe('a write that certainly did nothing', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 'done' });
   });
 
-  test('is left out of its group once its caller was told so', () => {
+  test('is removed from its batch once its caller was told that it failed', () => {
     const s = new Script();
     const connection = s.withSession();
     s.cut(connection);
@@ -130,7 +126,7 @@ describe('a write that certainly did nothing', () => {
     const patient = s.command('y', 'y');
     s.welcome();
     s.refuse(s.next(), 'NO_SPACE');
-    // Refused: now it is in nobody's hands. Its time runs out while the client waits.
+    // After the refusal no member holds it. Its deadline passes while the client waits.
     s.engine.abort(hurried.call);
     expect(hurried.outcome).toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
     s.wait(400);
@@ -154,7 +150,7 @@ describe('a write that certainly did nothing', () => {
     expect(asked.outcome).toMatchObject({ ok: true });
   });
 
-  test('tries alone when its company made the entry too large', () => {
+  test('is retried alone when its batch made the entry too large', () => {
     const s = new Script();
     const connection = s.withSession();
     s.cut(connection);
@@ -168,7 +164,7 @@ describe('a write that certainly did nothing', () => {
     expect(asked[1]!.outcome).toMatchObject({ code: 'ENTRY_TOO_LARGE', outcome: 'not applied' });
   });
 
-  test('is told its size and the limit when it is too large to be sent', () => {
+  test('reports its size and the limit when it is too large to send', () => {
     const s = new Script({ maxRequestBytes: 1000 });
     s.withSession();
     const asked = s.command('x'.repeat(2000));
@@ -199,7 +195,7 @@ describe('a write that certainly did nothing', () => {
         },
       },
     ],
-  ])('cannot be encoded (%s): its caller hears it, its company does not', (_, unfit) => {
+  ])('that cannot be encoded (%s) fails alone, without the rest of its batch', (_, unfit) => {
     const s = new Script();
     const connection = s.withSession();
     s.cut(connection);
@@ -211,7 +207,7 @@ describe('a write that certainly did nothing', () => {
   });
 });
 
-describe('what must not be sent twice', () => {
+describe('a request that must not be sent twice', () => {
   const change = {
     type: 'admin',
     request: { type: 'TransferLeadership', target: 2 },
@@ -227,7 +223,7 @@ describe('what must not be sent twice', () => {
     expect(asked.outcome).toMatchObject({ code: 'CONNECTION_LOST', outcome: 'unknown' });
   });
 
-  test('is asked elsewhere as long as it was only refused', () => {
+  test('is retried at another member as long as it was only refused', () => {
     const s = new Script();
     const asked = s.ask(change);
     s.welcome();
@@ -247,7 +243,7 @@ describe('what must not be sent twice', () => {
 });
 
 describe('connections', () => {
-  test('a slow answer is waited for as long as the member shows that it lives', () => {
+  test('a slow answer is awaited as long as the member answers probes', () => {
     const s = new Script();
     s.withSession();
     const asked = s.ask({ type: 'query', mode: 'linearizable', query: 'q' });
@@ -258,7 +254,7 @@ describe('connections', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 'late' });
   });
 
-  test('one that lives and opens no session is left for another, and the write goes there', () => {
+  test('a live member that opens no session is abandoned, and the write goes to another', () => {
     const s = new Script();
     const asked = s.command('x');
     const first = s.welcome();
@@ -268,8 +264,7 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The session that nobody waits for any more must not become ours: the write would go under it
-    // at a member that may not lead.
+    // The abandoned session must not be adopted: the write would use it at a member that may not lead.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();
@@ -279,7 +274,7 @@ describe('connections', () => {
     expect(s.hungUp.size).toBe(0);
   });
 
-  test('a member of another cluster is not talked to, and the caller hears it', () => {
+  test('a member of another cluster is rejected, and the caller gets an error', () => {
     const s = new Script({ clusterId: 'other', endpoints: ['a:1'] });
     const asked = s.command('x');
     s.welcome();
@@ -308,7 +303,7 @@ describe('connections', () => {
     expect(asked.outcome).toMatchObject({ ok: true });
   });
 
-  test('while the leader is searched, one request asks for all', () => {
+  test('only one request at a time searches for the leader', () => {
     const s = new Script();
     const connection = s.withSession();
     const asked = Array.from({ length: 6 }, (_, i) => s.command(i));
@@ -353,7 +348,7 @@ describe('connections', () => {
     expect(asked[0]!.outcome).toBeNull();
   });
 
-  test('an answer that nobody waits for ends the connection', () => {
+  test('an unexpected answer closes the connection', () => {
     const s = new Script();
     const connection = s.withSession();
     s.reply(connection, 99, { type: 'Ok', index: 1, value: null });
@@ -365,7 +360,7 @@ describe('a member that falls silent', () => {
   const timeouts = { dial: 2000, silence: 1000 };
   const read = { type: 'query', mode: 'linearizable', query: 'q' } as const;
 
-  test('another one is asked after half a second, and it is given up after three', () => {
+  test('is bypassed after half a second, and abandoned after three', () => {
     const s = new Script({ timeouts });
     const silent = s.withSession();
     s.silent.add(silent);
@@ -404,7 +399,7 @@ describe('a member that falls silent', () => {
     expect(s.next().connection).toBe(last);
   });
 
-  test('it was only slow: its answers count, and nothing is sent to it twice', () => {
+  test('but was only slow has its answers accepted, and gets no request twice', () => {
     const s = new Script({ timeouts });
     const slow = s.withSession();
     s.silent.add(slow);
@@ -412,7 +407,7 @@ describe('a member that falls silent', () => {
     const [x, y] = s.news();
     s.wait(500);
     s.welcome({ id: 2, address: 'a:1' });
-    // Its followers still name it: it is not asked again before it is heard.
+    // Its followers still name it as leader, but it gets no request until it responds.
     s.refuse(s.next(), 'NOT_LEADER', 'a:1');
     s.wait(50);
     s.ok(x!, 'first');
@@ -427,7 +422,7 @@ describe('a member that falls silent', () => {
     expect(s.hungUp.size).toBe(0);
   });
 
-  test('what must not be sent twice waits for it', () => {
+  test('is awaited by a request that must not be sent twice', () => {
     const s = new Script({ timeouts });
     const silent = s.withSession();
     s.silent.add(silent);
@@ -483,7 +478,7 @@ describe('watches', () => {
       onEvent: (index: number, value: unknown) => heard.push([index, value]),
     }) as const;
 
-  test('hear events, take no credit while they wait, and are lost with their connection', () => {
+  test('receive events, hold no credit while waiting, and are lost with their connection', () => {
     const s = new Script();
     const connection = s.withSession(2);
     const heard: unknown[] = [];
@@ -514,7 +509,7 @@ describe('watches', () => {
     expect(s.news().map(({ request }) => request.type)).toContain('Watch');
   });
 
-  test('end when their caller says so', () => {
+  test('end when their caller cancels them', () => {
     const s = new Script();
     const connection = s.withSession();
     const heard: unknown[] = [];
@@ -530,10 +525,10 @@ describe('watches', () => {
   });
 });
 
-describe('news of the cluster', () => {
+describe('cluster updates', () => {
   const lead = (s: Script, connection: number, leaderAddress: string, addresses = ['a:1', 'b:1']) =>
     s.tell(connection, { type: 'cluster', leader: 2, leaderAddress, addresses });
-  /** Refused by whoever is asked, until it waits. */
+  /** Refuses the request at every member until the client backs off. */
   function searching(s: Script) {
     const asked = s.command('x');
     for (let turn = 0; turn < 8; turn += 1) {
@@ -544,7 +539,7 @@ describe('news of the cluster', () => {
     return asked;
   }
 
-  test('end the waiting of a search', () => {
+  test('end the backoff of a leader search', () => {
     const s = new Script({ backoff: { initial: 1000, max: 1000 } });
     const asked = searching(s);
     const [first] = s.dialed.keys();
@@ -558,7 +553,7 @@ describe('news of the cluster', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 'done' });
   });
 
-  test('move nobody whose leader answers', () => {
+  test('do not move a client whose leader answers', () => {
     const s = new Script();
     const connection = s.withSession();
     lead(s, connection, 'b:1');
@@ -566,7 +561,7 @@ describe('news of the cluster', () => {
     expect(s.next().connection).toBe(connection);
   });
 
-  test('tell where members moved, without a new connection', () => {
+  test('carry new addresses of members, without a new connection', () => {
     const s = new Script({ endpoints: ['a:1'] });
     const connection = s.withSession();
     lead(s, connection, '', ['z:9']);
@@ -576,7 +571,7 @@ describe('news of the cluster', () => {
     expect([...s.dialed.values()]).toContain('z:9');
   });
 
-  test('before the welcome are out of turn', () => {
+  test('are a protocol error before the welcome', () => {
     const s = new Script();
     s.command('x');
     const [connection] = s.dialed.keys();

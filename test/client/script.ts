@@ -1,7 +1,4 @@
-/**
- * An engine whose members are the test itself: it sees each request as it is sent, and answers by
- * hand, or not.
- */
+/** A client engine with scripted members: the test sees each request and decides whether and how to answer. */
 import {
   type Ask,
   Call,
@@ -23,10 +20,10 @@ export class Script {
   /** Address by connection. */
   readonly dialed = new Map<number, string>();
   readonly hungUp = new Set<number>();
-  /** Everything sent, but probes. */
+  /** All requests sent, except probes. */
   readonly sent: Sent[] = [];
   readonly others: ClientFrame[] = [];
-  /** Members answer probes by themselves, but on these connections. */
+  /** Connections on which probes are not answered automatically. */
   readonly silent = new Set<number>();
   readonly #probes: Sent[] = [];
   readonly #welcomed = new Set<number>();
@@ -100,7 +97,7 @@ export class Script {
     this.turn();
   }
 
-  /** The newest connection opens, and its member says that it leads, or who does. */
+  /** Opens the newest connection; its member reports the leader. */
   welcome(leader: { id: number; address: string } | null = null, credits = 10): number {
     const connection = [...this.dialed.keys()].at(-1)!;
     this.#welcomed.add(connection);
@@ -123,14 +120,14 @@ export class Script {
     return !this.#welcomed.has(connection) && !this.hungUp.has(connection);
   }
 
-  /** Requests sent since last asked. */
+  /** Returns the requests sent since the last call. */
   news(): Sent[] {
     const news = this.sent.slice(this.#seen);
     this.#seen = this.sent.length;
     return news;
   }
 
-  /** The one request sent since last asked. */
+  /** Returns the only request sent since the last call. */
   next(): Sent {
     const news = this.news();
     if (news.length !== 1) throw new Error(`expected one request, not ${JSON.stringify(news)}`);

@@ -1,8 +1,4 @@
-/**
- * A cluster of one real socket and no Raft: the built-in machine behind the client protocol, with
- * sessions, and with the faults that a test asks for. Small enough to be fast: the client's own
- * cost is measured against it too.
- */
+/** A fake cluster with one real socket and no Raft: the built-in state machine behind the client protocol, with sessions and injectable faults. It is fast enough to benchmark the client against. */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
@@ -36,7 +32,7 @@ export class TestServer {
   time = 0;
   token = '';
   credits = 256;
-  /** What Status says of the configuration: where its members serve clients; empty: nothing. */
+  /** The members' client addresses that Status reports. May be empty. */
   statusMembers: readonly string[] = [];
   /** Names another member instead of answering. */
   leaderAddress = '';

@@ -1,8 +1,4 @@
-/**
- * Proves over real sockets: each method asks for what its name says and returns what its type says;
- * what breaks on the way is repaired where it can be, told with its code and outcome where not; and
- * nothing is left behind.
- */
+/** Proves over real sockets: each method sends the right request and returns its declared type; failures are recovered from where possible, and otherwise reported with code and outcome; nothing leaks. */
 import { readFileSync } from 'node:fs';
 import {
   type Client,
@@ -53,7 +49,7 @@ async function take(events: AsyncIterator<KvEvent>): Promise<KvEvent> {
   return value;
 }
 
-describe('the key-value face', () => {
+describe('the key-value API', () => {
   test('put, get, cas, delete, scan, batch', async () => {
     const kv = (await client([await serve()])).kv('ns');
     expect(await kv.get('k')).toBeNull();
@@ -84,7 +80,7 @@ describe('the key-value face', () => {
     expect(unfit).toMatchObject({ code: 'BAD_REQUEST', outcome: 'not applied' });
   });
 
-  test('puts asked for together travel together, unless they touch one key', async () => {
+  test('concurrent puts are batched, unless they share a key', async () => {
     const server = await serve();
     const kv = (await client([server])).kv();
     await kv.put('warm', 0);
@@ -98,14 +94,14 @@ describe('the key-value face', () => {
   });
 });
 
-describe('what goes wrong on the way', () => {
-  test('an answer is lost: the write is not repeated, its result is told', async () => {
+describe('failures in transit', () => {
+  test('after a lost answer, the write is not repeated and its result is returned', async () => {
     const server = await serve();
     const kv = (await client([server])).kv();
     await kv.put('warm', 0);
     let drops = 3;
     server.fault = ({ type }) => (type === 'Command' && drops-- > 0 ? 'drop' : null);
-    // Carried out twice, it would meet itself.
+    // A second execution would find the key already set.
     expect(await kv.put('k', 1, { ifAbsent: true })).toMatchObject({ status: 'stored' });
     expect(drops).toBe(-1);
   });
@@ -137,14 +133,13 @@ describe('what goes wrong on the way', () => {
       () => 'ok',
       (error: unknown) => error instanceof SeedraftError && `${error.code} ${error.outcome}`,
     );
-    // The two share no log, so the other knows nothing of the session: what was under way must be
-    // told as unknown, or have been answered.
+    // The two servers share no log, so the second does not know the session. In-flight writes must be answered or end as unknown.
     expect(['ok', 'SESSION_EXPIRED unknown']).toContain(outcome);
     await kv.put('c', 1);
     expect(next!.machine.query(['get', 'default', 'c'])).toMatchObject({ status: 'found' });
   });
 
-  test('a session that expired in idleness is replaced without a word', async () => {
+  test('a session that expired while idle is replaced silently', async () => {
     const server = await serve();
     const kv = (await client([server])).kv();
     await kv.put('a', 1);
@@ -153,7 +148,7 @@ describe('what goes wrong on the way', () => {
     expect(await kv.get('b')).toMatchObject({ value: 2 });
   });
 
-  test('time runs out, the caller gives up: promptly, and with the right word', async () => {
+  test('a timeout or an abort ends a call promptly, with the right outcome', async () => {
     const server = await serve();
     const connected = await client([server]);
     const kv = connected.kv();
@@ -170,7 +165,7 @@ describe('what goes wrong on the way', () => {
     expect(await before).toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
   });
 
-  test('no session is ever opened: each write fails in time, with its word, and none is stuck behind the first', async () => {
+  test('if no session opens, each write fails in time with its outcome, and none blocks behind the first', async () => {
     const server = await serve();
     const kv = (await client([server], { timeouts: { silence: 400 } })).kv();
     server.fault = ({ type }) => (type === 'OpenSession' ? 'silence' : null);
@@ -185,7 +180,7 @@ describe('what goes wrong on the way', () => {
     expect(await kv.put('k', 1)).toMatchObject({ status: 'stored' });
   });
 
-  test('a black hole that only says it lives: the write goes to another member', async () => {
+  test('a member that answers only probes is abandoned, and the write goes to another', async () => {
     const [hole, next] = [await serve(), await serve()];
     hole!.fault = ({ type }) => (type === 'Status' ? null : 'silence');
     hole!.statusMembers = [hole!.address, next!.address];
@@ -202,7 +197,7 @@ describe('what goes wrong on the way', () => {
     expect(await kv.get('k2')).toMatchObject({ value: 'v'.repeat(100) });
   });
 
-  test('nobody there: connect says so in time, and why', async () => {
+  test('connect fails in time, with the cause, when no member is there', async () => {
     const server = await serve();
     const { address } = server;
     await server.stop();
@@ -211,7 +206,7 @@ describe('what goes wrong on the way', () => {
     expect(error.message).toContain('ECONNREFUSED');
   });
 
-  test('a member that is asked for by its address and is not there: nothing was asked, and it is named', async () => {
+  test('a request to an unreachable address is not sent, and the error names the address', async () => {
     const gone = await serve();
     const one = await client([await serve()]);
     await gone.stop();
@@ -238,7 +233,7 @@ describe('what goes wrong on the way', () => {
 });
 
 describe('watch', () => {
-  test('first what is there, then each change; again what is there when changes were missed', async () => {
+  test('yields the current state, then each change, and the state again after missed changes', async () => {
     const server = await serve();
     const kv = (await client([server])).kv();
     await kv.put('a1', 1);
@@ -259,7 +254,7 @@ describe('watch', () => {
     expect(server.watchers).toBeLessThan(3);
   });
 
-  test('more keys than a page, changed while they are read: nothing is missed or told twice', async () => {
+  test('misses and repeats nothing when several pages of keys change while they are read', async () => {
     const server = await serve();
     const kv = (await client([server])).kv();
     const many = Array.from({ length: 2500 }, (_, i) => `k${String(i).padStart(4, '0')}`);
@@ -305,7 +300,7 @@ describe('watch', () => {
   });
 });
 
-describe('the end', () => {
+describe('closing', () => {
   test('close waits for what is open, then takes no more', async () => {
     const server = await serve();
     const connected = await client([server]);
@@ -318,7 +313,7 @@ describe('the end', () => {
     await connected.close();
   });
 
-  test('close does not wait longer than it is told to', async () => {
+  test('close waits no longer than its timeout', async () => {
     const server = await serve();
     const connected = await client([server]);
     const kv = connected.kv();
@@ -340,7 +335,7 @@ test('a refusal reaches the caller with its code', async () => {
   expect(await connected.transfer(1)).toBe(1);
 });
 
-test('over TLS, and not with somebody else', async () => {
+test('connects over TLS, and rejects an untrusted server', async () => {
   const pem = (name: string) =>
     readFileSync(new URL(`../node/certificates/${name}`, import.meta.url), 'utf8');
   const server = await serve({ cert: pem('member.pem'), key: pem('member.key') });

@@ -1,9 +1,4 @@
-/**
- * Proves over a model of a cluster that shows late or uncommitted configurations, loses leaders
- * with what they appended, and loses answers: whatever the interleaving, no id is ever told for two
- * addresses, and a ticket that was told is in the log for good. The rules of configurations are the
- * core's own.
- */
+/** Proves that, in any interleaving, no id is issued for two addresses, and an issued ticket stays in the log. The model cluster shows stale or uncommitted configurations, loses leaders with their appended entries, and loses answers. It uses the core's own configuration rules. */
 
 import fc from 'fast-check';
 import { Deadline, join, requestId, SeedraftError, type TicketDesk } from 'seedraft/client';
@@ -101,7 +96,7 @@ const requests = fc.array(
   { minLength: 2, maxLength: 8 },
 );
 
-test('an id is told for one address only, and what is told stays', async () => {
+test('an id is issued for one address only, and an issued ticket stays', async () => {
   await fc.assert(
     fc.asyncProperty(requests, fc.infiniteStream(fc.nat()), async (asked, choices) => {
       const cluster = new ModelCluster((most) => (choices.next().value as number) % most);
@@ -123,7 +118,7 @@ test('an id is told for one address only, and what is told stays', async () => {
         const member = members.find(({ id }): boolean => id === reservedId)!;
         expect(member.peerAddress).toBe(raftAddr);
       }
-      // Nobody lost a disk: one place each, however often it asked.
+      // No disk was lost, so each address has one id, however often it asked.
       if (asked.every(({ lostDisk }) => !lostDisk)) {
         expect(addresses.size).toBe(new Set(asked.map(({ address }) => address)).size);
         expect(members).toHaveLength(addresses.size + 1);
@@ -140,7 +135,7 @@ const committed = (configuration: Configuration): View => ({
   commitIndex: 1,
 });
 
-/** Shows one view after the other, and the last one for good. */
+/** Shows each view in turn, then repeats the last one. */
 function showing(...views: readonly View[]) {
   const seen = { looks: 0, changes: [] as unknown[] };
   const status = async (): Promise<MemberStatus> => {
@@ -152,7 +147,7 @@ function showing(...views: readonly View[]) {
   return { desk: { status, change }, seen };
 }
 
-test('an uncommitted member of another address at the next id leads to no second place', async () => {
+test('an uncommitted member with another address at the next id causes no second reservation', async () => {
   const reserved = { ...founder, id: 2, incarnation: '', name: 'n2', role: 'learner' } as const;
   const at = (peerAddress: string) =>
     firstConfiguration([
@@ -174,7 +169,7 @@ test('an uncommitted member of another address at the next id leads to no second
   for (const { seen } of [asked, added]) expect(seen).toEqual({ looks: 2, changes: [] });
 });
 
-test('who joined waits until the joint configuration is left, unless it is to stay', async () => {
+test('a joiner waits until the joint configuration is left, unless it is explicit', async () => {
   const after = firstConfiguration([{ ...founder, ...places }]);
   const joint: Configuration = { ...after, outgoing: [1] };
   for (const [stayJoint, looks] of [
@@ -189,7 +184,7 @@ test('who joined waits until the joint configuration is left, unless it is to st
   }
 });
 
-test('an id that the leader does not know is refused at the first look', async () => {
+test('an id that the leader does not know is refused at once', async () => {
   const cluster = showing(committed(firstConfiguration([{ ...founder, ...places }])));
   const joining = join(cluster.desk, [{ reservedId: 77 }], {}, new Deadline({}, 9000));
   await expect(joining).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', outcome: 'not applied' });

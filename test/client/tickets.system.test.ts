@@ -1,9 +1,4 @@
-/**
- * Proves with real members on real sockets: an id is reserved once and for one address whoever asks
- * at once and whoever leads; several tickets become voters by one joint change or not at all;
- * nobody is recorded at another's address; and a member in the program's own hands does all of it
- * too.
- */
+/** Proves with real members: an id is reserved once and for one address, under concurrent requests and leader changes; several tickets become voters in one joint change or not at all; no member is recorded at another's address; and an embedded member supports all of this too. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -41,7 +36,7 @@ function boot(ticket: Ticket) {
 
 const address = async () => `127.0.0.1:${await freePort()}`;
 
-test('ids asked for by many at once, while leadership moves: one for each address, never one twice', async () => {
+test('concurrent requests during leader changes get one unique id per address', async () => {
   cluster = await NodeCluster.start(3);
   await cluster.leader();
   const addresses = Array.from({ length: 6 }, (_, n) => `127.0.0.1:${n + 1}`);
@@ -54,7 +49,7 @@ test('ids asked for by many at once, while leadership moves: one for each addres
   const ids = new Map(tickets.map(({ raftAddr, reservedId }) => [raftAddr, reservedId]));
   for (const { raftAddr, reservedId } of tickets) expect(reservedId).toBe(ids.get(raftAddr));
   expect([...ids.values()].sort()).toEqual([4, 5, 6, 7, 8, 9]);
-  // A removed one's id is nobody's any more, and its ticket is worth nothing.
+  // The id of a removed member is retired, and its ticket is invalid.
   await first!.members.remove(9);
   const again = await first!.members.requestId(addresses.find((at) => ids.get(at) === 9)!);
   expect(again.reservedId).toBe(10);
@@ -78,7 +73,7 @@ test('one more member is never recorded where one is, be it asked for twice at o
   expect(both.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
   await expect(members.add({ name: 'n9', ...free })).rejects.toThrow(/^ADDRESS_IN_USE/);
   expect((await members.configuration()).members.map(({ id }) => id)).toEqual([1, 2]);
-  // Who is there no more is in nobody's way.
+  // A removed member no longer occupies its address.
   await members.remove(2);
   expect(await members.add({ name: 'n3', ...free })).toBe(3);
 });
@@ -111,7 +106,7 @@ test('two tickets are one joint change: both are voters, or neither', async () =
   await members.join(tickets);
 });
 
-test('a known address keeps its id; one whose disk was lost gets another, and its old place goes as it joins', async () => {
+test('a known address keeps its id; after a lost disk it gets a new one, and joining removes the old', async () => {
   cluster = await NodeCluster.start(3);
   const { members } = await client();
   const third = cluster.node(3);
@@ -135,7 +130,7 @@ test('a known address keeps its id; one whose disk was lost gets another, and it
   expect(outgoing).toBeNull();
 });
 
-test('a member in the hands of its program: reserved, joined and led from here', async () => {
+test('an embedded member can reserve an id, join and lead', async () => {
   cluster = await NodeCluster.start(0);
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tickets-'));
   const create = async (more: object, at?: string): Promise<NodeHandle> => {
@@ -170,7 +165,7 @@ test('a member in the hands of its program: reserved, joined and led from here',
   // Asked at a learner, carried out by the leader.
   await three.join(tickets);
   expect([two.id, three.id, one.clusterSize]).toEqual([2, 3, 3]);
-  // Asked at whichever member: whoever runs at the address, or leads, is asked for itself.
+  // Any member takes the request, and passes it to the member at that address or to the leader.
   for (const at of [one, two, three]) {
     const taken = at.requestId(places[0]!);
     await expect(taken).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });

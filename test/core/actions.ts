@@ -113,7 +113,7 @@ export function assemble({ size, knobs }: Setup, invariants: Invariants): Manual
   const times = { electionTimeoutMin: 150, electionTimeoutMax: 300, heartbeatInterval: 50 };
   const config = { ...defaultConfig, ...times, transferTimeout: 500, ...knobs };
   const cluster = new ManualCluster({ config, watch: invariants.watch });
-  invariants.hand = cluster;
+  invariants.cluster = cluster;
   const first: Configuration = voters(...Array.from({ length: size }, (_, i) => i + 1));
   for (let added = 1; added <= MEMBERS; added += 1) {
     cluster.add(added, added <= size ? first : undefined);

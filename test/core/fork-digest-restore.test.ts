@@ -41,7 +41,7 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
 }
 
 /**
- * The member as `Hand.start` built it, captured at its first message, before its disk changes. Any
+ * The member as `ManualCluster.start` built it, captured at its first message, before its disk changes. Any
  * clock value that is not ahead will do.
  */
 function bootOptions(cluster: ManualCluster, member: Member): RaftOptions {

@@ -90,7 +90,7 @@ export class Invariants {
   /** committed[i - 1] is the entry at index i. */
   readonly committed: Committed[] = [];
   readonly open = new Map<number, Request>();
-  hand: ManualCluster | null = null;
+  cluster: ManualCluster | null = null;
   readonly #leaders = new Map<number, MemberId>();
   /** By "index@term": what it holds, and the term before it. */
   readonly #entries = new Map<string, string>();
@@ -220,7 +220,7 @@ export class Invariants {
   #elected(member: Member): void {
     const { configuration, currentTerm } = member.raft!;
     const votes = (id: MemberId) => {
-      const { hardState } = this.hand!.member(id).disk;
+      const { hardState } = this.cluster!.member(id).disk;
       const votesNow = hardState.term === currentTerm && hardState.votedFor === member.id;
       return votesNow || this.#votes.get(`${id} in ${currentTerm}`) === member.id;
     };
@@ -288,7 +288,7 @@ export class Invariants {
     const { index, term, kind } = entry;
     if (before.role !== 'leader')
       throw new Error(`n${member.id} commits ${index} and leads nobody`);
-    const has = (id: MemberId) => holds(this.hand!.member(id).disk, index, term);
+    const has = (id: MemberId) => holds(this.cluster!.member(id).disk, index, term);
     if (!isQuorum(before.configuration, has)) {
       throw new Error(`n${member.id} commits ${index}@${term}, on too few disks`);
     }
@@ -351,7 +351,7 @@ export class Invariants {
     if (matchIndex <= base) return;
     const entry = disk.entries.find(({ index }) => index === matchIndex);
     if (entry === undefined) throw new Error(`n${member.id} acknowledges ${matchIndex} undurably`);
-    const leader = this.hand!.member(to).raft;
+    const leader = this.cluster!.member(to).raft;
     if (leader?.role !== 'leader' || leader.currentTerm !== term) return;
     const theirs = leader.log.termAt(matchIndex);
     if (theirs !== undefined && theirs !== entry.term) {

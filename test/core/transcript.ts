@@ -77,20 +77,20 @@ class Stage {
     if (verb === 'members') this.#assemble(rest);
     else if (verb === 'wait') for (const each of this.#all()) each.clock += Number(rest[0]);
     else if (verb === 'deliver' || verb === 'drop') this.#carry(verb, rest);
-    else if (verb === 'isolate') this.hand.isolated.add(idOf(rest[0]));
-    else if (verb === 'heal') this.hand.isolated.clear();
+    else if (verb === 'isolate') this.cluster.isolated.add(idOf(rest[0]));
+    else if (verb === 'heal') this.cluster.isolated.clear();
     else if (verb === 'show') this.#show(rest);
     else this.#act(verb, rest);
     return this.#lines;
   }
 
-  get hand(): ManualCluster {
+  get cluster(): ManualCluster {
     if (this.#cluster === null) throw new Error('a story begins with its members');
     return this.#cluster;
   }
 
   #all(): Member[] {
-    return [...this.hand.members.values()];
+    return [...this.cluster.members.values()];
   }
 
   #assemble(words: readonly string[]): void {
@@ -98,11 +98,11 @@ class Stage {
     const config = { ...CONFIG, ...Object.fromEntries(knobs.map(knob)) } as RaftConfig;
     this.#cluster = new ManualCluster({ config, prompt: true, watch: this.#watch });
     const ids = words.filter((word) => !word.includes('=')).map(idOf);
-    for (const id of ids) this.hand.add(id, voters(...ids));
+    for (const id of ids) this.cluster.add(id, voters(...ids));
   }
 
   #carry(verb: 'deliver' | 'drop', [link = 'all', all]: readonly string[]): void {
-    const { hand: cluster } = this;
+    const { cluster } = this;
     const waiting = () =>
       cluster.network.filter(({ from, to }) => link === 'all' || link === `n${from}->n${to}`);
     if (waiting().length === 0) this.#lines.push('nothing is on its way');
@@ -119,7 +119,7 @@ class Stage {
   }
 
   #act(name: string, words: readonly string[]): void {
-    const { hand: cluster } = this;
+    const { cluster } = this;
     const [verb = '', first = '', ...rest] = words;
     if (verb === 'joins') {
       cluster.add(idOf(name));
@@ -171,14 +171,14 @@ class Stage {
   #wake(member: Member, words: readonly string[]): void {
     const term = Number(words[words.indexOf('term') + 1]);
     const terms = words.slice(words.indexOf('with') + 1).map(Number);
-    this.hand.crash(member);
+    this.cluster.crash(member);
     member.disk.hardState = { term, votedFor: 0 };
     member.disk.entries = entriesFrom(1, terms);
-    this.hand.start(member);
+    this.cluster.start(member);
   }
 
   #disk(member: Member, what: string): void {
-    const { hand: cluster } = this;
+    const { cluster } = this;
     if (what === 'waits') cluster.held.add(member.id);
     else if (what === 'lands') cluster.land(member, Infinity);
     else if (what === 'answers') cluster.answer(member);
@@ -194,7 +194,7 @@ class Stage {
   #change(member: Member, mode: 'single' | 'joint' | 'explicit', words: readonly string[]): void {
     const id = this.#request(words.length === 0 ? 'leave' : words.join(' '));
     const changes = words.map(changeOf);
-    this.hand.step(member, { type: 'ChangeMembership', id, mode, changes });
+    this.cluster.step(member, { type: 'ChangeMembership', id, mode, changes });
   }
 
   #request(name: string): number {
@@ -206,7 +206,7 @@ class Stage {
     const name = `n${member.id}`;
     for (const event of effects.events) this.#say(name, describeEvent(event));
     const { persist } = effects;
-    if (persist !== null && this.hand.held.has(member.id)) {
+    if (persist !== null && this.cluster.held.has(member.id)) {
       const { truncateFrom, entries, hardState, snapshot } = persist;
       const base = snapshot === null ? '' : ` snapshot=${describeSnapshot(snapshot)}`;
       const cut = truncateFrom > 0 ? ` delete=${truncateFrom}..` : '';
@@ -218,7 +218,7 @@ class Stage {
       );
     }
     for (const rpc of effects.messages) {
-      const { isolated } = this.hand;
+      const { isolated } = this.cluster;
       const lost = isolated.has(rpc.from) || isolated.has(rpc.to) ? ' (lost)' : '';
       this.#lines.push(`${formatMessage(rpc)}${lost}`);
     }
@@ -240,7 +240,7 @@ class Stage {
   }
 
   #show(names: readonly string[]): void {
-    const shown = names.length === 0 ? this.#all() : names.map((n) => this.hand.member(idOf(n)));
+    const shown = names.length === 0 ? this.#all() : names.map((n) => this.cluster.member(idOf(n)));
     for (const member of shown) this.#lines.push(describeMember(member));
   }
 }

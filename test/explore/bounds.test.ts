@@ -1,4 +1,4 @@
-/** Senseless bounds are refused by name, and the sets behind the walk keep what they are given. */
+/** Proves that invalid bounds are refused by name, and that the explorer's sets keep their contents. */
 import { DEFAULT_BOUNDS, validateBounds } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { Frontier } from '../../sim/src/explore/frontier.ts';

@@ -1,8 +1,4 @@
-/**
- * Exploration is only worth what it visits. On tiny bounds it must visit exactly the states that
- * the slow obvious twin visits, up to the names of the members: with symmetry, hashing, remembered
- * steps and clocks set back on one side, and none of them on the other.
- */
+/** Proves that, on tiny bounds, exploration visits exactly the states that the reference explorer visits, up to the names of the members. Only the former uses symmetry, hashing, memoised steps and clock resets. */
 import { type Bounds, DEFAULT_BOUNDS, Exploration } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { leastPortrait, type Scene, type Sitter, walkNaively } from './reference-explorer.ts';
@@ -41,7 +37,7 @@ function explored(bounds: Bounds, see: (scene: Scene) => void, symmetry = true):
   return status.states;
 }
 
-/** One example of a difference says more than all. */
+/** One example of a difference is easier to read than all of them. */
 function expectSame(ours: ReadonlySet<string>, theirs: ReadonlySet<string>): void {
   expect([...ours].find((state) => !theirs.has(state))).toBeUndefined();
   expect([...theirs].find((state) => !ours.has(state))).toBeUndefined();
@@ -55,7 +51,7 @@ const bounded = (some: Partial<Bounds>): Bounds => ({
   ...some,
 });
 
-describe('the twin visits the same states', () => {
+describe('the reference explorer visits the same states', () => {
   test.each([
     { voters: 3 },
     { voters: 2, terms: 1, entries: 1, crashes: 1 },
@@ -94,7 +90,7 @@ describe('messages that are lost, and steps that change nothing, lead nowhere el
   });
 });
 
-test('without symmetry there are as many states more as names allow, and none else', () => {
+test('without symmetry, the only extra states are renamings', () => {
   const bounds = bounded({ voters: 3 });
   const withNames = new Set<string>();
   const without = new Set<string>();

@@ -40,7 +40,7 @@ function streamAnswer(seed: string): string {
   return words.map((word) => word.toString(16).padStart(8, '0')).join('');
 }
 
-/** How it ended, where it did not pass, and its hash. */
+/** Returns the run's hash, with its verdict if it did not pass. */
 function runAnswer({ hash, verdict, rule, sentence, reason }: RunResult): string {
   return verdict === 'pass' ? hash : `${hash} ${verdict} ${rule ?? ''}: ${sentence ?? reason}`;
 }
@@ -49,7 +49,7 @@ const PROTOCOLS: Readonly<Record<string, () => Protocol>> = {
   counter: echo,
   'hasty counter': hasty,
 };
-/** The hasty one gives a number twice when this crash comes. */
+/** With this crash, the hasty protocol gives out a number twice. */
 const CRASH: NonNullable<ScenarioInput['faults']> = [
   { at: '1s', crash: 'leader', when: 'persist-pending', disk: 'dropped', restart: '100ms' },
 ];

@@ -1,7 +1,4 @@
-/**
- * Addresses that mean something else to whoever reads them are refused when a member is made, and
- * named when it is there already.
- */
+/** Proves that wildcard and loopback addresses, which other hosts cannot use, are refused for a new member and warned of for an existing one. */
 import { type FirstMember, type NodeOptions, startNode } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';
@@ -18,7 +15,7 @@ function first(peerAddress: string, clientAddress: string): Partial<NodeOptions>
   return { start: { how: 'bootstrap', clusterId: 'test', id: 1, members } };
 }
 
-test('a wildcard address without another to tell: no cluster is founded or joined, and both flags are named', async () => {
+test('a wildcard without an advertised address prevents bootstrap and join, and both flags are named', async () => {
   cluster = await NodeCluster.start(1);
   const joins = { start: { how: 'join', endpoints: [cluster.node(1).clientAddress] } } as const;
   const wrong: Partial<NodeOptions>[] = [

@@ -1,7 +1,4 @@
-/**
- * Backups over real sockets: whole and of one moment though writes go on; for admins; one at a
- * time; and who does not read holds nobody up for long.
- */
+/** Proves over real sockets: a backup is complete and consistent under writes, needs the admin role, runs one at a time, and cannot be blocked for long by a client that does not read. */
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';
@@ -42,7 +39,7 @@ async function asking(address: string, token = ''): Promise<RawClient> {
   return client;
 }
 
-test('of any member, one moment of the state, while writes go on', async () => {
+test('a backup of any member is a consistent snapshot while writes continue', async () => {
   await filled(3, 1024);
   await cluster.bound();
   await cluster.converged();
@@ -55,7 +52,7 @@ test('of any member, one moment of the state, while writes go on', async () => {
   expect(backup.about).toMatchObject({ clusterId: 'test', member: follower.id, stateDigest });
   expect(backup.about.index).toBe(appliedIndex);
   await cluster.put('k1', 'changed meanwhile');
-  // That is news for every client, in the middle of the backup.
+  // This sends a cluster update to every client in the middle of the backup.
   await leader.request({ type: 'TransferLeadership', target: follower.id });
   const bytes = await bytesOf(backup);
   expect(bytes.length).toBeGreaterThan(1024 * 1024);
@@ -65,7 +62,7 @@ test('of any member, one moment of the state, while writes go on', async () => {
   expect(Buffer.from(await bytesOf(after)).toString('latin1')).toContain('changed meanwhile');
 });
 
-test('asked of those who do not answer first, it comes from one who does; only an admin gets it', async () => {
+test('a backup skips members that do not answer, and needs the admin role', async () => {
   const tokens = [
     { token: 'reads', role: 'read' as const },
     { token: 'all', role: 'admin' as const },
@@ -85,7 +82,7 @@ test('asked of those who do not answer first, it comes from one who does; only a
   await expect(other).rejects.toMatchObject({ code: 'WRONG_CLUSTER' });
 });
 
-test('one at a time; a client that hangs up, or reads nothing, makes room for the next', async () => {
+test('backups run one at a time; a client that disconnects or stalls frees the slot', async () => {
   await filled(1, 12 * 1024, { limits: { stall: 700 } });
   const { clientAddress } = cluster.node(1);
   const first = await openBackup({ endpoints: [clientAddress] });
@@ -98,13 +95,13 @@ test('one at a time; a client that hangs up, or reads nothing, makes room for th
   idle.socket.pause();
   const { slowClients } = (await cluster.node(1).metrics()).transport.clients;
   expect(slowClients).toBe(0);
-  // Writes go on, and the member lets go of the idle one by itself.
+  // Writes continue, and the member drops the stalled client by itself.
   await cluster.put('meanwhile', 'x');
   await bytesOf(await openBackup({ endpoints: [clientAddress] }));
   expect((await cluster.node(1).metrics()).transport.clients.slowClients).toBe(1);
 });
 
-test('taken slowly, and after it other requests of the same connection are answered', async () => {
+test('after a slowly read backup, the connection answers other requests', async () => {
   await filled(1, 4 * 1024, { limits: { stall: 5000 } });
   const client = await asking(cluster.node(1).clientAddress);
   client.ask(2, command(put('', 'late', '1')));

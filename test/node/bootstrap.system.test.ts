@@ -1,14 +1,11 @@
-/**
- * A new cluster begins when every first member has been up once; who is missing is said, and nobody
- * votes before.
- */
+/** Proves that a new cluster starts only when every initial member has been up once. Until then nobody votes, and the missing members are reported. */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from './cluster.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster.stop());
 
-test('two of three first members wait for the third and say so; with it they lead, and go on without it', async () => {
+test('two of three initial members wait for the third and report it; after bootstrap they run without it', async () => {
   cluster = await NodeCluster.start(3);
   await Promise.all(cluster.running().map((node) => node.stop()));
   for (const { storage } of cluster.nodes) storage.wipe();
@@ -20,7 +17,7 @@ test('two of three first members wait for the third and say so; with it they lea
   await cluster.until('both wait for n3', () =>
     cluster.running().every((node) => waits.test(node.status().founding ?? '')),
   );
-  // Only if it lasts: a cluster that starts as it should says nothing of it.
+  // Reported only if it lasts: a normal start logs nothing.
   const reported = await cluster.event('ProblemRaised', ({ sentence }) => waits.test(sentence));
   expect(reported.level).toBe('info');
   expect(cluster.running().map((node) => node.status().term)).toEqual([0, 0]);

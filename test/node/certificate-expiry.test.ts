@@ -1,4 +1,4 @@
-/** A member tells of a certificate before its end, and after it. */
+/** Proves that a member warns of a certificate before and after it expires. */
 import { readFileSync } from 'node:fs';
 import { expiryOf } from 'seedraft/node';
 import { expect, test } from 'vitest';
@@ -8,7 +8,7 @@ const pem = (name: string): string =>
   readFileSync(new URL(`./certificates/${name}`, import.meta.url), 'utf8');
 const tls = { cert: pem('member.pem'), key: pem('member.key'), ca: pem('ca.pem') };
 
-test('in time, and as long as it lasts', () => {
+test('the warning begins before the certificate expires, and continues afterwards', () => {
   const { soon, end } = expiryOf(tls)!;
   const reported = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
   expect(reported(soon.getTime() - 1)).toBe(null);

@@ -1,7 +1,4 @@
-/**
- * The client port: what a client may do, what it is told, and that no client, however bad, harms
- * the member or another client.
- */
+/** Proves what the client port allows and answers, and that no client can harm the member or another client. */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
 import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';
@@ -59,7 +56,7 @@ test('an answer that no frame can carry is never called a refusal when the comma
   expect(await client.message()).toMatchObject({ requestId: 3, reply: { type: 'Ok' } });
 });
 
-test('only who was welcomed may send what is large', async () => {
+test('large frames are accepted only after the welcome', async () => {
   const node = await alone();
   const text = 'x'.repeat(1_000_000);
   const client = connect(node);
@@ -74,7 +71,7 @@ test('only who was welcomed may send what is large', async () => {
   expect(await welcome.message()).toMatchObject({ reply: { type: 'Ok' } });
 });
 
-test('pipelined requests each get their reply; status tells who and what', async () => {
+test('pipelined requests each get their reply, and status describes the member', async () => {
   const node = await alone();
   const client = connect(node);
   expect(await client.hello()).toEqual({
@@ -117,7 +114,7 @@ test('a follower names the leader and its address', async () => {
   });
 });
 
-test('a client is told of another leader, by members that need not be asked', async () => {
+test('members notify their clients of a new leader', async () => {
   cluster = await NodeCluster.start(3);
   const leader = await cluster.leader();
   await cluster.converged();
@@ -126,7 +123,7 @@ test('a client is told of another leader, by members that need not be asked', as
   await leader.stop();
   for (const client of clients) {
     let news = await client.anything();
-    // It may first be told that nobody leads any more, or once more of the one that stops.
+    // The first update may name no leader, or the stopping one again.
     while (news?.type === 'cluster' && [0, leader.id].includes(news.leader)) {
       news = await client.anything();
     }
@@ -152,7 +149,7 @@ test('beyond its credits a client is refused, and each reply gives one back', as
   expect(await client.message()).toMatchObject({ reply: { value: { item: { value: '4' } } } });
 });
 
-test('a role covers its requests and no others; an unknown token is turned away', async () => {
+test('a role allows only its own requests; an unknown token is rejected', async () => {
   const tokens = [
     { token: 'reader', role: 'read' },
     { token: 'writer', role: 'write' },
@@ -184,7 +181,7 @@ test('another cluster, another version, no hello: goodbye with a code', async ()
   expect(await silent.message()).toMatchObject({ type: 'goodbye', code: 'BAD_FRAME' });
 });
 
-test('a watch tells every change after its index, in order, until it is cancelled', async () => {
+test('a watch delivers every change after its index, in order, until it is cancelled', async () => {
   const node = await alone();
   await cluster.put('a/0', 'before');
   const client = await welcomed(node);
@@ -222,7 +219,7 @@ test('a client that does not read is cut off; others do not notice', async () =>
   const client = await welcomed(node);
   let round = 0;
   const gone = await cluster.until('the slow one cut off', () => {
-    // What the kernel buffers is not this member's: ask until more waits than fits there.
+    // The kernel's buffers do not count for the member, so send more than they hold.
     if (round++ % 20 === 0 && !slow.socket.destroyed) ask();
     return cluster.events.find(({ type }) => type === 'ClientDisconnected');
   });
@@ -231,7 +228,7 @@ test('a client that does not read is cut off; others do not notice', async () =>
   expect(await client.message()).toMatchObject({ requestId: 1, reply: { type: 'Ok' } });
 });
 
-test('connections beyond the limit are turned away, and make room when they go', async () => {
+test('connections beyond the limit are rejected, and closed ones free their slots', async () => {
   const node = await alone({ limits: { maxClientConnections: 2 } });
   const first = await welcomed(node);
   await welcomed(node);
@@ -292,7 +289,7 @@ test('garbage and mutated frames end the connection that brought them, and nothi
     });
     await Promise.all(batch);
   }
-  // A promise of a huge payload costs nothing: it is refused by its header.
+  // Announcing a huge payload costs nothing: the header alone gets it refused.
   const huge = connect(node);
   const header = encodeFrame(FRAME_KIND.hello, new Uint8Array(0)).slice();
   header[4] = 0x7f;

@@ -101,7 +101,7 @@ test('a store that fails ends its member loudly, the others go on', async () => 
   await cluster.put('b', '2');
 });
 
-test('a machine that breaks its contract stops every member that applies it, and says so', async () => {
+test('a state machine that breaks its contract stops every member, with a message', async () => {
   class Trap extends KvMachine {
     override apply(value: unknown, context: ApplyContext) {
       if (Array.isArray(value) && value[2] === 'trap') throw new Error('the trap');

@@ -1,7 +1,4 @@
-/**
- * Real members in one process, on real sockets and free ports, over directories in memory. Waits
- * for what happens, never for time.
- */
+/** Real members in one process, with real sockets and in-memory directories. All waits are for events, never for a fixed time. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -20,7 +17,7 @@ import { freePort } from './free-ports.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 const FAST = { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 };
-/** For tests that rely on one leader: on a busy machine the fast one may lose its place. */
+/** Timing for tests that need a stable leader: with the fast timing, a busy machine may cause elections. */
 export const DEFAULT_TIMES = { raft: {} };
 
 export interface TestNode {
@@ -36,7 +33,7 @@ export class NodeCluster {
   readonly nodes: TestNode[] = [];
   readonly events: (NodeEvent & { readonly node: number })[] = [];
   readonly first: FirstMember[] = [];
-  /** Told of each event as it happens, as whoever starts a node may be. */
+  /** Called with each event as it happens, like the listener of a node's owner. */
   onEvent: (event: NodeEvent, node: number) => void = () => {};
   readonly #waiters = new Set<() => void>();
   readonly #overrides: Overrides;
@@ -105,7 +102,7 @@ export class NodeCluster {
     return started.node;
   }
 
-  /** Its ports are its own, so whoever has one of them is worth knowing. */
+  /** Reports who holds this member's ports, which should be free. */
   async #takers(id: number): Promise<string> {
     const { peerListen, clientListen } = this.options(id);
     const problems = [peerListen, clientListen].map(async (at) => {
@@ -125,10 +122,7 @@ export class NodeCluster {
     for (const waiter of [...this.#waiters]) waiter();
   }
 
-  /**
-   * Resolves with what `look` finds, looked for again after each event, and now and then for what
-   * makes no event.
-   */
+  /** Resolves with the first result of `look`. It is called after each event, and periodically for changes that emit none. */
   until<T>(
     what: string,
     look: () => T | null | undefined | false | Promise<T | false>,
@@ -175,10 +169,7 @@ export class NodeCluster {
     );
   }
 
-  /**
-   * One that leads and has committed what it held when first looked at, and so an entry of its
-   * term; others may write meanwhile.
-   */
+  /** Returns a leader that has committed its log as first seen, and therefore an entry of its own term. Other writes may continue. */
   leader(): Promise<RunningNode> {
     const held = new Map<string, number>();
     return this.until('a leader', () =>
@@ -192,7 +183,7 @@ export class NodeCluster {
     );
   }
 
-  /** Asks whoever leads until it is done. */
+  /** Retries at the current leader until the request succeeds. */
   async put(key: string, value: string): Promise<ClientReply> {
     for (;;) {
       const leader = await this.leader();
@@ -210,7 +201,7 @@ export class NodeCluster {
     });
   }
 
-  /** The log knows the data directory of each member: no entry is added by itself any more. */
+  /** Waits until the log binds each member to its data directory, after which no entry is added automatically. */
   bound(): Promise<true> {
     const isBound = (node: RunningNode): boolean =>
       node.status().configuration.members.every(({ incarnation }) => incarnation !== '');
@@ -223,10 +214,7 @@ export class NodeCluster {
   }
 }
 
-/**
- * Starts a member, also at a port that one of this process has just left: until a process that
- * another test begins runs its own program, it holds whatever this one had open.
- */
+/** Starts a member, even on a port that this process has just released. A child forked by another test holds this process's sockets until it calls exec. */
 export async function startAgain(options: NodeOptions): Promise<Starting> {
   for (let tries = 0; ; tries += 1) {
     const started = await startNode(options);

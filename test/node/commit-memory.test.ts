@@ -1,7 +1,4 @@
-/**
- * What a member remembers of commits outlives it, is never another's, and names what is dropped
- * exactly once.
- */
+/** Proves that the saved commit index survives a restart, is never taken from another member, and reports dropped entries exactly once. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -23,12 +20,12 @@ test('committed entries that are dropped after a restart are named, once', () =>
   expect(new CommitMemory(root, 'a', 9).drop(6)).toBe(6);
 });
 
-test('of a log that was cut, by force-configuration for example, nothing is missed that is not there', () => {
+test('a log truncated on purpose, as by force-configuration, causes no false report', () => {
   new CommitMemory(root, 'cut', 9).note(9);
   expect(new CommitMemory(root, 'cut', 5).drop(6)).toBe(0);
 });
 
-test('a file cut short, or no directory at all, is no knowledge and no trouble', () => {
+test('a truncated file or a missing directory is ignored', () => {
   writeFileSync(path.join(root, 'last-commit.json'), '{"incarn');
   expect(new CommitMemory(root, 'a', 9).drop(1)).toBe(0);
   const nowhere = new CommitMemory(path.join(root, 'nowhere'), 'a', 9);

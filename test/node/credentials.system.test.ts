@@ -1,9 +1,4 @@
-/**
- * Certificates and tokens that are replaced while members run. Proves: what cannot be used changes
- * nothing, at no port and in no dial; what can holds for all of them at once; TLS 1.2 is refused
- * before and after; strangers are told why they are not let in; tokens count for connections that
- * are open.
- */
+/** Proves that certificates and tokens can be replaced while members run: unusable ones change nothing; valid ones apply to all ports and dials at once; TLS 1.2 is always refused; rejected peers learn why; and new tokens apply to open connections. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -104,7 +99,7 @@ test('a member is asked for by its name, by which routers pass TLS on; an IP add
   server.close();
 });
 
-test('whoever comes without TLS, or with a foreign certificate, is told so', async () => {
+test('a peer without TLS, or with a foreign certificate, is told why it is rejected', async () => {
   cluster = await NodeCluster.start(1, secured);
   const node = await cluster.leader();
   const hello = encodeClient({
@@ -130,7 +125,7 @@ test('whoever comes without TLS, or with a foreign certificate, is told so', asy
   await cluster.event('ConnectionRefused', ({ reason }) => /not accepted: \w+/.test(reason));
 });
 
-test('each part of a material is checked, and its end is told', () => {
+test('each part of the TLS material is checked, and its expiry is reported', () => {
   const whole = certificate('member');
   expect(validateTls(whole)).toBeNull();
   expect(validateTls({ ...whole, key: pem('renewed.key') })).toMatchObject({ part: 'key' });
@@ -147,7 +142,7 @@ test('each part of a material is checked, and its end is told', () => {
   expect(end.getTime() - soon.getTime()).toBe(14 * 86_400_000);
 });
 
-test('tokens that are replaced count for connections that are open', async () => {
+test('replaced tokens apply to open connections', async () => {
   const credentials = new Credentials({
     clients: {
       tokens: [

@@ -1,9 +1,4 @@
-/**
- * Ports for what must know its port before it listens. Below those that the system gives to whoever
- * dials, for one of these could be taken before it is used, or while its member is stopped; and
- * each process that tests beside others, or was started by one that does, has a range of its own:
- * it listens on the first port of it for as long as it lives.
- */
+/** Free ports for servers that must know their port before they listen. They lie below the ephemeral range, whose ports could be taken before use or while a member is stopped. Each test process and child has its own range, which it claims by listening on the first port. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
@@ -17,7 +12,7 @@ const COUNT = 1500;
 const RANGES = 8;
 
 let range: Promise<number> | undefined;
-/** Not at random: a port comes again only when all others were given. */
+/** Sequential, so that a port is reused only after all the others. */
 let next = 1 + Math.floor(Math.random() * (COUNT - 1));
 
 /** A port of this machine's loopback that nobody listens on. */
@@ -25,7 +20,7 @@ export function freePort(): Promise<number> {
   return freePorts(1);
 }
 
-/** The first of so many in a row. */
+/** Returns the first of `count` consecutive free ports. */
 export async function freePorts(count: number): Promise<number> {
   range ??= ownRange();
   const first = await range;
@@ -63,7 +58,7 @@ async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** Null: somebody does already. */
+/** Listens on the port. Returns null if it is taken. */
 function listens(port: number): Promise<Server | null> {
   const server = createServer();
   return new Promise((resolve) => {

@@ -180,7 +180,7 @@ test('nobody to join, or a token that does not cover it: refused with the reason
   if (joined.ok) await joined.node.stop();
 });
 
-test('a member told to stop while its directory is opened ends, and the directory can be opened again', async () => {
+test('a member that is stopped while opening its directory ends and releases the directory', async () => {
   cluster = await NodeCluster.start(0);
   const start = { how: 'bootstrap', clusterId: 'test', id: 1, members: [] } as const;
   const members = [{ id: 1, name: 'n1', peerAddress: 'p:1', clientAddress: 'c:1' }];

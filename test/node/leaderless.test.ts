@@ -1,7 +1,4 @@
-/**
- * A member says why no leader is known only once that has lasted for longer than elections take;
- * then it names the members that are missing.
- */
+/** Proves that a member reports a missing leader only after longer than an election takes, and then names the missing members. */
 import type { Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { type ClusterView, Leaderless } from '../../packages/node/src/health/leaderless.ts';
@@ -12,7 +9,7 @@ const members = [1, 2, 3].map(
 const configuration = { members, outgoing: null, autoLeave: false, highestId: 3 };
 const seen: ClusterView = { now: 0, id: 1, leader: 0, configuration, connected: new Set() };
 
-test('not during an election, and anew after each leader', () => {
+test('nothing is reported during an election, and the wait restarts after each leader', () => {
   const leaderless = new Leaderless(100);
   expect(leaderless.check({ ...seen, now: 0 })).toBe(null);
   expect(leaderless.check({ ...seen, now: 499 })).toBe(null);
@@ -22,7 +19,7 @@ test('not during an election, and anew after each leader', () => {
   expect(leaderless.check({ ...seen, now: 1199 })).toBe(null);
 });
 
-test('missing members are named where they keep a majority away, and only there', () => {
+test('missing members are named only if they prevent a majority', () => {
   const sayOf = (connected: readonly number[]): string => {
     const leaderless = new Leaderless(0);
     return leaderless.check({ ...seen, connected: new Set(connected) })!;

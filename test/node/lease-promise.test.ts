@@ -1,7 +1,4 @@
-/**
- * A start knows for how long earlier ones, with other settings, may have promised to vote for
- * nobody else.
- */
+/** Proves that a restarted member honours the lease promises (not to vote for others) of earlier runs with other settings. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -49,7 +46,7 @@ it('leaves nothing behind without leases', () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it('keeps no leases where it cannot write that down', () => {
+it('disables leases if it cannot save the promise', () => {
   directory = path.join(directory, 'missing');
   expect(start(1000).raft.leaseReads).toBe(false);
 });

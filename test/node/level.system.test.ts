@@ -1,7 +1,4 @@
-/**
- * Members over real directories: stopped and started again they are who they were; a directory
- * serves one process; nothing is made unasked.
- */
+/** Proves with real directories: members keep their identity across restarts, a directory serves one process, and nothing is created unless requested. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -128,7 +125,7 @@ test('a taken port is refused, and the directory is free again', async () => {
   await boot(alone(where, { peerListen }));
 });
 
-test('options that cannot work are refused in sentences, and nothing is made', async () => {
+test('invalid options are refused with a message, and nothing is created', async () => {
   const where = directory();
   const started = await startNode(
     alone(where, {
@@ -142,7 +139,7 @@ test('options that cannot work are refused in sentences, and nothing is made', a
   expect(await startNode(alone(where, { start }))).toMatchObject({ code: 'DIRECTORY_EMPTY' });
 });
 
-test('a damaged log is repaired by the peers, or the member refuses to start; never in silence', async () => {
+test('a damaged log is repaired by the peers or prevents the start, and is always reported', async () => {
   const members: { id: number; name: string; peerAddress: string; clientAddress: string }[] = [];
   for (const id of [1, 2, 3]) {
     const peerAddress = `127.0.0.1:${await freePort()}`;

@@ -19,7 +19,7 @@ export class MemoryStorage implements Storage {
   readonly engine = new MemoryEngine();
   #isOpen = false;
   #hasDatabase = false;
-  /** Completions wait while it is set: a disk that hangs. */
+  /** While set, completions are held back, as by a hung disk. */
   isStuck = false;
   #onFailure: (sentence: string) => void = () => {};
 
@@ -51,7 +51,7 @@ export class MemoryStorage implements Storage {
     return Promise.resolve({ outcome: 'ok' });
   }
 
-  /** The engine reports that it can go on no more. */
+  /** Makes the engine report a fatal error. */
   breakDown(sentence: string): void {
     this.#onFailure(sentence);
   }
@@ -102,7 +102,7 @@ export class MemoryStorage implements Storage {
   }
 }
 
-/** One completion a turn of the event loop, as a disk that is asked one thing at a time. */
+/** Delivers one completion per turn of the event loop, like a serial disk. */
 class Settling {
   isOver = false;
   #isScheduled = false;
@@ -125,9 +125,7 @@ class Settling {
     };
   }
 
-  /**
-   * Whatever the store answers at once is answered a turn later all the same: calls are put off.
-   */
+  /** Defers calls, so that even synchronous answers of the store arrive a turn later. */
   later(store: MemberStore): Store {
     const put = (call: () => void) => {
       setImmediate(() => {

@@ -1,8 +1,4 @@
-/**
- * Two thousand mutated frames at both ports of a running member (`npm run soak -- frames` fires a
- * million): each ends in a verdict, a client at work notices nothing, and nothing stays behind, in
- * the data or in memory.
- */
+/** Proves that 2,000 mutated frames at both ports of a running member do no harm: each is accepted or rejected, a working client notices nothing, and no data or memory is left behind. `npm run soak -- frames` sends a million. */
 import { get, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
 import { fire } from '../soak/fire.ts';
@@ -18,10 +14,7 @@ const TOKENS = [
   { token: 'shot', role: 'write' },
 ] as const;
 const SHOTS = 2000;
-/**
- * Each way in which bytes can be no message of a protocol; TRUNCATED and TRAILING are none of a
- * stream.
- */
+/** Every decoding error except TRUNCATED and TRAILING, which cannot occur in a stream. */
 const FRAME_ERRORS = [
   'BAD_MAGIC',
   'BAD_VERSION',

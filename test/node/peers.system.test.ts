@@ -1,7 +1,4 @@
-/**
- * The peer port: members authenticate, strangers and the wrong ones are told why and never listened
- * to, a slow or lost peer hurts nobody else.
- */
+/** Proves for the peer port: members authenticate, unknown or wrong peers are rejected with a reason and ignored, and a slow or lost peer does not affect the others. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -122,7 +119,7 @@ describe('authentication', () => {
     }
   });
 
-  test('a certificate of another authority opens nothing; a reloaded one goes on', async () => {
+  test('a certificate of another authority is rejected; a reloaded one works', async () => {
     cluster = await NodeCluster.start(3, tls('member'));
     await cluster.put('a', '1');
     const leader = await cluster.leader();
@@ -139,7 +136,7 @@ describe('authentication', () => {
     await cluster.converged();
   });
 
-  test('an unauthenticated peer can neither vote nor append: not one frame is looked at', async () => {
+  test('an unauthenticated peer can neither vote nor append: none of its frames is processed', async () => {
     cluster = await NodeCluster.start(1, { ...secret, limits: { handshake: 500 } });
     const node = await cluster.leader();
     const nonce = new Uint8Array(32);
@@ -169,7 +166,7 @@ describe('authentication', () => {
   });
 });
 
-describe('who may talk', () => {
+describe('admission', () => {
   test('another cluster, another version, another authentication: a refusal with its code', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
@@ -186,7 +183,7 @@ describe('who may talk', () => {
     }
     expect(node.status().term).toBe(1);
     const liar = dial(node);
-    // Proven to be 9, it speaks for 2.
+    // Authenticated as member 9, it sends as member 2.
     liar.send(
       encodeHandshake(handshake),
       encodePeer({ type: 'TimeoutNow', from: 2, to: 1, term: 1 }),
@@ -229,7 +226,7 @@ describe('who may talk', () => {
     await cluster.put('b', '2');
   });
 
-  test('somebody else at the address is not taken for the member that was meant', async () => {
+  test('another member at the address is not mistaken for the intended one', async () => {
     const target = { port: 0 };
     const proxy = await proxied(() => target.port);
     cluster = await NodeCluster.start(2);
@@ -251,10 +248,7 @@ describe('who may talk', () => {
   });
 });
 
-/**
- * A peer's port, by hand: it speaks the versions it is told, and notes how it was dialled and what
- * came then.
- */
+/** A scripted peer port. It speaks the given versions, and records each handshake and what follows. */
 class ListeningPeer {
   versions: readonly number[] = [1];
   /** Handshakes are answered once this has happened. */
@@ -379,7 +373,7 @@ async function proxied(target: () => number): Promise<TcpProxy> {
 }
 
 describe('bad connections', () => {
-  test('strangers are bounded in number and in time', async () => {
+  test('unauthenticated connections are limited in number and duration', async () => {
     cluster = await NodeCluster.start(1, { limits: { maxHandshakes: 8, handshake: 300 } });
     const node = await cluster.leader();
     const silent = Array.from({ length: 20 }, () => dial(node));
@@ -391,7 +385,7 @@ describe('bad connections', () => {
     expect(reasons.filter((reason) => reason.startsWith('no handshake')).length).toBe(8);
   });
 
-  test('who is named nowhere is dialled as long as its connection lasts, and then forgotten', async () => {
+  test('a peer outside every configuration is dialled while its connection lasts, then forgotten', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const links = async (): Promise<number> => (await node.metrics()).transport.peers.length;
@@ -424,7 +418,7 @@ describe('bad connections', () => {
     first.send(sign);
     expect(await refusal(second)).toBe('TWO_PROCESSES');
 
-    // The first is killed: its host sends what it had said, and ends the connection.
+    // The first is killed: its host flushes the pending data and closes the connection.
     const third = await connected('03'.repeat(16));
     first.send(sign);
     first.socket.end();
@@ -437,7 +431,7 @@ describe('bad connections', () => {
     expect(third.isClosed).toBe(false);
   });
 
-  test('a stranger can send no more than an introduction takes', async () => {
+  test('an unauthenticated peer can send no more than a handshake', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const raw = dial(node);

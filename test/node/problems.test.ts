@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { eventLog } from '../../packages/node/src/runtime/events.ts';
 import { Problems } from '../../packages/node/src/runtime/problems.ts';
 
-/** A clock that runs what is due when it is told to. */
+/** A manual clock that runs due timers on request. */
 function subject() {
   const due = new Set();
   let now = 0;
@@ -31,7 +31,7 @@ function subject() {
   return { problems, events, pass, due };
 }
 
-test('a problem is logged when it begins, when its sentence changes, and when it is over', () => {
+test('a problem is logged when it begins, when its message changes, and when it is over', () => {
   const { problems, events } = subject();
   problems.raise('DAMAGED', 'a', 'one');
   problems.raise('DAMAGED', 'a', 'one');
@@ -72,7 +72,7 @@ test('members that start together are listed as unreachable at once, but logged 
   expect(events).toMatchObject([{}, { type: 'ProblemCleared', subject: '3' }]);
 });
 
-test('a watched problem is noticed although nobody asks, and no longer looked for after the stop', () => {
+test('a watched problem is detected without a query, and polling ends with the stop', () => {
   const { problems, events, pass, due } = subject();
   let state = null;
   problems.watch('NO_LEADER', () => state);

@@ -17,7 +17,7 @@ import { RawClient } from './raw.ts';
 let cluster: Cluster | null = null;
 afterAll(() => cluster?.end());
 
-/** Null: nobody can say what became of it. */
+/** Returns null if the outcome is unknown. */
 async function ask(id: number, request: RequestFrame['request']): Promise<ClientReply | null> {
   const client = new RawClient(cluster!.members[id - 1]!.clientAddress);
   try {
@@ -106,6 +106,6 @@ test('killed at any moment, nothing acknowledged is lost', async () => {
   const verdict = checkHistory(workload.history, kv());
   expect(verdict.verdict === 'ok' ? 'ok' : JSON.stringify(verdict).slice(0, 2000)).toBe('ok');
   expect(workload.acknowledged).toBeGreaterThan(150);
-  // A polite end: SIGTERM stops each in good order.
+  // A graceful end: SIGTERM stops each member cleanly.
   await cluster.stop();
 });

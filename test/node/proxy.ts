@@ -1,6 +1,4 @@
-/**
- * Stands in front of a port and forwards, until it is told to hold, to cut or to lose what passes.
- */
+/** A TCP proxy that can hold, cut or drop traffic. */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
@@ -41,7 +39,7 @@ export class TcpProxy {
     this.port = (this.#server.address() as { port: number }).port;
   }
 
-  /** Nothing more is read from those who dialled: their bytes pile up where they are. */
+  /** Stops reading from clients, so that their data backs up. */
   hold(): void {
     this.#isHolding = true;
     for (const [incoming, outgoing] of this.#pairs) this.#hold(incoming, outgoing);

@@ -1,7 +1,4 @@
-/**
- * The other end of a connection, by hand: sends any bytes, and waits for frames. Knows the protocol
- * only as far as its README says it.
- */
+/** A raw connection that sends any bytes and waits for frames. It knows only what the protocol's README documents. */
 import { connect, type Socket } from 'node:net';
 import {
   type ClientFrame,
@@ -38,7 +35,7 @@ export class Raw {
     this.socket.write(Buffer.concat(frames));
   }
 
-  /** The next frame; null: the connection ended before one came. */
+  /** Returns the next frame, or null if the connection ends first. */
   async next(): Promise<Frame | null> {
     await this.until(() => this.frames.length > 0 || this.isClosed);
     return this.frames.shift() ?? null;
@@ -68,7 +65,7 @@ export class Raw {
 }
 
 export class RawClient extends Raw {
-  /** Says hello; resolves with what it is told: welcome, or goodbye. */
+  /** Sends hello, and resolves with the welcome or goodbye. */
   async hello(token = '', clusterId = '', version = WIRE_VERSION): Promise<ClientFrame | null> {
     this.send(encodeClient({ type: 'hello', version, clusterId, client: 'raw', token }));
     return this.message();
@@ -78,7 +75,7 @@ export class RawClient extends Raw {
     this.send(encodeClient({ type: 'request', requestId, request }));
   }
 
-  /** The next one but for news of the cluster, which may come at any time. */
+  /** Returns the next message, skipping cluster updates, which may come at any time. */
   async message(): Promise<ClientFrame | null> {
     for (;;) {
       const message = await this.anything();

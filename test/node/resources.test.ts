@@ -1,8 +1,4 @@
-/**
- * Proves: what runs out is an operator's to see before and while it happens, once each, with the
- * figures and the remedy, and it is told when it is over. The limit of the state follows from the
- * heap; connections of clients leave descriptors for everything else.
- */
+/** Proves that resource exhaustion is reported before and while it happens, once each, with numbers and a remedy, and again when it is over. The state limit follows from the heap, and client connections leave a reserve of file descriptors. */
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import {
@@ -17,7 +13,7 @@ import { stateLimits } from '../../packages/node/src/settings/memory-limits.ts';
 
 const MIB = 1024 * 1024;
 
-/** A member whose resources are as the test says. `look` is a second later. */
+/** A member with scripted resources. Each `look` advances one second. */
 function observed() {
   const world = { now: 0, free: 10_000 * MIB, writeAge: 0, state: 0, heap: 0 };
   const clock = { now: () => world.now, after: () => () => {} } as unknown as HostClock;
@@ -45,7 +41,7 @@ function observed() {
   return { world, told: reported, look };
 }
 
-test('a disk that fills up is told before, while and after it is full, once each', () => {
+test('a filling disk is reported once before, during and after being full', () => {
   const { world, told: reported, look } = observed();
   expect(look()).toEqual([]);
   for (const free of [200, 199, 150, 100]) {
@@ -74,7 +70,7 @@ test('a problem that has turned into a worse one is resolved only together with 
   expect(stay(100, 0)).toEqual(['+DISK_LOW', '-DISK_FULL', '-STATE_NEAR_LIMIT', '-STATE_LIMIT']);
 });
 
-test('a large state needs more room, and a slow disk is told only where it is not full', () => {
+test('a large state needs more free space, and a slow disk is reported only if it is not full', () => {
   const { world, look } = observed();
   world.free = 900 * MIB;
   world.state = 800 * MIB;
@@ -83,7 +79,7 @@ test('a large state needs more room, and a slow disk is told only where it is no
   expect(look().map(({ code }) => code)).toContain('DISK_SLOW');
 });
 
-test('a state near and at its limits is told with the remedy of the limit it met', () => {
+test('a state near or at a limit is reported with the remedy for that limit', () => {
   const { world, look } = observed();
   const codes = () => look().map(({ code }) => code);
   world.state = 900 * MIB;
@@ -97,7 +93,7 @@ test('a state near and at its limits is told with the remedy of the limit it met
   expect(look().find(({ code }) => code === 'STATE_LIMIT')?.sentence).toMatch(/old-space-size/);
 });
 
-test('a state may take a part of the heap, and fits into the memory that there is while it is read at a start', () => {
+test('the state limit is a share of the heap, and lets the state fit in memory at startup', () => {
   for (const limit of [64, 256, 504, 2096, 4144]) {
     const { maxHeapBytes } = stateLimits(limit * MIB);
     expect(maxHeapBytes).toBeLessThan(0.6 * limit * MIB);

@@ -1,7 +1,4 @@
-/**
- * A network failure drops packets and closes no connection. Connections from before it never bear
- * anything again here, so members follow again only if they dial anew by themselves.
- */
+/** Proves that members redial by themselves after a network failure that drops packets without closing connections. Here, old connections never carry data again. */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster, type Overrides } from './cluster.ts';
 import { freePort } from './free-ports.ts';

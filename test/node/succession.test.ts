@@ -1,7 +1,4 @@
-/**
- * Who takes whose place, by address: a newcomer that of the voter that was there, never one first
- * member that of another.
- */
+/** Proves that a joiner replaces the voter at its address, and that an initial member never replaces another. */
 import type { Member } from 'seedraft/core';
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** What a member's settings say of it, against what the log says: which of the two holds. */
+/** Proves which address wins when a member's settings and the log disagree. */
 import { firstConfiguration, type Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { announcedFacts } from '../../packages/node/src/join/advertised-addresses.ts';
@@ -15,7 +15,7 @@ const logged: Member = {
 };
 const existing = { start: { how: 'existing' } } as const;
 
-/** `now`: in the log when the leader looks; `at`: where the member listens. */
+/** `now` is the address in the log when the leader checks; `at` is where the member listens. */
 function changed(options: object, at: Partial<Member>, movedTo = '', now = logged, before = now) {
   const facts = announcedFacts({ ...existing, ...options }, { ...logged, ...at }, before);
   const [change] = corrections(firstConfiguration([now]), () => ({ facts, movedTo }));

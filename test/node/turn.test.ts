@@ -1,8 +1,4 @@
-/**
- * What a leader's turn sends must not wait for its own disk (dissertation, 10.2.1): messages are
- * with the sockets before the store hears of the write. What it was asked for it hears in that
- * order, and once.
- */
+/** Proves that a leader sends without waiting for its own disk (dissertation, 10.2.1): messages reach the sockets before the write reaches the store. The store gets each call once and in order. */
 import type { Persist } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
@@ -14,7 +10,7 @@ function write(seq: number): Persist {
   return { seq, hardState, snapshot: null, truncateFrom: 0, entries: [] };
 }
 
-/** A store that notes what it hears. */
+/** A store that records its calls. */
 function noting(reported: string[]): Store {
   return {
     persist: ({ seq }) => void reported.push(`persist ${seq}`),

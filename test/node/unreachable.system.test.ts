@@ -15,7 +15,7 @@ const tls = (name: string, ca: string): Overrides => {
   return { security: { peers: { kind: 'tls', ...material } } };
 };
 
-/** Two first members; member 1 runs. */
+/** Sets up two initial members, and starts member 1. */
 async function startFirst(address: string, overrides: Overrides = {}): Promise<void> {
   cluster = await NodeCluster.start(0);
   for (const id of [1, 2]) {
@@ -60,7 +60,7 @@ test('certificates of two authorities: each side names the cause', async () => {
   }
 });
 
-describe('each cause has its words', () => {
+describe('each cause has its own message', () => {
   test.each([
     ['EHOSTUNREACH', 'no answer'],
     ['CERT_HAS_EXPIRED', 'has expired'],

@@ -1,7 +1,4 @@
-/**
- * A client is sent to the leader; only one that keeps coming back has its writes passed on, until
- * another member leads.
- */
+/** Proves that a client is redirected to the leader, and that writes are forwarded only for one that keeps returning, until the leader changes. */
 import { expect, test } from 'vitest';
 import { WriteForwarding } from '../../packages/node/src/clients/write-forwarding.ts';
 

@@ -1,8 +1,4 @@
-/**
- * A cluster that is begun by flags: nobody promises anything before every other first member holds
- * him to his disk, and a disk that comes after a lost one is never founded (swarm seed 558). Over
- * lossy, reordering links, restarts and one lost disk, drawn by fast-check.
- */
+/** Proves for bootstrap from flags: no member votes or acknowledges before every other initial member has bound it to its disk, and a replacement for a lost disk never completes bootstrap (swarm seed 558). fast-check draws message loss, reordering, restarts and one lost disk. */
 
 import fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
@@ -13,7 +9,7 @@ import { incarnationOf, TestCluster } from './cluster.ts';
 
 const SPACING = 10;
 
-/** A first member whose disk is one configuration; a write reaches it when the test says so. */
+/** An initial member whose disk holds one configuration. The test decides when a write completes. */
 class BootstrapMember {
   readonly id: number;
   incarnation: string;
@@ -83,7 +79,7 @@ function unbound(members: number) {
   );
 }
 
-/** Everybody, and the messages between them. */
+/** All members, and the messages between them. */
 class Meeting {
   readonly founders: BootstrapMember[] = [];
   readonly underWay: { readonly message: Meet; readonly incarnation: string }[] = [];
@@ -107,7 +103,7 @@ class Meeting {
     this.founders[sent.message.to - 1]!.founding.receive(sent.incarnation, sent.message);
   }
 
-  /** Nothing is lost any more, everything is asked again. */
+  /** Stops losing messages, and retries every request. */
   settle(): void {
     for (let round = 0; round < 6; round += 1) {
       for (const { founding } of this.founders) founding.introduce(round * SPACING);
@@ -127,8 +123,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ restart: fc.nat(4) }) },
 );
 
-describe('the founding of a cluster', () => {
-  test('whatever is lost, late, doubled or restarted: in the end all are founded, each held to his disk by all', () => {
+describe('cluster bootstrap', () => {
+  test('completes despite loss, delay, duplicates and restarts, with every member bound to its disk by all', () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 5 }), fc.array(step, { maxLength: 120 }), play),
       { numRuns: 300 },
@@ -146,7 +142,7 @@ describe('the founding of a cluster', () => {
     }
   });
 
-  test('a disk lost at any moment: never are both the old and the new one founded, and all others are', () => {
+  test('with a disk lost at any moment, the old and the new disk never both complete, and all others do', () => {
     let refused = 0;
     let begunAgain = 0;
     fc.assert(
@@ -159,7 +155,7 @@ describe('the founding of a cluster', () => {
       ),
       { numRuns: 600 },
     );
-    // Both endings were met.
+    // Both outcomes occurred.
     expect(refused).toBeGreaterThan(20);
     expect(begunAgain).toBeGreaterThan(20);
     function play(
@@ -187,7 +183,7 @@ describe('the founding of a cluster', () => {
     }
   });
 
-  test('no room on the disk: written again at the next introduction', () => {
+  test('a write refused by a full disk is retried at the next handshake', () => {
     const meeting = new Meeting(2);
     const [one] = meeting.founders;
     one!.founding.introduce(0);
@@ -203,7 +199,7 @@ describe('the founding of a cluster', () => {
     expect(one!.founding.isUnderWay).toBe(false);
   });
 
-  test('until all have met nobody votes, campaigns or answers a vote; then they lead as ever', () => {
+  test('nobody campaigns or votes until all have met; then a leader is elected as usual', () => {
     const cluster = new TestCluster({ unbound: true });
     cluster.crash(3);
     cluster.run(2000);

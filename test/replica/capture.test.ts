@@ -1,7 +1,4 @@
-/**
- * A captured state is of one index, whatever happens meanwhile; it is as new as asked for; and
- * nobody is left recording for one that is not read on.
- */
+/** Proves that a captured state belongs to one index, is as fresh as requested, and is released when it is no longer read. */
 import { crc32c } from 'seedraft/codec';
 import type { Capture, ClientReply } from 'seedraft/replica';
 import { expect, test } from 'vitest';
@@ -65,7 +62,7 @@ test('at a follower, it holds what was acknowledged before, and stays as it was 
   expect(digestAfter(again, readAll(again))).toBe(again.about.stateDigest);
 });
 
-test('nobody leads: refused, unless what is here will do', () => {
+test('without a leader it is refused, unless stale state is accepted', () => {
   const cluster = new TestCluster();
   cluster.add(cluster.leader(), 'a', 1);
   cluster.settle();
@@ -82,7 +79,7 @@ test('before anything was applied there is nothing to capture', () => {
   expect(cluster.call(1, stale)).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
 });
 
-test('released, or a snapshot that failed: the machine hears that nobody reads on', () => {
+test('after a release or a failed snapshot, the state machine learns that reading has ended', () => {
   let ended = 0;
   class Recording extends Ledger {
     override snapshot(): IterableIterator<unknown> {

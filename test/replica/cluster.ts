@@ -1,8 +1,4 @@
-/**
- * A tiny driver: replicas over fake ports and a clock that jumps from event to event. Messages take
- * a millisecond, disks half of one, in order, unless a test says otherwise. Not the simulator: no
- * faults but those a test commits by hand.
- */
+/** A small driver: replicas over fake ports, with a clock that jumps from event to event. By default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has only the faults that a test injects. */
 import { encode } from 'seedraft/codec';
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
 import {
@@ -85,11 +81,11 @@ export class TestCluster {
   now = 1000;
   readonly members: TestMember[] = [];
   readonly replies = new Map<number, ClientReply>();
-  /** Replies beyond the first, which must never be. */
+  /** Counts duplicate replies, of which there must be none. */
   readonly surplus: number[] = [];
   /** Every entry ever applied anywhere, by index. */
   readonly history = new Map<number, Entry>();
-  /** Messages that pass; the test's word. */
+  /** The test's filter: decides which messages are delivered. */
   passes: (message: MemberMessage) => boolean = () => true;
   delay: () => number = () => 1;
   diskDelay = 0.5;
@@ -131,7 +127,7 @@ export class TestCluster {
     return this.member(id).machine as Ledger;
   }
 
-  /** The one that leads, in the highest term; waits for one. */
+  /** Returns the leader of the highest term, and waits if there is none. */
   leader(): number {
     for (let tries = 0; tries < 200; tries += 1) {
       const leaders = this.members
@@ -183,7 +179,7 @@ export class TestCluster {
     this.#arm(member);
   }
 
-  /** A connection between any two that run, and what they say of themselves on it. */
+  /** Connects all running members, and exchanges their handshakes. */
   introduce(): void {
     const running = this.members.filter(({ replica }) => replica !== null);
     for (const from of running) {
@@ -210,7 +206,7 @@ export class TestCluster {
     return requestId;
   }
 
-  /** Hands over requests that came together; the ids their replies will be under. */
+  /** Submits requests as one batch, and returns the ids of their replies. */
   askAll(id: number, requests: readonly ClientRequest[]): number[] {
     const asked = requests.map((request) => ({ requestId: ++this.#lastRequest, request }));
     this.#enter(this.member(id), (replica, at) => replica.requestAll(at, asked));

@@ -24,8 +24,8 @@ function entryOf(data: Uint8Array, checksum = crc32c(data)): Entry {
   return { index: 7, term: 2, kind: 'command', data, checksum, configuration: null };
 }
 
-describe('envelope', () => {
-  test('comes out as it went in', () => {
+describe('a command envelope', () => {
+  test('survives a round trip', () => {
     const data = encodeRequest(COMMAND_REQUEST, 1234)!;
     expect(decodeEnvelope(entryOf(data))).toEqual({
       kind: COMMAND,
@@ -53,7 +53,7 @@ describe('envelope', () => {
     }
   });
 
-  test('a later format stops the member with a sentence', () => {
+  test('a newer format stops the member with a message', () => {
     const data = encodeRequest(COMMAND_REQUEST, 1)!;
     // The version is the first element of the tuple: the byte after the array's header.
     data[1] = 3;
@@ -71,7 +71,7 @@ describe('envelope', () => {
     ['a timeout of 0', { type: 'OpenSession', timeout: 0 }],
     ['no session to close', { type: 'CloseSession', sessionId: 0 }],
     ['an unknown type', { type: 'Nonsense' }],
-  ])('refused at the door: %s', (_, request) => {
+  ])('is refused on submission: %s', (_, request) => {
     expect(encodeRequest(request as typeof COMMAND_REQUEST, 1)).toBeNull();
   });
 });

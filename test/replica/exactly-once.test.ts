@@ -1,8 +1,4 @@
-/**
- * Random requests, duplicates, crashes, partitions and snapshots against the obvious model: every
- * command of a session runs once, every answer to it is the same, members agree at equal indexes,
- * and a snapshot with its tail is the full replay.
- */
+/** Proves against the reference model, under random requests, duplicates, crashes, partitions and snapshots: every command of a session runs once and always gets the same answer, members agree at equal indexes, and a snapshot plus its tail equals a full replay. */
 import { fc, test } from '@fast-check/vitest';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import type { ClientReply, ClientRequest } from 'seedraft/replica';

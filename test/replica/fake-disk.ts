@@ -1,7 +1,4 @@
-/**
- * The obvious disk: what was written and answered survives, what was not is lost. Answers come in
- * order, each when the cluster says so.
- */
+/** A minimal disk: acknowledged writes survive and all others are lost. Operations complete in order, when the cluster driver says so. */
 import type {
   Configuration,
   Entry,
@@ -133,13 +130,13 @@ export class FakeDisk implements Store {
     );
   }
 
-  /** Rot: one bit of a snapshot's bytes. */
+  /** Flips one bit of a snapshot. */
   damage(id: string): void {
     const bytes = this.#bytes.get(id)!;
     bytes[bytes.length >> 1]! ^= 1;
   }
 
-  /** The oldest operation is done. False: there is none. */
+  /** Completes the oldest operation. Returns false if there is none. */
   complete(replica: Replica, at: number): boolean {
     const pending = this.#pending.shift();
     if (pending === undefined) return false;

@@ -31,7 +31,7 @@ describe('incarnations', () => {
     expect(replica.refusedMessages).toBe(2);
   });
 
-  test('the leader of a cluster bootstrapped from addresses binds everyone it hears, itself included', () => {
+  test('the leader of a cluster bootstrapped from addresses binds every member that it hears from, and itself', () => {
     const cluster = new TestCluster({ unbound: true });
     cluster.leader();
     cluster.run(1000);
@@ -76,7 +76,7 @@ describe('incarnations', () => {
     expect(incarnations.dueAt).toBe(20);
   });
 
-  test('an id in no configuration may ask, but its promises are not listened to', () => {
+  test('an id outside every configuration may send requests, but its votes and acknowledgements are ignored', () => {
     const incarnations = new Incarnations(1, 'own', 20, () => '');
     const vote = { type: 'RequestVoteReply', from: 7, to: 1, term: 1, voteGranted: true } as const;
     const asks = { type: 'TimeoutNow', from: 7, to: 1, term: 1 } as const;

@@ -23,7 +23,7 @@ test('each refusal names what is wrong', () => {
   const known = cluster.replica(leader).raft.configuration.members[0];
   const add = { type: 'add', member: { ...known, id: other, role: 'learner' } };
   expect(change(add)).toMatchObject(refused(expect.stringMatching(/next free one is 4/)));
-  // More than one voter at once: the general sentence of the code says it.
+  // Several voters change at once, which the code's default message covers.
   const both = [one, other].map((id) => ({ type: 'remove', id }));
   expect(change(...both)).toEqual({ type: 'Refused', code: 'INVALID_CHANGE', leader });
   expect(change({ type: 'demote', id: one })).toMatchObject({ type: 'Ok' });

@@ -1,8 +1,4 @@
-/**
- * A small machine whose every double, lost or reordered execution shows: each command is noted in
- * the state itself. Commands: { add: amount, to: name } -> the new total; { hold: name, until: time
- * } notes a thing that expires at that cluster time.
- */
+/** A small state machine that records each command in its state, so that duplicate, lost and reordered executions show. `{ add: amount, to: name }` returns the new total; `{ hold: name, until: time }` stores an item that expires at that cluster time. */
 import { Hash64 } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 

@@ -79,7 +79,7 @@ describe('on request', () => {
   });
 });
 
-test('by itself it rises after all could for long enough without a pause', () => {
+test('it rises automatically once all members have supported it for long enough', () => {
   const cluster = new TestCluster({ raiseLevelAfter: 5000 });
   const leader = cluster.leader();
   const other = cluster.follower();

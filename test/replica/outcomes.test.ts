@@ -1,7 +1,4 @@
-/**
- * What the core's word on a proposal means to the client, case by case; and that one tick entry is
- * on its way at a time.
- */
+/** Proves how each proposal outcome of the core maps to a reply, and that only one tick entry is in flight at a time. */
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { Proposals } from '../../packages/replica/src/clients/proposals.ts';
@@ -60,7 +57,7 @@ describe('outcomes', () => {
     );
   });
 
-  test('a forwarded proposal already applied is answered from what its entry came to, if that was kept', () => {
+  test('a forwarded proposal that is already applied is answered with the kept result of its entry', () => {
     const committed = { outcome: 'committed', index: 9, term: 2 } as const;
     expect(decide(committed, 8).answer?.reply).toEqual({ type: 'Unknown', index: 9, term: 2 });
     const requests = new Proposals();

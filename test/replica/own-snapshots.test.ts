@@ -1,4 +1,4 @@
-/** Which bytes of own snapshots are dropped when, whatever they are overtaken by. */
+/** Proves when the data of a member's own snapshots is dropped, whatever supersedes them. */
 import { EMPTY_CONFIGURATION, type SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
 import { expect, test } from 'vitest';
@@ -38,7 +38,7 @@ const received: SnapshotMetadata = {
   checksum: 0,
 };
 
-test('given up while being written, its bytes go at once', () => {
+test('a snapshot abandoned while being written is dropped at once', () => {
   const { log, own, state } = setUp();
   own.begin(state);
   expect(own.abandon()).toBe(true);
@@ -47,7 +47,7 @@ test('given up while being written, its bytes go at once', () => {
   expect(log.filter((line) => line.startsWith('write'))).toHaveLength(1);
 });
 
-test('given up while being sealed, its bytes go when the store has answered, and it is no base', () => {
+test('a snapshot abandoned while being sealed is dropped after the store answers, and never becomes the base', () => {
   const { log, own, state } = setUp();
   own.begin(state);
   own.written('0-0-b-1');
@@ -60,7 +60,7 @@ test('given up while being sealed, its bytes go when the store has answered, and
   expect(own.base).toBe(received);
 });
 
-test('a received one takes the place of the own base', () => {
+test("a received snapshot replaces the member's own base", () => {
   const { log, own, state } = setUp();
   own.begin(state);
   own.written('0-0-b-1');

@@ -1,7 +1,4 @@
-/**
- * What a log comes to, the slow way: every entry from the first on, decoded by hand, sessions as
- * plain lists, no snapshot, no cleverness. The twin of packages/replica/src/{state,sessions}.ts.
- */
+/** The reference model for the replica's state and sessions. It replays every entry from the first, with its own decoding, sessions as plain lists, and no snapshots. */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 

@@ -115,12 +115,12 @@ describe('commands', () => {
     for (let i = 1; i <= 20; i += 1) {
       const asked = cluster.now;
       expect(cluster.add(follower, 'x', 1)).toMatchObject({ type: 'Ok', value: i });
-      // To the leader, to a majority and back, and back again; a write. In whole milliseconds.
+      // One hop to the leader, a round trip to a majority, one hop back, and a write; in whole milliseconds.
       expect(cluster.now - asked).toBeLessThanOrEqual(6);
     }
   });
 
-  test('a leader cut off answers every open request once it knows better, and none twice', () => {
+  test('an isolated leader answers every open request exactly once after it learns of its deposal', () => {
     const cluster = new TestCluster({ members: 5 });
     const leader = cluster.leader();
     cluster.passes = (message) => message.from !== leader && message.to !== leader;
@@ -172,7 +172,7 @@ describe('commands', () => {
     }
   });
 
-  test('a command that is too large is told its size, the limit and what helps', () => {
+  test('the refusal of an oversized command gives its size, the limit and a remedy', () => {
     const cluster = new TestCluster({ raft: { maxEntryBytes: 10_000 } });
     const reply = cluster.call(cluster.leader(), {
       ...command(0, 0, 1),
@@ -221,7 +221,7 @@ describe('commands', () => {
     expect(cluster.replies.size).toBe(5);
   });
 
-  test('every code has a sentence', () => {
+  test('every error code has a message', () => {
     for (const code of ['OVERLOADED', 'STALE_SEQUENCE', 'NOT_LEADER', 'NO_SPACE'] as const) {
       expect(refusalMessage(code).length).toBeGreaterThan(20);
     }
@@ -388,7 +388,7 @@ describe('a member that must stop', () => {
     expect(String(cluster.member(leader).death)).toMatch(/result cannot be encoded/);
   });
 
-  test('after a failed fsync it stops at once, and every later call says so', () => {
+  test('after a failed fsync it stops at once, and every later call reports that', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const replica = cluster.replica(leader);
@@ -412,7 +412,7 @@ describe('a member that must stop', () => {
     expect(cluster.member(leader).death).toBeNull();
   });
 
-  test('on a full disk writes are refused with the reason, reads go on, and room heals it', () => {
+  test('on a full disk writes are refused with the reason, reads continue, and free space ends it', () => {
     const cluster = new TestCluster({ members: 1 });
     const { disk } = cluster.member(1);
     cluster.leader();

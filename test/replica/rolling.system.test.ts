@@ -120,7 +120,7 @@ class Rolling {
     expect(inOrder).toEqual(inOrder.toSorted((a, b) => a - b));
   }
 
-  /** A member loses its vote, and gets it back; through a joint configuration or not. */
+  /** Demotes a member and promotes it again, with or without a joint configuration. */
   #change(): void {
     const { cluster, draw } = this;
     const leader = cluster.leader();
@@ -137,7 +137,7 @@ class Rolling {
     }
   }
 
-  /** Nobody hears `alone` and it hears nobody, while the others go on without it. */
+  /** Isolates `alone` while the others continue. */
   #cut(alone: number): void {
     const { cluster } = this;
     const total = { type: 'Query', mode: 'lease', query: 'total' } as const;
@@ -191,7 +191,7 @@ class Rolling {
     const member = cluster.member(id);
     if (member.death !== null) this.stopped += 1;
     member.death = null;
-    // One that stopped for its age comes back as a newer version: operators read what it says.
+    // A member that stopped for being too old returns upgraded, as an operator would do it.
     member.build = member.build === 1 && this.#needsNewer(id) ? HIGHEST_LEVEL : build;
     cluster.start(id);
     cluster.introduce();
@@ -216,7 +216,7 @@ test.for([
       rolling.finish();
       for (const what of Object.keys(sum) as (keyof typeof sum)[]) sum[what] += rolling[what];
     }
-    // Each of what is to be tried was.
+    // Every intended case occurred.
     for (const [what, times] of Object.entries(sum)) expect(times, what).toBeGreaterThan(3);
   },
 );

@@ -1,6 +1,4 @@
-/**
- * The session table against a slow obvious one, and what its digest and its frozen copy are worth.
- */
+/** Proves that the session table matches a reference model, and that its digest and frozen copy are correct. */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';
@@ -12,7 +10,7 @@ import {
 
 const NO_RESULT = new Uint8Array(0);
 
-/** Dissertation 6.3 word by word: lists, searched from the front. */
+/** A literal implementation of dissertation 6.3, with lists and linear search. */
 class ReferenceSessions {
   sessions: {
     id: number;
@@ -155,7 +153,7 @@ describe('session table', () => {
     expect(seen.size).toBe(7);
   });
 
-  test('a session that never raises firstIncomplete is told so instead of growing for ever', () => {
+  test('a session that never raises firstIncomplete gets an error instead of growing for ever', () => {
     const sessions = new Sessions();
     sessions.open(1, 100, 0);
     for (let sequence = 1; sequence <= MAX_REMEMBERED; sequence += 1) {

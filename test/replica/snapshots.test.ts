@@ -22,14 +22,14 @@ function withFollowerBehind(raft: Partial<RaftConfig> = {}) {
   const behind = cluster.follower();
   cluster.crash(behind);
   fill(cluster);
-  // The core keeps what a follower lacks that was heard a moment ago.
+  // The core keeps the entries that a recently heard follower lacks.
   cluster.run(1000);
   cluster.call(cluster.leader(), SNAPSHOT);
   cluster.run(50);
   return { cluster, behind };
 }
 
-describe('taking', () => {
+describe('taking a snapshot', () => {
   test('by policy, after so many entries; the log before it goes, but for what is kept', () => {
     const cluster = new TestCluster({
       members: 1,
@@ -85,7 +85,7 @@ describe('taking', () => {
     expect(takenAfter(400)).toBeGreaterThan(0);
   });
 
-  test('as late as the policy says, however little room the log has in memory: entries leave it once they are applied', () => {
+  test('follows the policy even with little memory for the log, since applied entries are evicted', () => {
     const snapshot = { everyEntries: 1e9, everyBytes: 1e9, keep: 2, storedBytes: 1e6 };
     const cluster = new TestCluster({ members: 1, snapshot, raft: { maxLogBytes: 4000 } });
     fill(cluster, 5);
@@ -188,7 +188,7 @@ describe('taking', () => {
   );
 });
 
-describe('starting from one', () => {
+describe('starting from a snapshot', () => {
   test('sessions, machine and time come back, and duplicates still get their results', () => {
     const cluster = new TestCluster({ members: 1 });
     const session = cluster.openSession();
@@ -255,7 +255,7 @@ describe('starting from one', () => {
     expect(cluster.member(follower).death).toBeNull();
   });
 
-  test('a base that cannot be read, or is not what was recorded, stops the member with a sentence', () => {
+  test('an unreadable or mismatched base snapshot stops the member with a message', () => {
     for (const spoil of ['fail', 'rot'] as const) {
       const cluster = new TestCluster({ members: 1 });
       fill(cluster);
@@ -283,7 +283,7 @@ describe('between members', () => {
     const cluster = new TestCluster({ snapshot, raft: { maxAppendEntries: 16 } });
     const behind = cluster.follower();
     cluster.crash(behind);
-    // The core keeps what a follower lacks that was heard a moment ago.
+    // The core keeps the entries that a recently heard follower lacks.
     cluster.run(1000);
     fill(cluster, 40);
     const leader = cluster.leader();
@@ -378,7 +378,7 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(leader.digest());
   });
 
-  test('a chunk damaged under way is never installed', () => {
+  test('a chunk damaged in transit is never installed', () => {
     const { cluster, behind } = withFollowerBehind();
     cluster.start(behind);
     let damaged = 0;
@@ -431,7 +431,7 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(leader.replica!.digest());
   });
 
-  test('a new snapshot does not pull the old one from under a follower that is being sent it', () => {
+  test('a new snapshot does not remove the one that a follower is receiving', () => {
     const { cluster, behind } = withFollowerBehind({ maxInflightMessages: 1 });
     const leader = cluster.leader();
     const { id, size } = cluster.member(leader).disk.base!;
@@ -469,7 +469,7 @@ describe('between members', () => {
     expect(others).toHaveLength(1);
   });
 
-  test('a request open at a follower whose entries a snapshot swallowed ends as unknown', () => {
+  test('a request at a follower ends as unknown if a snapshot replaces its entry', () => {
     const cluster = new TestCluster({ raft: { forwardProposals: true }, snapshot: NEVER });
     const leader = cluster.leader();
     const follower = cluster.follower();

@@ -23,7 +23,7 @@ function member() {
   return { watches, write, begin };
 }
 
-test('a watch that begins amid an entry hears nothing of it, and says so', () => {
+test('a watch that begins in the middle of an entry gets none of it, and reports that', () => {
   const { write, begin } = member();
   const early = begin();
   write(1, 'a');

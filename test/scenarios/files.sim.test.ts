@@ -77,7 +77,7 @@ describe('shipped scenarios', () => {
   });
 });
 
-describe("the paper's stories", () => {
+describe('the scenarios of the paper', () => {
   const paper = FILES.filter((file) => file.startsWith('paper/'));
   test.each(paper)('%s', (file) => {
     const result = run(scenarioToPlan(load(file), '1'));

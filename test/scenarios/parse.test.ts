@@ -1,7 +1,4 @@
-/**
- * Scenario files: what people write becomes the plan's integers; what they get wrong is told with
- * line, column and a hint, and nothing throws.
- */
+/** Proves that scenario files parse into the plan's integers, that errors come with line, column and a hint, and that no input throws. */
 import { fc, test } from '@fast-check/vitest';
 import { parseScenario } from 'seedraft';
 import { defineScenario, ScenarioError, scenarioToPlan } from 'seedraft/sim';
@@ -105,7 +102,7 @@ describe('a scenario file', () => {
   });
 });
 
-describe('a mistake is told where it stands', () => {
+describe('an error is reported at its location', () => {
   test.each([
     ['an unknown key', 'name: x\nclustr: {}', '2:1 clustr: unknown key clustr', '(cluster)'],
     [
@@ -233,7 +230,7 @@ describe('a mistake is told where it stands', () => {
     expect(found).toContain(hint);
   });
 
-  test('all mistakes are told at once, in the order of the file', () => {
+  test('all errors are reported at once, in file order', () => {
     const found = problems('name: x\ncluster: { voters: 0 }\nswarm: [dsk]\nexpects: pass');
     expect(found).toHaveLength(3);
     expect(found.map((line) => line.split(':')[0])).toEqual(['2', '3', '4']);

@@ -1,7 +1,4 @@
-/**
- * Time, chance and figures of the host are refused while a run steps, however a user's code comes
- * by them, and work as always outside of it.
- */
+/** Proves that the host's time, randomness and metrics are refused while a run steps, however user code reaches them, and work normally outside a run. */
 import nodeCrypto, { getRandomValues, randomInt, randomUUID } from 'node:crypto';
 import { freemem } from 'node:os';
 import { hrtime } from 'node:process';

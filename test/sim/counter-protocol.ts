@@ -98,7 +98,7 @@ export function echo(over: Partial<Protocol<Message, State>> = {}): Protocol {
   }) as Protocol;
 }
 
-/** The count is told before it is durable, so that a crash gives it again. */
+/** Reports the count before it is durable, so a crash makes it repeat a number. */
 export const hasty = (): Protocol =>
   echo({
     member: (ports) => {

@@ -1,8 +1,4 @@
-/**
- * Whole runs on plain plans: a healthy cluster serves its clients, every door for faults does what
- * it says, and the verdicts are told apart. Faults are injected here by a test's own observer of
- * time, through the world's own doors, not drawn.
- */
+/** Proves with whole runs on fixed plans that a healthy cluster serves its clients, that each fault hook works, and that verdicts are distinguished. The tests inject faults through the world's hooks; none is drawn. */
 import type { MemberId } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
 import { type FaultPlan, type Plan, type RunResult, run, Violation } from 'seedraft/sim';
@@ -22,7 +18,7 @@ function withFaults(faults: readonly FaultPlan[], overrides: PlanOverrides = {})
 }
 
 describe('a calm run', () => {
-  it('elects, commits, answers everybody and is judged', () => {
+  it('elects, commits, answers every client and is checked', () => {
     const result = passes(plainPlan('1'));
     expect(result.operations.acknowledged).toBeGreaterThan(400);
     expect(result.operations.open).toBe(0);
@@ -40,7 +36,7 @@ describe('a calm run', () => {
     expect(result.notes['network:refused']).toBeGreaterThan(20);
   });
 
-  it('bears a bad network', () => {
+  it('tolerates a bad network', () => {
     const bad = { drop: 100_000, duplicate: 200_000, reorder: 300_000, reorderWindow: 50_000 };
     const result = passes(plainPlan('bad', { network: bad }));
     expect(result.operations.acknowledged).toBeGreaterThan(80);
@@ -48,7 +44,7 @@ describe('a calm run', () => {
     expect(result.notes['network:reordered']).toBeGreaterThan(100);
   });
 
-  it('an idle cluster only beats its heart', () => {
+  it('an idle cluster sends only heartbeats', () => {
     const result = passes(
       plainPlan('idle', { workload: { kind: 'none' }, duration: 60 * SECOND, liveness: false }),
     );
@@ -109,7 +105,7 @@ describe('faults', () => {
 });
 
 describe('verdicts', () => {
-  it('a rule that says no is a violation, with its words, and the run is over', () => {
+  it('a broken rule is a violation with its message, and ends the run', () => {
     const result = run(plainPlan('no'), {
       observers: () => [
         {
@@ -169,7 +165,7 @@ describe('verdicts', () => {
     expect(result.reason).toContain('an observer of ours is broken');
   });
 
-  it("what a user's machine throws is a finding about it", () => {
+  it("an exception in a user's state machine is a finding about that machine", () => {
     const machine = (): StateMachine => ({
       apply: () => {
         throw new TypeError('a machine is broken');
@@ -183,7 +179,7 @@ describe('verdicts', () => {
     expect(result.sentence).toContain('a machine is broken');
   });
 
-  it('clients of unknown fate are told apart from those that failed', () => {
+  it('operations of unknown outcome are distinguished from failed ones', () => {
     const faults = [fault(1, 2 * SECOND, 'crash-all', { restart: '3s' })];
     const result = run(
       plainPlan('unknown', {

@@ -1,8 +1,4 @@
-/**
- * A user's own machine under the simulator: a right one passes under everything the swarm does,
- * judged by its own model; each way of being wrong is found by a rule that names it; a workload or
- * model that is wrong is a mistake, never a finding; all of it is deterministic.
- */
+/** Proves for a user's own state machine in the simulator: a correct one passes the whole swarm, checked against its own model; each kind of bug is found by a rule that names it; a wrong workload or model is a usage error, never a finding; and all of it is deterministic. */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import {
@@ -42,8 +38,8 @@ const restless = (seed: string): Plan =>
     ],
   });
 
-describe('a right machine', () => {
-  it('passes, judged by its own model, with writes, reads and exactly-once at work', () => {
+describe('a correct machine', () => {
+  it('passes against its own model, with writes, reads and exactly-once exercised', () => {
     const result = runOwn();
     expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
     expect(result.operations.writes).toBeGreaterThan(100);
@@ -250,7 +246,7 @@ describe('a machine that breaks its contract is found and named', () => {
   });
 });
 
-describe('a mistake in what is around the machine says nothing about the cluster', () => {
+describe('an error in the workload or model is not a finding about the cluster', () => {
   const one = new Counters();
   const shy: Model = defineModel({ name: 'shy', initial: 0, operations: {} }) as Model;
   const cases: readonly [string, Partial<OwnSystem>, RegExp][] = [
@@ -300,7 +296,7 @@ describe('a mistake in what is around the machine says nothing about the cluster
     expect(result.reason).toMatch(/user-defined state machine .* but none was given/);
   });
 
-  it('an operation that the model does not know is not judged', () => {
+  it('an operation that the model does not know is not checked', () => {
     const result = runOwn({ model: shy });
     expect(result.verdict).toBe('inconclusive');
     expect(result.reason).toMatch(/shy has no operation/);

@@ -333,7 +333,7 @@ describe('a fault of its own', () => {
     });
   const told = { name: 'told', faults: [{ at: '1s', own: 'mail-fails', for: '1s' }] };
 
-  test('strikes when a scenario says so, and members bear it or do not', () => {
+  test('strikes when a scenario says so, and members tolerate it or fail', () => {
     expect(runOf(outbox(false), told)).toMatchObject({
       rule: null,
       faults: { 'own:mail-fails': 1 },

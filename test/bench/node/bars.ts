@@ -1,4 +1,4 @@
-/** What is wanted of our figures beside etcd's, and what etcd's are on a quiet machine. */
+/** Performance targets relative to etcd, and etcd's usual results on a quiet machine. */
 import { median } from '../rounds.ts';
 import type { Cell } from './cluster.ts';
 import type { FailureSignal, Operation } from './load.ts';
@@ -6,23 +6,20 @@ import type { FailureSignal, Operation } from './load.ts';
 export const LEVELS = [1, 16, 64, 256, 1000] as const;
 export type Level = (typeof LEVELS)[number];
 
-/**
- * A second, on two cores and a disk that syncs in 0.2 ms. A round in which etcd is farther off than
- * NOISE says more of the machine than of us.
- */
+/** Operations per second, on two cores and a disk that syncs in 0.2 ms. If etcd deviates by more than NOISE, the round measured the machine's noise. */
 export const ETCD_PER_SECOND: Readonly<Record<'puts' | 'gets', Readonly<Record<Level, number>>>> = {
   puts: { 1: 741, 16: 3100, 64: 5400, 256: 8000, 1000: 10_000 },
   gets: { 1: 1100, 16: 5300, 64: 7200, 256: 7500, 1000: 7900 },
 };
 export const NOISE = 0.25;
 
-/** At least so many times etcd's; 0: no bar. */
+/** The minimum ratio to etcd's throughput. Zero sets no target. */
 const RATIO: Readonly<Record<Operation, Readonly<Record<Level, number>>>> = {
   puts: { 1: 1.1, 16: 2, 64: 2.5, 256: 4, 1000: 4 },
   'lone puts': { 1: 0, 16: 0, 64: 0, 256: 0, 1000: 0 },
   gets: { 1: 1.5, 16: 0, 64: 4, 256: 4, 1000: 4 },
 };
-/** No worse p99 from so many clients up. */
+/** From this many clients up, p99 must be no worse than etcd's. */
 const P99_FROM = 16;
 export const MEGABYTES = 200;
 
@@ -34,7 +31,7 @@ export interface Figures {
   readonly loadCores: number;
   /** The leader first. */
   readonly memberCores: readonly number[];
-  /** The most of any round. */
+  /** The maximum over all rounds. */
   readonly residentMegabytes: readonly number[];
   readonly failed: number;
 }
@@ -60,7 +57,7 @@ export function figuresOf(cells: readonly Cell[]): Figures {
   };
 }
 
-/** `theirs` null: etcd is not there, and nothing is beside it. */
+/** `theirs` is null if etcd is not installed; then nothing is compared. */
 export function barsOf(
   operation: Operation,
   level: Level,

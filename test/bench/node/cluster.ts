@@ -1,7 +1,4 @@
-/**
- * Three members on loopback and the load generator that knows their protocol; whose they are
- * decides a `Contestant`.
- */
+/** Three members on loopback, with the load generator for their protocol. A `Contestant` decides which system they run. */
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type FailureSignal,
@@ -13,16 +10,13 @@ import {
 } from './load.ts';
 import type { Command, MemberProcess } from './processes.ts';
 
-/** Whose cluster it is. */
+/** The system under test. */
 export interface Contestant {
   readonly name: 'ours' | 'etcd';
   readonly load: Command;
-  /**
-   * Clients of its own library, each with its connections, that so many closed loops share: what
-   * serves it best.
-   */
+  /** How many library clients, each with its own connections, serve this many closed loops best. */
   connections(clients: number): number;
-  /** Not started yet; all they keep is under `folder`. */
+  /** Creates the members without starting them. They keep their data under `folder`. */
   members(folder: string, electionTimeoutMs: number): Promise<MemberProcess[]>;
 }
 

@@ -10,7 +10,7 @@ import type { Contestant } from './cluster.ts';
 import { type Command, MemberProcess } from './processes.ts';
 
 const IDS = [1, 2, 3];
-/** More serve it no better. */
+/** More clients do not raise its throughput. */
 const ETCD_CONNECTIONS = 16;
 const GO_PACKAGES = '/usr/share/gocode';
 export const ON_DISK = ['--state', 'disk'];
@@ -18,7 +18,7 @@ export const ON_DISK = ['--state', 'disk'];
 const SMALL_HEAP = '--max-old-space-size=256';
 export const APT = 'apt-get install -y etcd-server golang-go golang-etcd-server-dev';
 
-/** A program of Node; `profile`: a folder for its CPU profile, or null. */
+/** Returns the command for a Node program. `profile` is a folder for its CPU profile, or null. */
 const node = (profile: string | null, ...args: string[]): Command => ({
   file: process.execPath,
   args: profile === null ? args : ['--cpu-prof', `--cpu-prof-dir=${profile}`, ...args],
@@ -92,10 +92,7 @@ export function member(
   return new MemberProcess(client, command, home);
 }
 
-/**
- * Null: it is not installed. Builds the load generator from Debian's own packages, without a
- * network; the first time takes half a minute.
- */
+/** Builds the load generator offline from Debian's packages, which takes half a minute the first time. Returns null if etcd is not installed. */
 export function etcd(
   say: (line: string) => void,
   flags: readonly string[] = [],
@@ -155,7 +152,7 @@ export function etcd(
   };
 }
 
-/** The first line of what it says; null: it is not installed. */
+/** Returns the first line of its output, or null if it is not installed. */
 export function etcdVersion(): string | null {
   const { status, stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
   return status === 0 ? (stdout.split('\n')[0] ?? '').replace(' Version:', '') : null;

@@ -39,7 +39,7 @@ function measureOf(keys: number): Measure {
 }
 
 interface GrownCell extends Cell {
-  /** The most of any member, also while it was filled. */
+  /** The maximum over all members, including the fill phase. */
   readonly ownMegabytes: number;
   /**
    * Our largest state only: puts a second of another cluster with the smallest, right before and

@@ -1,15 +1,8 @@
-/**
- * What the two load generators have in common: orders as lines of JSON on standard input, answers
- * as lines of JSON. `seedraft-load.ts` and `etcd-load/main.go` carry them out alike, each in a
- * process of its own.
- */
+/** The protocol of the two load generators: commands and answers are JSON lines on standard input and output. `seedraft-load.ts` and `etcd-load/main.go` implement it alike, each in its own process. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/**
- * `lone puts`: of our client only, which else lets puts that wait together travel as one request
- * and one entry.
- */
+/** `lone puts` applies only to seedraft's client, which otherwise batches concurrent puts into one request and one entry. */
 export type Operation = 'puts' | 'lone puts' | 'gets';
 
 /**
@@ -32,7 +25,7 @@ export type Order = {
       readonly do: Operation;
       /** Closed loops. */
       readonly clients: number;
-      /** That they share. */
+      /** The number of connections that the loops share. */
       readonly connections: number;
       readonly warmMs: number;
       readonly measureMs: number;
@@ -56,7 +49,7 @@ export interface Outage {
   readonly milliseconds: number;
 }
 
-/** A load generator: one order at a time. */
+/** A load generator, which takes one command at a time. */
 export class Load {
   readonly #child: ChildProcess;
   readonly #answers: AsyncIterator<string>;
@@ -78,7 +71,7 @@ export class Load {
     }
   }
 
-  /** It ends by itself when there are no more orders. */
+  /** It exits when its input ends. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#child.once('close', resolve));
     this.#child.stdin!.end();

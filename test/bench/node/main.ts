@@ -69,9 +69,7 @@ const ETCD_COMPACTS = [
 ];
 const wanted = values.only.split(',');
 const levels = LEVELS.filter((level) => values.levels.split(',').includes(`${level}`));
-/**
- * The first is the bar's; the second is where an election takes so little that all the rest shows.
- */
+/** The target applies to the first. With the second, elections are so short that all other costs show. */
 const failovers = values.quick
   ? [{ timeout: 1000, repetitions: 2 }]
   : [
@@ -89,7 +87,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   const clusters: Cluster[] = [];
   for (const contestant of contestants) {
     const cluster = await Cluster.start(contestant, path.join(folder, contestant.name), 1000);
-    // Nobody is measured before his code is compiled and his caches are warm.
+    // Warm up the JIT and the caches before measuring.
     say(`warming up: ${contestant.name}`);
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
@@ -101,12 +99,12 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   }
   const measured: Measured[] = operations.flatMap((operation) =>
     levels
-      // Below, hardly two puts ever wait together.
+      // With fewer clients, puts are rarely batched.
       .filter((level) => operation !== 'lone puts' || level >= 64)
       .map((level) => ({ operation, level, cells: { ours: [], etcd: [] } })),
   );
   for (let round = 0; round < rounds; round += 1) {
-    // Whoever comes second finds the machine as the first one left it.
+    // The second contestant inherits the machine's state from the first.
     const order = round % 2 === 0 ? clusters : [...clusters].reverse();
     for (const { operation, level, cells } of measured) {
       for (const cluster of order) {

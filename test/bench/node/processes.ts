@@ -1,7 +1,4 @@
-/**
- * Members as processes, ours and etcd's alike: started, killed, started again, and what the system
- * says of their memory and CPU.
- */
+/** Starts, kills and restarts member processes of both systems, and reads their memory and CPU use. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +6,7 @@ import path from 'node:path';
 /** Linux counts CPU time in these, whatever the kernel's own tick is. */
 const TICKS_PER_SECOND = 100;
 
-/** How long one may take to end in good order. */
+/** The time allowed for a graceful stop. */
 const TIMEOUT_MS = 12_000;
 
 const running = new Set<ChildProcess>();

@@ -1,4 +1,4 @@
-/** The figures as a table with a verdict on each bar, or as JSON. */
+/** Prints the results as a table with a verdict on each target, or as JSON. */
 import { cpus } from 'node:os';
 import { median } from '../rounds.ts';
 import {
@@ -40,7 +40,7 @@ interface Row {
   readonly level: Level;
   readonly ours: Figures;
   readonly etcd: Figures | null;
-  /** Null: it is not there, or it is near enough to its usual figure. */
+  /** A warning about noise. Null if etcd is absent or close to its usual result. */
   readonly noise: string | null;
   readonly bars: readonly Bar[];
 }

@@ -1,8 +1,4 @@
-/**
- * The load generator for our members: closed-loop clients over seedraft/client, ordered about by
- * lines of JSON (load.ts), as its counterpart etcd-load/main.go is. What is measured, and how, must
- * stay the same in both.
- */
+/** The load generator for seedraft: closed-loop clients over seedraft/client, controlled by JSON lines (load.ts). It must measure the same things in the same way as etcd-load/main.go. */
 import { createInterface } from 'node:readline';
 import { type Client, connect } from 'seedraft/client';
 import type { Operation, Order, Outage, Throughput } from './load.ts';
@@ -48,7 +44,7 @@ async function withClient<T>(order: Order, use: (client: Client) => Promise<T>):
   }
 }
 
-/** The client address of the member that leads; '' while not all members answer and agree. */
+/** Returns the leader's client address, or '' until all members answer and agree. */
 async function leader(client: Client, { endpoints }: Order): Promise<string> {
   const asked = endpoints.map((address) =>
     client.status({ address, timeout: 1000 }).catch(() => null),

@@ -1,7 +1,4 @@
-/**
- * `npm run mutants -- --generated`: draws small mistakes made by machine, and tells which of them
- * the swarm finds. See test/mutants/README.md.
- */
+/** `npm run mutants -- --generated` samples generated mutations, and reports which of them the swarm finds. See test/mutants/README.md. */
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -148,7 +145,7 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
     if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify(fate)}\n`);
   };
   const open = (): Mutation[] => mutations.filter(({ id }) => !fates.has(id));
-  // Whoever makes such a mistake also removes the names that it leaves unused.
+  // A person who made this change would also remove the names that it leaves unused.
   const types = new TypeChecker(open(), { noUnusedLocals: false, noUnusedParameters: false });
   for (const mutation of open()) {
     if (types.errorsWith(mutation).length > 0)

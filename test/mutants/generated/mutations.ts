@@ -1,8 +1,4 @@
-/**
- * Small mistakes made by machine: conditions, bounds, operators and dropped statements, as the
- * instrumenter of StrykerJS makes them. Each is a patch of one place, so that it is built and
- * hunted like a bug planted by hand.
- */
+/** Generates mutations with StrykerJS's instrumenter: conditions, bounds, operators and dropped statements. Each is a patch of one location, so it is built and tested like a hand-planted bug. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,10 +6,7 @@ import { Instrumenter } from '@stryker-mutator/instrumenter';
 import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
-/**
- * Where mistakes are made. The simulator runs all of it but the folders of `store` that read files,
- * and `OUTSIDE`.
- */
+/** The folders that are mutated. The simulator runs all of them, except `OUTSIDE` and the folders of `store` that read files. */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
   replica: 'packages/replica/src',
@@ -75,10 +68,7 @@ const LOGGER = {
   fatal: silent,
 };
 
-/**
- * All mistakes in these rooms, in the order of files and lines. Ids stay the same while file, line
- * and mistake do.
- */
+/** Returns all mutations in these packages, ordered by file and line. An id is stable while its file, line and mutation are. */
 export async function mutationsIn(packages: readonly PackageName[]): Promise<Mutation[]> {
   const found: Mutation[] = [];
   const ids = new Map<string, number>();
@@ -136,16 +126,13 @@ function shorten(code: string): string {
   return line.length > 60 ? `${line.slice(0, 57)}...` : line;
 }
 
-/**
- * `count` of the mistakes, drawn by `seed`. A change of the code replaces only the mistakes that it
- * touches.
- */
+/** Draws `count` mutations by `seed`. A change of the code replaces only the mutations that it touches. */
 export function drawn(all: readonly Mutation[], count: number, seed: string): Mutation[] {
   const rank = ({ id }: Mutation): string =>
     createHash('sha256').update(`${seed}/${id}`).digest('hex');
   return all
-    .map((mutation) => ({ mistake: mutation, rank: rank(mutation) }))
+    .map((mutation) => ({ mutation, rank: rank(mutation) }))
     .sort((one, other) => (one.rank < other.rank ? -1 : 1))
     .slice(0, count)
-    .map(({ mistake: mutation }) => mutation);
+    .map(({ mutation }) => mutation);
 }

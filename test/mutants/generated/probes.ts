@@ -1,8 +1,4 @@
-/**
- * Probes tell in which seeds a mistake would change anything. Runs are deterministic, so in all
- * other seeds its run equals that of the correct code, and is left out. A wrong probe can only hide
- * a find; it never makes one up.
- */
+/** Probes find the seeds in which a mutation would change anything. Runs are deterministic, so all other seeds equal the correct code's runs and are skipped. A wrong probe can hide a detection, but never invent one. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
@@ -11,17 +7,14 @@ import { ROOT } from '../root.ts';
 import type { Mutation } from './mutations.ts';
 
 export interface Occasions {
-  /**
-   * By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another
-   * value.
-   */
+  /** By id: the seeds that reach the mutation and, as far as a probe can tell, get another value from it. */
   readonly seeds: ReadonlyMap<string, readonly string[]>;
   /** By seed: the CPU time of its run; only those that ran. */
   readonly seconds: Readonly<Record<string, number>>;
 }
 
 interface Probe {
-  readonly mistake: Mutation;
+  readonly mutation: Mutation;
   readonly before: string;
   readonly after: string;
 }
@@ -32,15 +25,15 @@ const EFFECT = /[\w\]>.]\(|[^=!<>]=[^=]|\+\+|--|<<=|>>=|\b(?:await|yield|new|del
 /** Whether the expression can be computed twice, or not at all, without an effect. */
 const isPure = (code: string): boolean => !EFFECT.test(code.replace(QUESTION, ' ('));
 
-/** Null: no probe fits there, and all seeds count. */
+/** Returns the probe for a mutation, or null if none fits there; then all seeds are run. */
 function probeFor(mutation: Mutation): Probe | null {
   const { id, kind, find, replace } = mutation;
-  if (kind === 'block') return { mistake: mutation, before: `{ probes.reach('${id}');`, after: '}' };
+  if (kind === 'block') return { mutation, before: `{ probes.reach('${id}');`, after: '}' };
   if (kind === 'other') return null;
   if (!isPure(find) || !isPure(replace)) {
-    return { mistake: mutation, before: `(probes.reach('${id}'), `, after: ')' };
+    return { mutation, before: `(probes.reach('${id}'), `, after: ')' };
   }
-  return { mistake: mutation, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
+  return { mutation, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
 }
 
 /** The whole file with its probes, of which one may lie inside another. */
@@ -50,7 +43,7 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
   const after = new Map<number, string>();
   const outerFirst = probes.toSorted((one, other) => sizeOf(other) - sizeOf(one));
   for (const probe of outerFirst) {
-    const start = probe.mistake.at;
+    const start = probe.mutation.at;
     const end = start + sizeOf(probe);
     before.set(start, (before.get(start) ?? '') + probe.before);
     after.set(end, probe.after + (after.get(end) ?? ''));
@@ -62,7 +55,7 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
   return { file, find: text, replace: `import { probes } from ${source};${parts.join('')}`, at: 0 };
 }
 
-const sizeOf = ({ mistake: mutation }: Probe): number => mutation.find.length;
+const sizeOf = ({ mutation }: Probe): number => mutation.find.length;
 
 export interface Search {
   /** Lists of seeds of the swarm. */
@@ -74,17 +67,17 @@ export interface Search {
 
 const WARM_UP = targetOf('swarm', seedRange(1_000_001, 40));
 
-/** Runs the seeds once, with a probe for each mistake that a machine has made. */
+/** Runs the seeds once, with a probe for each generated mutation. */
 export async function occasionsOf(
   mutations: readonly (Mutation | Planted)[],
   { lists, secondsEach, folder }: Search,
 ): Promise<Occasions> {
   if (mutations.length === 0) return { seeds: new Map(), seconds: {} };
   const probes = mutations.flatMap((mutation) => ('kind' in mutation && probeFor(mutation)) || []);
-  const [first, ...also] = [...new Set(probes.map(({ mistake: mutation }) => mutation.file))].map((file) =>
+  const [first, ...also] = [...new Set(probes.map(({ mutation }) => mutation.file))].map((file) =>
     patchOf(
       file,
-      probes.filter(({ mistake: mutation }) => mutation.file === file),
+      probes.filter(({ mutation }) => mutation.file === file),
     ),
   );
   const planted = first === undefined ? [] : [{ id: 'probes', title: 'probes', ...first, also }];
@@ -95,7 +88,7 @@ export async function occasionsOf(
     const { met, seconds } = await ground.probe({ targets, ...(secondsEach && { secondsEach }) });
     const all = lists.flat().filter((seed) => seed in seconds);
     const seeds = new Map(mutations.map(({ id }): [string, readonly string[]] => [id, all]));
-    for (const { mistake: mutation } of probes) seeds.set(mutation.id, met[mutation.id] ?? []);
+    for (const { mutation } of probes) seeds.set(mutation.id, met[mutation.id] ?? []);
     return { seeds, seconds };
   } finally {
     await ground.stop();

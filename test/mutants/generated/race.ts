@@ -1,8 +1,4 @@
-/**
- * Compares the plain swarm with the steered one: the CPU time of all runs up to the one that finds
- * a mistake. The times are those of the run with probes, in which both swarms take turns in one
- * warm process. A swarm that finds nothing is charged the whole time.
- */
+/** Compares the plain swarm with the steered one by the CPU time until a mutation is found. The times come from the run with probes, in which both swarms take turns in one warm process. A swarm that finds nothing is charged the whole time. */
 
 import type { Planted } from '../mutant.ts';
 import { mapConcurrently } from '../parallel.ts';
@@ -11,7 +7,7 @@ import { swarmSeeds } from './seeds.ts';
 import { Hunter } from './trial.ts';
 
 export interface Race {
-  /** Of learned seeds; each races against a range of plain seeds of its own. */
+  /** Files of learned seeds. Each races against its own range of plain seeds. */
   readonly files: readonly string[];
   readonly seeds: number;
   readonly secondsEach: number;
@@ -38,7 +34,7 @@ function median(values: readonly number[]): number {
 const secondsOf = (laps: readonly Lap[]): number => median(laps.map(({ seconds }) => seconds));
 const findsOf = (laps: readonly Lap[]): number => laps.filter(({ isFound }) => isFound).length;
 
-/** Prints a line for each mistake, and returns the summary. */
+/** Prints a line for each mutation, and returns the summary. */
 export async function race(mutations: readonly Planted[], options: Race): Promise<string[]> {
   const { files, seeds, secondsEach, workers, folder } = options;
   const ranges = files.map(
@@ -73,7 +69,7 @@ async function lapOf(
   mostSeconds: number,
 ): Promise<Lap> {
   const seeds = list.filter((seed) => seed in occasions.seconds);
-  const met = new Set(occasions.seeds.get(hunter.mistake.id));
+  const met = new Set(occasions.seeds.get(hunter.mutation.id));
   const find = await hunter.firstFind(seeds.filter((seed) => met.has(seed)));
   const needed = find === null ? seeds : seeds.slice(0, seeds.indexOf(find.seed) + 1);
   const seconds = sum(needed.map((seed) => occasions.seconds[seed]!));

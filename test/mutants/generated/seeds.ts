@@ -1,4 +1,4 @@
-/** The seeds that look for mistakes, as `seedraft fuzz swarm` runs them. */
+/** The seeds that test mutations, as `seedraft fuzz swarm` runs them. */
 
 import { targetOf } from '../hunt-process.ts';
 import { Steering, seedOf } from '../internals.ts';

@@ -1,6 +1,4 @@
-/**
- * The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken.
- */
+/** Tests one mutation: runs swarm seeds one after another until a rule is broken. */
 import { HuntProcess, targetOf } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
 import type { Mutation, PackageName } from './mutations.ts';
@@ -13,7 +11,7 @@ const ENDS_THE_PROCESS = 'ends the process';
 
 export const ALIVE = { rule: null, seed: 0 };
 
-/** The compiler refuses the mistake, so nobody could make it. */
+/** The compiler rejects the mutation, so it could never be committed. */
 export const NOT_COMPILED = 'not compiled';
 
 export interface Fate {
@@ -22,14 +20,11 @@ export interface Fate {
   readonly file: string;
   readonly line: number;
   readonly title: string;
-  /**
-   * A rule's name; `never ends`, `ends the process` or `ERROR` if a run does so; `not compiled`;
-   * null: it lived.
-   */
+  /** What killed the mutation: a rule's name, `never ends`, `ends the process`, `ERROR` or `not compiled`. Null if it survived. */
   readonly rule: string | null;
-  /** Number of seeds in which the mistake changes anything, as far as its probe can tell. */
+  /** The number of seeds in which the mutation changes anything, as far as its probe can tell. */
   readonly occasions: number;
-  /** The number of the seed that found it; 0: none. */
+  /** The position of the seed that found it, or 0 if none did. */
   readonly seed: number;
   readonly seconds: number;
 }
@@ -41,9 +36,7 @@ export function fateOf(mutation: Mutation, end: End, occasions = 0, seconds = 0)
   return { id, room: packageName, file, line, title, ...end, occasions, seconds };
 }
 
-/**
- * `seeds`: all that look for it, in their order; `met`: those of them in which it changes anything.
- */
+/** Tests a mutation. `seeds` are all seeds in order; `met` are those in which it changes anything. */
 export async function tryMutation(
   mutation: Mutation,
   { seeds, met }: Readonly<Record<'seeds' | 'met', readonly string[]>>,
@@ -57,20 +50,20 @@ export async function tryMutation(
   return fateOf(mutation, end, met.length, Math.round((performance.now() - began) / 100) / 10);
 }
 
-/** Runs seeds with one mistake, in a process that it starts when it needs one. */
+/** Runs seeds with one mutation, in a process that is started on demand. */
 export class Hunter {
-  readonly mistake: Planted;
+  readonly mutation: Planted;
   readonly #folder: string;
   #ground: HuntProcess | null = null;
 
   constructor(mutation: Planted, folder: string) {
-    this.mistake = mutation;
+    this.mutation = mutation;
     this.#folder = folder;
   }
 
   async firstFind(seeds: readonly string[]): Promise<{ rule: string; seed: string } | null> {
     for (const seed of seeds) {
-      this.#ground ??= await HuntProcess.plant([this.mistake], this.#folder);
+      this.#ground ??= await HuntProcess.plant([this.mutation], this.#folder);
       const rule = await ruleOf(this.#ground, seed);
       if (rule === NEVER_ENDS || rule === ENDS_THE_PROCESS) await this.leave();
       if (rule !== null) return { rule, seed };
@@ -94,7 +87,7 @@ async function ruleOf(ground: HuntProcess, seed: string): Promise<string | null>
   }
 }
 
-/** Null: it took longer. */
+/** Runs one seed. Returns null on a timeout. */
 async function within<T>(ms: number, what: Promise<T>): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const tooLong = new Promise<null>((resolve) => {

@@ -1,14 +1,11 @@
-/**
- * What `chaos` takes from a member that is still starting: nothing. Faults choose their targets by
- * it, and one that says only that it starts has no configuration.
- */
+/** Proves that `chaos` ignores the status of a member that is still starting. Faults choose their targets by the status, and a starting member has no configuration. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import { statusOf } from '../../../packages/seedraft/src/chaos/cluster.ts';
 
-test('a member that starts has told nothing, one that takes part its status, one that is gone nothing', async () => {
+test('only a running member yields a status, not a starting or stopped one', async () => {
   let [code, page] = [503, { starting: 'the directory is being opened' } as object];
   const member = createServer((_, response) => {
     response.writeHead(code).end(JSON.stringify(page));

@@ -1,8 +1,4 @@
-/**
- * The nemesis of real processes: its proxies do to bytes what the rules of a link say, its schedule
- * is the seed's, what only the simulator has is refused by name, a lie is found out, and a short
- * run with real members passes and leaves no process behind.
- */
+/** Proves for the nemesis of real processes: its proxies apply the rules of a link, the seed determines its schedule, simulator-only faults are refused by name, a false acknowledgement is detected, and a short run with real members passes and leaves no process behind. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,9 +42,9 @@ describe('a proxy', () => {
   let proxy: MemberProxy;
   let rules: LinkRules;
   let address: string;
-  /** What member 9 heard on each connection. */
+  /** What member 9 received on each connection. */
   let heard: { bytes: Buffer; isOver: boolean }[];
-  /** The same of all connections, in the order in which it came. */
+  /** What it received on all connections, in order of arrival. */
   let order: string;
   const dialled: Socket[] = [];
   let chance: number;
@@ -94,7 +90,7 @@ describe('a proxy', () => {
     });
   }
 
-  /** A connection of member `id`, introduced. */
+  /** Opens a connection as member `id`, and sends the handshake. */
   async function dial(id: number): Promise<Socket> {
     const socket = connect({ host: '127.0.0.1', port: Number(address.split(':')[1]) });
     socket.on('error', () => {});
@@ -107,7 +103,7 @@ describe('a proxy', () => {
   const hears = (what: string): boolean => heard.some(({ bytes }) => bytes.includes(what));
   const until = (holds: () => boolean) => expect.poll(holds, { interval: 5 }).toBe(true);
 
-  test('tells sources apart by how they introduce themselves: one way and one source can be cut', async () => {
+  test('identifies sources by their handshake, and can cut one direction of one source', async () => {
     rules.add(1, 9, { held: true });
     rules.add(9, 2, { held: true });
     const [one, two] = [await dial(1), await dial(2)];
@@ -175,7 +171,7 @@ describe('a proxy', () => {
     expect(hears('cut')).toBe(false);
   });
 
-  test('whoever does not introduce himself is sent away', async () => {
+  test('a connection without a handshake is closed', async () => {
     const socket = connect({ host: '127.0.0.1', port: Number(address.split(':')[1]) });
     socket.on('error', () => {});
     socket.write('GET / HTTP/1.1\r\n\r\n');
@@ -202,7 +198,7 @@ describe('a scenario file', () => {
   const refusals = (...faults: object[]): string[] =>
     refusalsOf(defineScenario({ name: 's', faults: faults as [] }));
 
-  test('that both worlds can play is taken', () => {
+  test('that both the simulator and chaos can run is accepted', () => {
     const both = [
       { at: '1s', crash: 'leader', restart: '500ms' },
       { at: '2s', partition: 'bridge', for: '1s' },
@@ -245,7 +241,7 @@ describe('a scenario file', () => {
   });
 });
 
-describe('the judge', () => {
+describe('the history check', () => {
   const event = (process: number, type: HistoryEvent['type'], f: string, value: unknown) => ({
     process,
     type,
@@ -267,7 +263,7 @@ describe('the judge', () => {
     isInterrupted: false,
   };
 
-  test('passes what is true', () => {
+  test('passes a correct history', () => {
     expect(checkRun(honest)).toMatchObject({ verdict: 'pass', exit: 0, linearizable: true });
   });
 
@@ -305,10 +301,7 @@ describe('the judge', () => {
   });
 });
 
-/**
- * Says that a write was done, also one that was refused: what a protocol does that acknowledges
- * before it has committed.
- */
+/** Acknowledges even refused writes, like a protocol that answers before it has committed. */
 async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<Store | null> {
   const store = await open(...where);
   if (store === null) return null;
@@ -320,7 +313,7 @@ async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<
   return store;
 }
 
-test('a protocol that acknowledges what was refused is found out', async () => {
+test('a protocol that acknowledges refused writes is detected', async () => {
   const drawn = chaosPlan(
     flagScenario({ members: 3, clients: 8, rate: 400, milliseconds: 2000, state: 'memory' }),
     'hasty',
@@ -344,7 +337,7 @@ test('a protocol that acknowledges what was refused is found out', async () => {
   expect(result.sentence).toMatch(/not linearizable, on "(raftify|kept)/);
 });
 
-test('a member that was told to stop and runs on is a finding, and is put to an end', async () => {
+test('a member that ignores a stop is a finding, and is killed', async () => {
   const reported: string[] = [];
   const cluster = await ChaosCluster.plan({
     plan: chaosPlan(
@@ -361,7 +354,7 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
     await cluster.start();
     const [member] = cluster.members;
     cluster.restartGracefully(member!);
-    // Nobody ends within no time; the next process of it runs.
+    // No process can exit in zero time; its next process runs.
     await expect.poll(() => cluster.findings).toEqual(['n1 was told to stop, and runs 0 s later']);
     expect(reported).toContain(cluster.findings[0]);
     await expect.poll(() => member!.status).toBe('up');
@@ -370,7 +363,7 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
   }
 });
 
-test('a few seconds of kills and partitions pass through every protocol, and leave what is needed to judge again', async () => {
+test('a few seconds of kills and partitions pass through every protocol, and leave the files needed to check again', async () => {
   const { code, stdout, stderr } = await seedraft(
     'chaos',
     '--for',
@@ -435,7 +428,7 @@ function onlyFile(parent: string, name: string): string {
   return path.join(place, parent, folder!, name);
 }
 
-/** Command lines of all processes: a member's bears its data directory. */
+/** Returns the command lines of all processes. A member's includes its data directory. */
 function list(): Promise<{ stdout: string }> {
   return new Promise((resolve) => {
     execFile('ps', ['-eo', 'args'], (_, stdout) => resolve({ stdout }));

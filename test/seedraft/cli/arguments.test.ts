@@ -1,6 +1,4 @@
-/**
- * Flags: what is accepted means what it says, what is not names the flag and says what it takes.
- */
+/** Proves that valid flags are parsed correctly, and that the error for an invalid one names the flag and what it accepts. */
 import { describe, expect, test } from 'vitest';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';
@@ -47,7 +45,7 @@ test('--workers and --seeds have defaults', () => {
   expect(seedRange('5..14', '2/2')).toEqual({ first: 10, last: 14 });
 });
 
-test('rules stand in the order in which people meet them', () => {
+test('rules are listed in the order in which users meet them', () => {
   const ids = RULE_DEFINITIONS.map(({ id }) => id);
   expect(ids.slice(0, 2)).toEqual(['S1', 'S2']);
   expect(ids.slice(ids.indexOf('S28')).join(' ')).toMatch(/^S28 S29( S3\d)* LIN L1 /);

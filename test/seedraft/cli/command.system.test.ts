@@ -153,7 +153,7 @@ describe('run and replay', () => {
   });
 });
 
-test('a mistake names its place, ends with 64 and writes nothing', async () => {
+test('a usage error names its location, exits with 64 and writes nothing', async () => {
   const before = readdirSync(place);
   const ghost = await seedraft('fuzz', 'ghost.yaml', '--seeds', '1', '--out', 'never');
   expect(ghost.code).toBe(64);

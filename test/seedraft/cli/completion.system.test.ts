@@ -1,7 +1,4 @@
-/**
- * The scripts of `seedraft completion`, in bash as it asks them: they offer what the program has at
- * that place.
- */
+/** Proves that the script of `seedraft completion`, run in bash, offers the right words at each position. */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { BIN } from '../../tools/command.ts';

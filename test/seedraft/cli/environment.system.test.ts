@@ -1,7 +1,4 @@
-/**
- * A machine that does not let a command work is no fault of the program: one sentence names the
- * place and the remedy, and the exit code is that of a usage error.
- */
+/** Proves that a failure of the environment is reported as a usage error, with one message that names the path and a remedy. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -30,7 +27,7 @@ test.skipIf(!existsSync('/sys/kernel'))('cluster up where nobody may write', asy
   expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
 });
 
-test('what the system says becomes a sentence; anything else stays a fault of the program', async () => {
+test('a system error becomes a message; any other error stays an internal error', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };

@@ -1,7 +1,4 @@
-/**
- * `seedraft init` as a process: all of its files or none, whatever is in the way, and what was
- * there stays. That they work is tried with the examples.
- */
+/** Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones. The tests of the examples run the generated files. */
 import { spawnSync } from 'node:child_process';
 import {
   lstatSync,
@@ -97,7 +94,7 @@ const ALL = [
   'seedraft.test.ts',
 ];
 
-/** What is in the way, what is said of it, and how it is put out of the way. */
+/** Each obstacle, its expected message, and how to remove it. */
 const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: string) => void][] = [
   [
     'a file where a folder goes',
@@ -126,7 +123,7 @@ const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: st
 ];
 
 describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
-  test('is said, and nothing is written until it is gone', () => {
+  test('is reported, and nothing is written until it is removed', () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     put(folder);
     const before = namesIn(folder);

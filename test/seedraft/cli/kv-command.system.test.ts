@@ -38,7 +38,7 @@ async function scan(...words: readonly string[]) {
   return { lines: stdout.trimEnd().split('\n'), error: stderr };
 }
 
-test('a scan goes on until the limit or the end, and says how the rest is seen', async () => {
+test('a scan continues to the limit or the end, and says how to get the rest', async () => {
   const all = await scan('user', '--limit', '1000000');
   expect(all.lines).toEqual(Array.from({ length: KEYS }, (_, n) => `${keyOf(n)}\tv`));
   expect(all.error).toBe('');

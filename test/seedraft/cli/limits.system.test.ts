@@ -38,7 +38,7 @@ interface Doors {
   readonly redis: number;
 }
 
-/** One member, once it is ready. `shell` is done before it. */
+/** Starts one member after running `shell`, and waits until it is ready. */
 async function serve(shell: string, environment: NodeJS.ProcessEnv = {}): Promise<Doors> {
   const flags = ['--bootstrap', '--cluster', 'one', '--data', path.join(folder, 'd')];
   const ports = ['--peer-listen', '--client-listen', '--http-listen'];

@@ -1,4 +1,4 @@
-/** Commands that are meant to last outlive the time limit of one call, and an outage. */
+/** Proves that long-running commands outlast the timeout of one call, and an outage. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';
@@ -55,7 +55,7 @@ test.concurrent('watches and a candidate last through an outage', async (context
   expect(await Promise.all([keys.code, elected.code, candidate.code])).toEqual([0, 0, 143]);
 });
 
-test.concurrent('a single question who is elected ends with its timeout', async (context) => {
+test.concurrent('a one-off query for the elected value ends at its timeout', async (context) => {
   const { cluster, seedraft, leader } = await setUp(context, 2);
   await cluster.node(3 - leader).stop();
   const asked = seedraft('elect', 'boss', '--timeout', '3s');

@@ -1,8 +1,4 @@
-/**
- * Scheduled backups of real members in this process, into a store on loopback: by the leader alone,
- * when due and not twice, through a change of leaders and a store that is away; what does not count
- * is made again, and what is not this cluster's is left alone.
- */
+/** Proves for scheduled backups of real members into a local S3 store: only the leader makes them, once when due, across leader changes and store outages; an invalid backup is made again; and other clusters' backups are left alone. */
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
@@ -83,7 +79,7 @@ async function firstBackup(): Promise<void> {
   await cluster.until('a first backup', () => metricsOf(leader).lastSuccess > 0);
 }
 
-test('the leader alone, one an interval, and only so many are kept', async () => {
+test('only the leader backs up, once per interval, and keeps the configured number', async () => {
   let began = Infinity;
   const putAt: number[] = [];
   server.meanwhile = ({ method }) => {
@@ -103,7 +99,7 @@ test('the leader alone, one an interval, and only so many are kept', async () =>
   const makers = output.flatMap((line) => /^n(\d) backup up to/.exec(line)?.[1] ?? []);
   expect(makers.length).toBeGreaterThanOrEqual(4);
   expect(makers.filter((maker) => !leaders.includes(maker))).toEqual([]);
-  // However late each of them was, none was early; clocks of two kinds differ by little.
+  // Backups may be late but never early; the two clocks differ slightly.
   const early = putAt.filter((at, before) => at - began < 300 * before - 20);
   expect(early).toEqual([]);
 });
@@ -135,18 +131,18 @@ test('leadership is lost during an upload: that one is given up, the new leader 
   const before = await cluster.leader();
   const next = await handOver();
   await cluster.until('the new leader has made one', () => metricsOf(next).duration > 0);
-  // Who still wanted it there would try again now.
+  // A member that still wanted to upload would retry now.
   release('SlowDown');
   await schedules.get(before.id)!.stop();
   expect(keys()).toHaveLength(1);
   expect(metricsOf(before)).toMatchObject({ lastSuccess: 0, duration: 0, failuresTotal: 0 });
-  // The state is held by nobody any more.
+  // The captured state has been released.
   const free = await before.backup();
   expect(free).toMatchObject({ ok: true });
   if (free.ok) free.close();
 });
 
-test('the store is away: said, counted, tried again; it is back: done, and the figures say so', async () => {
+test('a store outage is logged, counted and retried; after it the backup succeeds, and the metrics show it', async () => {
   await server.stop();
   await scheduled(1, { every: 400, keep: 0 });
   const node = cluster.node(1);
@@ -167,7 +163,7 @@ test('the store is away: said, counted, tried again; it is back: done, and the f
   expect(shown('duration_seconds')).toBeGreaterThan(0);
 });
 
-test('a store that loses metadata gets one backup an interval, and it is said once that backups cannot be told apart', async () => {
+test('a store that loses metadata gets one backup per interval, and one warning that backups cannot be identified', async () => {
   server.keepsMetadata = false;
   await scheduled(1, { every: HOUR, keep: 1 });
   await firstBackup();
@@ -180,7 +176,7 @@ test('a store that loses metadata gets one backup an interval, and it is said on
   expect(output.join('\n')).not.toMatch(/belongs to another cluster/);
 });
 
-test('credentials that may not delete: backups are made and count, and it is said once how older ones go', async () => {
+test('without permission to delete, backups still succeed, with one hint on removing older ones', async () => {
   server.meanwhile = ({ method }) => (method === 'DELETE' ? 'AccessDenied' : undefined);
   await scheduled(1, { every: 200, keep: 1 });
   await cluster.until('four of them', () => keys().length >= 4);
@@ -188,7 +184,7 @@ test('credentials that may not delete: backups are made and count, and it is sai
   expect(output.filter((line) => /may not delete .*--backup-keep 0/.test(line))).toHaveLength(1);
 });
 
-test('one that is not whole does not count for the next leader; one of another cluster of that name counts for nobody', async () => {
+test('the next leader ignores an incomplete backup, and all ignore one of another cluster with the same name', async () => {
   const stranger = 'backups/team/test/20200101T000000.000Z-entry-999999.backup';
   const bytes = Buffer.from('somebody else');
   const metadata = { 'seedraft-members': 'unknown' };

@@ -1,7 +1,4 @@
-/**
- * A local cluster by hand, as the README shows it: real processes, found by the other verbs without
- * an address, and nothing left behind.
- */
+/** Proves that a local cluster works as the README shows: real processes that other commands find without an address, and that leave nothing behind. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -21,7 +18,7 @@ let api: number;
 
 const command = (...words: string[]) => runSeedraft({ cwd: folder }, ...words);
 
-/** Resolves once some line of the cluster's says so. */
+/** Resolves once a line of the cluster's output matches. */
 function output(what: RegExp): Promise<void> {
   return new Promise((resolve, reject) => {
     if (lines.some((line) => what.test(line))) return resolve();
@@ -64,7 +61,7 @@ afterAll(() => {
   up.kill('SIGKILL');
 });
 
-test('the other verbs find it, and write, read, watch over and order it', async () => {
+test('the other commands find it, and can write, read, monitor and administer it', async () => {
   expect(await command('kv', 'put', 'greeting', 'hello')).toMatchObject({ code: 0 });
   expect(await command('kv', 'get', 'greeting')).toMatchObject({ code: 0, stdout: 'hello\n' });
   expect(await command('kv', 'get', 'nothing')).toEqual({
@@ -108,7 +105,7 @@ test('bytes that are text are shown as text, other bytes in base64', async () =>
   expect(one.stdout).toBe('{"base64":"/wA="}\n');
 });
 
-test('an id is reserved once for an address, and worth nothing when it is removed', async () => {
+test('an id is reserved once per address, and is invalid after its removal', async () => {
   const ticket = () => command('member', 'ticket', '127.0.0.1:1', '--json');
   // Not beside the tickets: while a change is in flight, that is the answer.
   const leaving = await command('member', 'leave-joint');
@@ -184,7 +181,7 @@ test("another system's clients are served at the ports that were asked for, and 
   expect(output).toMatchObject({ code: 0, stdout: 'raftnode\n' });
 });
 
-test('a second one is refused here, and a cluster that is not there is said so', async () => {
+test('a second cluster in the same folder is refused, and a missing cluster is reported', async () => {
   const second = await command('cluster', 'up');
   expect(second.code).toBe(64);
   expect(second.stderr).toMatch(/already running in this directory/);
@@ -193,7 +190,7 @@ test('a second one is refused here, and a cluster that is not there is said so',
   expect(nowhere.stderr).toMatch(/127\.0\.0\.1:1/);
 });
 
-test('ports that are taken are all named before anything starts, with who has them', async () => {
+test('all taken ports are named before anything starts, with their owners', async () => {
   const elsewhere = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
   const [, second] = runningMembers();
   const at = Number(second!.client.split(':')[1]);
@@ -224,7 +221,7 @@ test('ports that are taken are all named before anything starts, with who has th
   expect(one.stderr).toMatch(/give another --port/);
 });
 
-test('of a member that was killed, status says what is known and how it is started again; and so it is', async () => {
+test('status shows what is known of a killed member, and a restart command that works', async () => {
   const [first] = runningMembers();
   process.kill(first!.pid, 'SIGKILL');
   await output(/n1 was ended by SIGKILL; 2 of 3 are left, a majority\. Start it again/);

@@ -98,7 +98,7 @@ test('uring and raftify: who begins, who waits, who joins', () => {
   expect(existsSync('raft-rocks-1')).toBe(false);
 });
 
-test('uring: a member of another cluster is told from one that is not there, and is not made to join', async () => {
+test('uring: a member of another cluster is distinguished from an absent one, and is not made to join', async () => {
   const asked: string[] = [];
   const other = createServer(({ method, url }, response) => {
     asked.push(`${method} ${url}`);

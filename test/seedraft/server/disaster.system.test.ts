@@ -33,7 +33,7 @@ const command = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
 const TIMING = ['--election-timeout', '300ms', '--heartbeat-interval', '60ms'];
 const ALONE = [...TIMING, '--http-listen', 'off'];
 
-/** What `serve` said, and the process. */
+/** The output of `serve`, and its process. */
 async function serve(
   flags: readonly string[],
 ): Promise<{ member: ProcessMember; lines: string[] }> {
@@ -137,7 +137,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   }
   await Promise.all(started);
   expect(names.size).toBe(1);
-  // All on one machine: each line that starts a member names another port for its figures.
+  // On one machine, each start command names a different metrics port.
   expect(metricsAddresses.size).toBe(3);
   for (const at of metricsAddresses) expect(members).not.toContain(at);
   const [name] = [...names];
@@ -206,8 +206,7 @@ test.each(['memory', 'disk'])(
       expect(await client.kv().get(`k${i}`)).toMatchObject({ value: `v${i}` });
     await client.kv().put('after', 'all');
 
-    // An old member comes back at the address where the new ones know nobody; it speaks to the
-    // survivor, which will not hear it.
+    // An old member returns at an address that the new ones do not know. It contacts the survivor, which rejects it.
     const back = await serve([
       '--data',
       copyOfSecond,
@@ -247,7 +246,7 @@ test.each(['memory', 'disk'])(
       expect(members.map(({ id }) => id)).toEqual([1, 4, 5]);
       return voters.length === 3 && new Set(all.map((one) => one.stateDigest)).size === 1;
     });
-    // Now it stands the loss of one again.
+    // The cluster tolerates the loss of one member again.
     alone.member.signal('SIGKILL');
     await alone.member.exited;
     await client.close({ within: 0 });

@@ -1,4 +1,4 @@
-/** Lines that strangers can cause are few, and none goes missing without being counted. */
+/** Proves that log lines which outsiders can cause are rate-limited, and that every withheld line is counted. */
 import { expect, test } from 'vitest';
 import { LogThrottle } from '../../../packages/seedraft/src/server/serve/log-throttle.ts';
 
@@ -7,7 +7,7 @@ test('ten of a kind in ten seconds; the next one says how many were withheld', (
   const first = Array.from({ length: 1000 }, (_, at) => gate.admit('BadFrame', at));
   expect(first.filter((one) => one === 0)).toHaveLength(10);
   expect(first.filter((one) => one === null)).toHaveLength(990);
-  // Another kind is another matter.
+  // Each kind has its own limit.
   expect(gate.admit('PeerRefused', 1000)).toBe(0);
   expect(gate.admit('BadFrame', 9_999)).toBe(null);
   expect(gate.admit('BadFrame', 10_000)).toBe(991);

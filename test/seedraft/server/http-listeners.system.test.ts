@@ -1,8 +1,4 @@
-/**
- * Whatever a request line contains, a member lives on: odd paths are sent to every HTTP port that
- * it has. The doors are open in this process, so an exception that nobody catches fails the run;
- * each answers in HTTP, and the port for figures knows no path but its own.
- */
+/** Proves that no request line crashes a member: odd paths are sent to all of its HTTP ports. The listeners run in this process, so an uncaught exception fails the run. Each answers in HTTP, and the metrics port serves only its own paths. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import fc from 'fast-check';
@@ -39,7 +35,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** The status of the answer; 0: the connection was closed without one. */
+/** Returns the status of the answer, or 0 if the connection closed without one. */
 async function ask(address: string, line: string): Promise<number> {
   const [host, port] = address.split(':');
   const socket = connect({ host: host!, port: Number(port) });
@@ -89,7 +85,7 @@ test('every door answers every request line in HTTP', async () => {
   expect(listeners).toHaveLength(1 + HTTP_PROTOCOLS.length);
   const property = fc.asyncProperty(method, target, async (command, path) => {
     const answers = await Promise.all(listeners.map((at) => ask(at, `${command} ${path} HTTP/1.1`)));
-    // CONNECT is closed without a word.
+    // CONNECT is closed without an answer.
     if (command !== 'CONNECT')
       for (const status of answers) expect(status).toBeGreaterThanOrEqual(100);
   });

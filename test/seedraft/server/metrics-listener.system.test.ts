@@ -1,8 +1,4 @@
-/**
- * The door for those who watch a member is open before there is a member, and says what it waits
- * for: let in by a cluster, or met by all first members. It says that the member is alive whatever
- * the member's own thread is doing, and answers every path.
- */
+/** Proves that the metrics listener opens before the member exists and reports what it waits for: admission to a cluster, or the other initial members. It answers liveness probes even while the member's thread is busy, and answers every path. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -22,7 +18,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Resolves with where its figures are. */
+/** Resolves with the member's metrics address. */
 function serve(...flags: string[]): Promise<string> {
   return serving(...flags).then(({ figures: metrics }) => metrics);
 }
@@ -81,7 +77,7 @@ test('a member that is told to stop while it starts ends, though nobody ever let
   expect(await gone).toEqual([130, null]);
 });
 
-test('a first member whose others are not there yet says whom it waits for', async () => {
+test('an initial member reports which of the others it waits for', async () => {
   const members = '1=127.0.0.1:1/127.0.0.1:2,2=127.0.0.1:3/127.0.0.1:4';
   const birth = ['--bootstrap', '--cluster', 'c', '--id', '1', '--members', members];
   const listeners = await serving(...birth, '--data', 'founder', '--api', 'uring=127.0.0.1:0');
@@ -93,7 +89,7 @@ test('a first member whose others are not there yet says whom it waits for', asy
   const [, page] = await get(`${at}/metrics`);
   expect(page).toMatch(/^seedraft_is_started 1$/m);
   expect(page).toMatch(/^seedraft_raft_leader_id 0$/m);
-  // Whoever asks is told the same, not to try again.
+  // Clients get the same explanation instead of advice to retry.
   const [code, refusal] = await get(`http://${listeners.uring}/kv/k`);
   expect([code, JSON.parse(refusal).error]).toEqual([
     503,
@@ -112,7 +108,7 @@ test('a first member whose others are not there yet says whom it waits for', asy
 
 const NOBODY = { node: () => null, starting: () => 'starting', backups: () => null };
 
-test('a member whose thread is busy is alive to those who ask, and not ready', async () => {
+test('a member whose thread is busy is reported alive but not ready', async () => {
   const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   // This thread, which is the member's, waits here until the other process has its answer.
   const ask = (path: string): string => {
@@ -126,7 +122,7 @@ test('a member whose thread is busy is alive to those who ask, and not ready', a
   await listener.close();
 });
 
-test('a path that is not served gets 404, and a port that is taken is said', async () => {
+test('an unknown path gets 404, and a taken port is reported', async () => {
   const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   for (const path of ['//', '/\\', '//a:b', '/%', `/${'x'.repeat(9000)}`]) {
     expect(await get(`http://${listener.address}${path}`)).toEqual([404, expect.any(String)]);

@@ -23,10 +23,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/**
- * Writes, one after the other. Ends with the number of writes, and with what the longest of them
- * took, ms.
- */
+/** Writes sequentially. Returns the number of writes and the longest latency in milliseconds. */
 function load(client: Client) {
   const seen = { writes: 0, longest: 0 };
   let isOver = false;
@@ -53,7 +50,7 @@ function load(client: Client) {
 
 test('moved one by one, and all at once', async () => {
   const base = await freePorts(90);
-  /** Of the `home`th home of a member: for members, clients and figures. */
+  /** Returns a member's peer, client and metrics addresses at its `home`th location. */
   const at = (id: number, home: number, kind: number) =>
     `127.0.0.1:${base + 30 * home + 10 * (id - 1) + kind}`;
   const flagsAt = (id: number, home: number) => [
@@ -67,7 +64,7 @@ test('moved one by one, and all at once', async () => {
   const start = (id: number, home: number, ...more: string[]): void => {
     running[id] = new ServedMember(['--data', `${id}`, ...flagsAt(id, home), ...more], folder);
   };
-  /** The log says that all three are at home there. */
+  /** Waits until the log has all three members at that location. */
   const known = (home: number) =>
     until(`all are known to be at home ${home}`, async () => {
       const statuses = await Promise.all(ids.map((id) => statusAt(at(id, home, 2))));
@@ -139,7 +136,7 @@ test('all at once, with names: members and a client find the new addresses', asy
   const named = (id: number, kind: number) => `n${id}.test:${base + 10 * id + kind}`;
   const members = ids.map((id) => `${id}=${named(id, 0)}/${named(id, 1)}`).join();
   const from = (id: number, host: string, kind: number) => `${host}:${base + 10 * id + kind}`;
-  /** The same words at each start, but for the address of the machine. */
+  /** The same arguments at each start, except for the machine's address. */
   const startAllOn = async (host: string): Promise<void> => {
     writeFileSync(
       hosts,

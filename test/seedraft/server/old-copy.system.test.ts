@@ -1,9 +1,4 @@
-/**
- * The disk of one member is set back to an old copy. A leader that knows what the member had
- * acknowledged says so. Where none is left, that member and another one that was behind elect a
- * leader without a write that was acknowledged: nobody can prevent it, and the one that still has
- * the write must not drop it in silence.
- */
+/** Proves that losing an acknowledged write to a restored old disk is never silent. A leader that knows what the member had acknowledged reports the rollback. Without one, that member and a lagging one can elect a leader that lacks the write. This cannot be prevented, so the member that still has the write must report dropping it. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -27,7 +22,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-/** Resolves once a member has said something like it, after its name. */
+/** Resolves once a member has logged a matching line. */
 async function output(pattern: RegExp): Promise<string> {
   for (;;) {
     const line = lines.find((one) => pattern.test(one));
@@ -50,8 +45,7 @@ test('a member that must drop committed entries says so as an error, and names t
     folder: root,
     size: 3,
     ports: await memberPorts(3),
-    // What a member had acknowledged is known to its leader alone, which must not lose its place
-    // while others start.
+    // Only the leader knows what a member had acknowledged, so it must stay leader while others start.
     flags: ['--election-timeout', '1s', '--heartbeat-interval', '60ms'],
     onLine: ({ name }, line) => {
       lines.push(`${name} ${line}`);

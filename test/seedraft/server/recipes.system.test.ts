@@ -32,9 +32,9 @@ const tokens = path.join(root, 'tokens');
 writeFileSync(tokens, 'read for-watching\nadmin for-operators\n');
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-/** Of the operator's shell. */
+/** The environment of the operator's shell. */
 const SHELL = { SEEDRAFT_TOKEN: 'for-operators', SEEDRAFT_TLS_CA: ca, NO_COLOR: '1' };
-/** Of every member's settings. */
+/** The environment of every member. */
 const MEMBER = {
   SEEDRAFT_PEER_CERT: certificate,
   SEEDRAFT_PEER_KEY: key,
@@ -81,7 +81,7 @@ async function here(line: string): Promise<string> {
   });
 }
 
-/** A documented line, or one like it for another host. */
+/** Runs a documented line, or its equivalent for another host. */
 async function run(line: string): Promise<string> {
   missed.delete(line);
   const words = (await here(line)).split(' ').slice(1);

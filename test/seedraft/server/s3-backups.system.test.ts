@@ -1,8 +1,4 @@
-/**
- * Backups as objects, in this process, against a store that checks signatures: whole, or refused
- * with a sentence; of any size in bounded memory; and nothing deleted but what is provably this
- * cluster's, older than what was kept.
- */
+/** Proves for S3 backups, against a store that checks signatures: a backup is complete or refused with a message; any size needs bounded memory; and only this cluster's own backups are deleted, if older than the kept ones. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -83,7 +79,7 @@ async function stored(index: number, configuration?: Configuration): Promise<str
   return key;
 }
 
-/** The object's bytes, changed behind everybody's back. */
+/** Changes the object's bytes directly in the store. */
 function alter(key: string, change: (bytes: Buffer) => Uint8Array): void {
   const object = server.objects.get(`backups/${key}`)!;
   const bytes = Buffer.from(change(Buffer.from(object.bytes)));
@@ -112,7 +108,7 @@ test.each([
   },
 );
 
-test('a byte changed, an end missing, something added, another object: refused with a sentence', async () => {
+test('a changed, truncated, extended or swapped object is refused with a message', async () => {
   const key = await stored(1);
   const { bytes } = server.objects.get(`backups/${key}`)!;
   const judged = async (changed: Uint8Array) => {
@@ -138,7 +134,7 @@ test('a byte changed, an end missing, something added, another object: refused w
   await expect(backups.download(key, file)).rejects.toThrow(/^s3:\/\/backups\/team\/blue\//);
 });
 
-test('what the store changed on the way in does not count, and does not stay', async () => {
+test('an upload that the store corrupted is not counted, and is deleted', async () => {
   server.meanwhile = ({ method, path: of }) => {
     if (method === 'GET') alter(of.slice('backups/'.length), (bytes) => bytes.fill(1, 900, 901));
     return undefined;
@@ -161,7 +157,7 @@ test('a store that refuses a part: no object, no half-made upload, and the state
   expect(server.keys('backups')).toEqual([]);
 });
 
-test('an upload is given up at once when it is told so', async () => {
+test('an upload stops at once when it is aborted', async () => {
   const aborted = new AbortController();
   // Never answered: whoever waited for it would wait for ever.
   server.meanwhile = ({ query }) => {
@@ -175,7 +171,7 @@ test('an upload is given up at once when it is told so', async () => {
   expect(server.keys('backups')).toEqual([]);
 });
 
-test('kept are the newest; deleted is what this cluster made, through every change of its members', async () => {
+test('retention keeps the newest backups, and deletes only those of this cluster, across membership changes', async () => {
   for (const index of [1, 2]) await stored(index, madeBy('aa', 'bb'));
   await stored(3, madeBy('bb', 'cc'));
   const kept = [await stored(5, madeBy('cc', 'dd')), await stored(6, madeBy('dd', 'ee'))];
@@ -202,7 +198,7 @@ test('kept are the newest; deleted is what this cluster made, through every chan
   expect((await backups.retain(retention, late.key)).deleted).toEqual([kept[0]]);
 });
 
-test('one that is damaged is not among the kept, and nothing that is whole goes for it', async () => {
+test('a damaged backup is not counted as kept, and no intact one is deleted for it', async () => {
   const [one, two, three] = [await stored(1), await stored(2), await stored(3)];
   const flip = (bytes: Buffer): Buffer => {
     bytes[500]! ^= 4;
@@ -213,7 +209,7 @@ test('one that is damaged is not among the kept, and nothing that is whole goes 
   const kept = { deleted: [two], damaged: [two], foreign: [] };
   expect(await backups.retain(retention, three)).toEqual(kept);
   expect(server.keys('backups')).toEqual([one, three]);
-  // Too few that are whole: everything stays, for want of better.
+  // With too few intact backups, nothing is deleted.
   const four = await stored(4);
   alter(one, flip);
   alter(three, flip);
@@ -221,7 +217,7 @@ test('one that is damaged is not among the kept, and nothing that is whole goes 
   expect(await backups.retain(retention, four)).toEqual(few);
 });
 
-test('one that cannot be read does not count either, and nothing goes', async () => {
+test('an unreadable backup is not counted either, and nothing is deleted', async () => {
   const [one, two, three] = [await stored(1), await stored(2), await stored(3)];
   server.meanwhile = ({ method, path: of }) =>
     method === 'GET' && of.endsWith(two) ? 'AccessDenied' : undefined;
@@ -251,7 +247,7 @@ test('a backup is read once for all that come after it, until it is written agai
   expect(server.keys('backups')).not.toContain(six);
 });
 
-test('which backup is meant: the one that is named, or the newest of one cluster, else a sentence', async () => {
+test('selects the named backup or the newest of one cluster, and otherwise fails with a message', async () => {
   const keys = [await stored(9), await stored(10)];
   // Later entries, but of long ago.
   const old = 'team/blue/20200101T000000.000Z-entry-99.backup';
@@ -276,7 +272,7 @@ test('which backup is meant: the one that is named, or the newest of one cluster
   );
 });
 
-test('sentences for a missing bucket, wrong credentials, a store that is not there', async () => {
+test('messages for a missing bucket, wrong credentials and an unreachable store', async () => {
   const nowhere = new S3Backups(await S3Bucket.open('nope', ''), '');
   await expect(nowhere.list()).rejects.toMatchObject({ code: 'S3_NO_BUCKET' });
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'wrong-secret');
@@ -293,7 +289,7 @@ test('sentences for a missing bucket, wrong credentials, a store that is not the
   }
 });
 
-test('locations and names: what is written is what is read, and what is neither is refused', () => {
+test('locations and names survive a round trip, and invalid ones are refused', () => {
   expect(readLocation('s3://b-1')).toEqual({ bucket: 'b-1', key: '', isObject: false });
   expect(readLocation('s3://b-1/x/y')).toEqual(readLocation('s3://b-1/x/y/'));
   expect(readLocation('s3://b-1/x/y.backup')).toMatchObject({ key: 'x/y.backup', isObject: true });

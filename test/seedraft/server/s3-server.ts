@@ -1,9 +1,4 @@
-/**
- * An S3 store on loopback, as far as backups need one and as strict as AWS where a mistake of ours
- * would show: signatures are made again by the SDK's own signer and compared, bodies are compared
- * with their signed hashes, parts with their numbers, tags and least size. Objects are in memory.
- * It can be taken down, and told to hold, refuse or count what comes.
- */
+/** An in-memory S3 server on loopback, with what backups need, and as strict as AWS wherever a bug of ours would show. It recomputes signatures with the SDK's signer, checks bodies against their signed hashes, and checks the numbers, tags and minimum size of parts. It can be stopped, and can hold, refuse or count requests. */
 import { createHash, createHmac, type Hash, type Hmac, randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -32,7 +27,7 @@ export interface Asked {
   /** `bucket/key` */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** That the request was signed for. */
+  /** The region that the request was signed for. */
   readonly region: string;
 }
 
@@ -89,11 +84,11 @@ export class S3Server {
   #server: Server | null = null;
   #port = 0;
   listQuirk: ListQuirk = null;
-  /** False: what is said of an object when it is written is lost. */
+  /** If false, the metadata of written objects is lost. */
   keepsMetadata = true;
   /** A policy refuses objects without these headers. */
   wantedHeaders: Readonly<Record<string, string>> = {};
-  /** Before a request is carried out: a refusal's code, or nothing when the promise resolves. */
+  /** Called before each request is executed. Resolves with an error code to refuse it, or with nothing. */
   meanwhile: (asked: Asked) => Promise<string | undefined> | string | undefined = () => undefined;
 
   constructor(...buckets: readonly string[]) {
@@ -104,14 +99,14 @@ export class S3Server {
     return `http://127.0.0.1:${this.#port}`;
   }
 
-  /** For a process that is to use it. */
+  /** Returns the environment for a process that uses this store. */
   get environment(): Record<string, string> {
     return {
       AWS_ENDPOINT_URL_S3: this.endpoint,
       AWS_REGION: REGION,
       AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
       AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
-      // Nothing of this machine.
+      // Ignore this machine's own AWS configuration.
       AWS_CONFIG_FILE: '/dev/null',
       AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
       AWS_EC2_METADATA_DISABLED: 'true',
@@ -120,7 +115,7 @@ export class S3Server {
     };
   }
 
-  /** At the port of before, if there was one. */
+  /** Starts listening, on the previous port if there was one. */
   async start(): Promise<void> {
     const server = createServer((request, response) => void this.#serve(request, response));
     server.on('connection', (socket) => {
@@ -137,7 +132,7 @@ export class S3Server {
     this.#server = server;
   }
 
-  /** As if the machine were gone; what it holds stays. */
+  /** Stops as if the machine were down. The objects are kept. */
   async stop(): Promise<void> {
     const server = this.#server;
     this.#server = null;
@@ -281,7 +276,7 @@ export class S3Server {
     return upload;
   }
 
-  /** Pages of two, so that nobody takes the first for all. */
+  /** Lists two keys per page, so that clients must paginate. */
   #list(bucket: string, query: URLSearchParams): Answer {
     const after = query.get('continuation-token') ?? '';
     const wanted = this.keys(bucket).filter(

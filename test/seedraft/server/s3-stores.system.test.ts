@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** All keys, or the sentence that refuses; the list is closed either way. */
+/** Returns all keys, or the error message. The listing is closed either way. */
 async function listed(endpoint = ''): Promise<readonly string[] | string> {
   const bucket = await S3Bucket.open('backups', endpoint);
   const keys: string[] = [];

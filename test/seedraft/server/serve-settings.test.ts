@@ -1,7 +1,4 @@
-/**
- * What `serve` is told: which source wins, and that no mistake in any of them is taken for a
- * default. No process, no socket.
- */
+/** Proves which source of a `serve` setting wins, and that an invalid value never falls back to a default. Uses no process or socket. */
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -82,7 +79,7 @@ describe('where a setting comes from', () => {
   });
 });
 
-describe('a mistake names its place', () => {
+describe('an invalid setting is reported with its source', () => {
   test.each([
     [
       'a flag',
@@ -115,7 +112,7 @@ describe('a mistake names its place', () => {
     expect(() => merge(sources as Written)).toThrow(message);
   });
 
-  test('variables of other programs are no business of ours', () => {
+  test('environment variables of other programs are ignored', () => {
     expect(() => merge({ environment: { PATH: '/', SEEDRAFT_TOKEN: 't' } })).not.toThrow();
   });
 });
@@ -159,7 +156,7 @@ describe('settings that belong together', () => {
     });
   });
 
-  test('off loopback a member does not stand open to strangers unless told so', () => {
+  test('off loopback, a member accepts no unauthenticated access unless that is allowed explicitly', () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-settings-'));
     const secret = path.join(folder, 'secret');
     const tokens = path.join(folder, 'tokens');
@@ -209,7 +206,7 @@ describe('a file as it was typed', () => {
     ['name', '*.example.org'],
     ['peer-listen', '[::1]:7400'],
     ['name', '@home'],
-  ])('%s: %s is refused with the quotes that mend it', (name, value) => {
+  ])('%s: %s is refused, with the quoting that fixes it', (name, value) => {
     const reading = () => merge({ file: `id: 1\n${name}: ${value} # why\n` });
     expect(reading).toThrow(/^member\.yaml:2:\d+: /);
     expect(reading).toThrow(`put it in quotes: '${value}'`);

@@ -1,4 +1,4 @@
-/** `seedraft serve` as its user has it: a process, its words, its end. */
+/** Runs `seedraft serve` as a user does: a process with its output and exit. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { MemberStatus } from 'seedraft/wire';
 
@@ -54,7 +54,7 @@ export class ServedMember {
   }
 }
 
-/** Of the member whose figures are at `http`; null: it does not serve yet. */
+/** Returns the status of the member whose metrics are at `http`, or null if it is not serving yet. */
 export async function statusAt(http: string): Promise<MemberStatus | null> {
   const response = await fetch(`http://${http}/status`).catch(() => null);
   return response?.ok ? ((await response.json()) as MemberStatus) : null;

@@ -1,8 +1,4 @@
-/**
- * What `seedraft status` makes of one look at every member: of a silent one only what the others
- * know is shown, the rest is unknown; and the sentences below are about what is wrong, whether the
- * cluster goes on, and what helps.
- */
+/** Proves how `seedraft status` combines the members' answers. For a silent member it shows only what the others know. The advice below the table says what is wrong, whether the cluster still works, and what helps. */
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { expect, test } from 'vitest';
@@ -52,7 +48,7 @@ const nobody = () => null;
 
 const three = [member(1), member(2), member(3)];
 
-test('a dead member keeps its name and vote, also when nobody leads; how it is started again stands below', () => {
+test('a dead member keeps its name and vote, even without a leader, and the advice says how to restart it', () => {
   const leads = status(1, three, { role: 'leader' });
   const one = combineAnswers([answers(leads), answers(status(2, three)), refused('h:13')]);
   expect(one.rows[2]).toMatchObject({
@@ -89,7 +85,7 @@ test('a leader within seconds is promised only while no member says why there is
   expect(advice(combineAnswers([apart, ...all.slice(1)]), nobody).join()).not.toMatch(promise);
 });
 
-test('what is said of silent members and of the majority is not said again by each member', () => {
+test('advice about silent members and the majority is not repeated for each member', () => {
   const problems = [
     { code: 'PEER_UNREACHABLE', subject: '3', sentence: 'n3 cannot be reached', since: 0 },
     { code: 'PEER_UNREACHABLE', subject: '1', sentence: 'n1 cannot be reached', since: 0 },
@@ -112,7 +108,7 @@ test('a member that joined without a name is called by its id', () => {
   expect(title(seen)).toBe('cluster c: n5 leads in term 3');
 });
 
-test('when all is well nothing is said', () => {
+test('a healthy cluster gets no advice', () => {
   const leads = status(1, three, { role: 'leader' });
   const all = combineAnswers([
     answers(leads),
@@ -122,7 +118,7 @@ test('when all is well nothing is said', () => {
   expect(advice(all, nobody)).toEqual([]);
 });
 
-test('the feature level is told with what keeps it from rising', () => {
+test('the feature level is shown with what keeps it from rising', () => {
   const reported = (facts: Partial<MemberStatus>) =>
     levelLine(combineAnswers([answers(status(1, three, { role: 'leader', ...facts }))]));
   const heldBack = 'n3 still runs 0.1.0';
@@ -136,13 +132,13 @@ test('the feature level is told with what keeps it from rising', () => {
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
-test('a leader of an older term is none', () => {
+test('a leader of an older term is not shown as leader', () => {
   const old = status(1, three, { role: 'leader', term: 2 });
   const seen = combineAnswers([answers(old), answers(status(2, three, { role: 'leader' }))]);
   expect(seen.leader?.id).toBe(2);
 });
 
-test('a member that answers at several addresses is there once; one whose told address is unreachable counts by another', () => {
+test('a member with several addresses is listed once, and is reached at another if its advertised one fails', () => {
   const own = status(1, three, { role: 'leader' });
   const seen = combineAnswers([
     refused('h:11'),
@@ -187,7 +183,7 @@ test('while voters change, a majority of both halves must answer', () => {
   ).toBe(true);
 });
 
-test('what a member says of its disk, or of a founding, is passed on', () => {
+test('problems that a member reports with its disk or with bootstrap are shown', () => {
   const ill = status(1, three, {
     damaged: 'entries 3 to 5 are missing.',
     founding: 'waits for n2',

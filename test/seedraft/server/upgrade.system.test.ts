@@ -39,7 +39,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 type Connect = (options: Parameters<typeof connect>[0]) => Promise<Client>;
 
-/** What clients asked and were told, until `stop`. */
+/** Records client requests and replies until `stop`. */
 class Load {
   readonly history: HistoryEvent[] = [];
   acknowledged = 0;
@@ -77,7 +77,7 @@ class Load {
         this.#note(process, 'ok', isPut ? 'put' : 'get', isPut ? null : found);
         if (isPut) this.acknowledged += 1;
       } catch (error) {
-        // Of the other version it is another class of the same shape.
+        // The other version has its own class of the same shape.
         const isFailed = (error as SeedraftError).outcome === 'not applied';
         this.#note(process, isFailed ? 'fail' : 'info', isPut ? 'put' : 'get', null);
         process = ++this.#processes;

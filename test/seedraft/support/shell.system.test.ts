@@ -69,10 +69,7 @@ test.each([
   expect(output).toBe(`${command} run calm: see \`${command} status\`\n`);
 });
 
-/**
- * `npx seedraft status` is what members and clients write, since they do not know how they were
- * installed; the command writes what works here.
- */
+/** Members and clients write `npx seedraft status`, since they do not know how they were installed. The command line prints the form that works here. */
 test('every message names a command so that it can be pasted', async () => {
   const commands = (await program(undefined)).commands.map((command) => command.name()).join('|');
   const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${commands})\\b.*`, 'g');

@@ -1,10 +1,4 @@
-/**
- * A user's seedraft.config.ts under the command, as a process: found, bundled, run in workers; a
- * planted bug becomes a story; replay takes only the config that the run was of, and names the line
- * that works; every mistake in a config is exit 64 with its file and place. A machine that never
- * returns is given up and named. Results of a protocol are judged by whoever merges them as by
- * whoever ran them.
- */
+/** Proves for a user's seedraft.config.ts, through the command: it is found, bundled and run in workers; a planted bug is explained; replay accepts only the run's own config, and names the command that works; and every config error exits with 64 and its location. A state machine that never returns is abandoned and named. Merged results of a protocol get the same verdict as a single run. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -30,10 +24,7 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 const seedraft = (cwd: string, ...args: string[]): Promise<Exited> => runSeedraft({ cwd }, ...args);
 
-/**
- * The class of the error that the config of each folder ends in, and what it says; all in one
- * process.
- */
+/** Loads the config of each folder in one process, and returns the class and message of each error. */
 async function loadConfigs(...folders: string[]): Promise<unknown[]> {
   const program = fileURLToPath(new URL('load-configs.mjs', import.meta.url));
   const { stdout } = await runProgram(process.execPath, [program, ...folders], { cwd: place });
@@ -73,7 +64,7 @@ describe('a machine with a planted bug', () => {
     expect(failed.code, failed.stdout + failed.stderr).toBe(10);
     expect(failed.stdout).toMatch(/SAFETY VIOLATION: leader crashes, seed \d/);
     expect(failed.stdout).toMatch(/^Events before it:$/m);
-    // A comment is no other machine; another answer is.
+    // A comment does not make it a different machine; a changed answer does.
     appendFileSync(path.join(folder, 'counter.ts'), '// nothing\n');
     const replayed = await runProgram('sh', ['-c', line], { cwd: folder });
     expect(replayed.code).toBe(10);
@@ -155,7 +146,7 @@ describe('a campaign of a protocol, merged', () => {
     return folder;
   };
 
-  test('fails for a message that was never exercised, though no shard could judge that', async () => {
+  test('fails for a message that was never exercised, though no single shard could tell', async () => {
     const folder = booking('silent', {});
     const file = path.join(folder, CONFIG);
     const text = readFileSync(file, 'utf8');
@@ -195,8 +186,8 @@ describe('a campaign of a protocol, merged', () => {
   });
 });
 
-describe('a config of any ending, for modules of any kind', () => {
-  /** Its machine counts wrongly as soon as it is asked: that it was loaded cannot be missed. */
+describe('a config with any extension, for any module format', () => {
+  /** Its machine miscounts from the first command, which proves that it was loaded. */
   const loaded = /SAFETY VIOLATION|LINEARIZABILITY|threw Error: this one was loaded/;
   const body = (head: string, tail: string): string => `${head}
 const machine = () => ({
@@ -216,7 +207,7 @@ ${tail} { machine, workload, model };
     ...(['ts', 'mts', 'cts', 'js', 'mjs'] as const).map((one) => [one, ES] as [string, string]),
     ...(['js', 'cjs'] as const).map((one) => [one, COMMON] as [string, string]),
   ];
-  test('its ending may be in capitals', async () => {
+  test('its extension may be in capitals', async () => {
     const folder = mkdtempSync(path.join(place, 'capitals-'));
     writeFileSync(path.join(folder, 'COUNTER.TS'), ES);
     const words = ['run', 'calm', '--seed', '1', '--config', 'COUNTER.TS'];

@@ -1,8 +1,4 @@
-/**
- * Small directories, damaged in every possible place: every byte flipped, every log cut at every
- * byte, every file lost, every crash point of a fixed life. Nothing acknowledged may be missing
- * without a word.
- */
+/** Proves that no acknowledged data is lost silently from a small directory, with every byte flipped, every log cut at every byte, every file lost, and a crash at every point of a fixed history. */
 import type { RecoveredMember } from 'seedraft/replica';
 import { createByteDisk } from 'seedraft/sim';
 import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
@@ -53,9 +49,7 @@ function verdictOf(disk: ByteDisk) {
   return recover(scanLevelDirectory(disk.files));
 }
 
-/**
- * Fails unless everything is there, or what is missing is said with the newest hard state known.
- */
+/** Fails unless everything is recovered, or the loss is reported with the newest hard state. */
 function expectNoSilentLoss(verdict: ReturnType<typeof verdictOf>, what: string): string {
   if (verdict.outcome === 'damaged' || verdict.outcome === 'refused') {
     return verdict.sentence.length > 20 ? verdict.outcome : 'no sentence';
@@ -87,7 +81,7 @@ describe('every place of a small directory', () => {
     for (const name of disk.files.list()) {
       const size = disk.files.size(name);
       for (let offset = 0; offset < size; offset += 1) {
-        // Between the slots of the witness there is nothing.
+        // The bytes between the slots of the WITNESS file are unused.
         if (name === TAIL_MARKER_FILE && offset % 4096 >= 160) continue;
         const mask = 1 << (offset % 8);
         disk.files.flip(name, offset, mask);
@@ -121,7 +115,7 @@ describe('every place of a small directory', () => {
       const size = disk.files.size(log);
       for (let kept = size - 1; kept >= 0; kept -= 1) {
         disk.files.truncate(log, kept);
-        // A cut in the middle of what is otherwise whole: only the witness can tell.
+        // The log is cut but otherwise intact: only the WITNESS file reveals that.
         const outcome = expectNoSilentLoss(verdictOf(disk), `${log} cut to ${kept}`);
         expect(outcome).not.toBe('intact');
       }
@@ -156,11 +150,8 @@ describe('every place of a small directory', () => {
   });
 });
 
-describe('every crash point of a fixed life', () => {
-  /**
-   * Persists, snapshots and background work, crashing after `steps` events; null once the life is
-   * over before.
-   */
+describe('every crash point of a fixed history', () => {
+  /** Runs persists, snapshots and background work, and crashes after `steps` events. Returns null if the history ends earlier. */
   function dieAfter(steps: number, seed: number, how: 'kept' | 'dropped' | 'torn') {
     const host = new TestHost(seed);
     const disk = createByteDisk({ host, knobs, incarnation: INCARNATION, bootstrap }) as ByteDisk;

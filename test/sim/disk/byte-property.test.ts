@@ -1,9 +1,4 @@
-/**
- * Random lives of a disk of bytes against a slow, obvious model: whatever crashes and damage do,
- * recovery gives a state at or after the last acknowledged one, or says repairable with the newest
- * hard state, or says damaged. Never silently short, never an older vote; and without damage never
- * anything but intact.
- */
+/** Checks random histories of a byte-level disk against a reference model. After any crashes and damage, recovery returns a state at or after the last acknowledged one, or reports repairable with the newest hard state, or reports damaged. It never loses entries silently or returns an older vote, and without damage it is always intact. */
 
 import fc from 'fast-check';
 import type { Entry, HardState, Persist } from 'seedraft/core';
@@ -65,7 +60,7 @@ class Life {
     this.#boot();
   }
 
-  /** False: the disk is lost for good, and said so. */
+  /** Returns false if the disk is permanently lost, and has reported that. */
   act(action: Action): boolean {
     if (this.#stopped && action.kind !== 'crash') return true;
     switch (action.kind) {
@@ -240,7 +235,7 @@ class Life {
     return same.at(-1)!;
   }
 
-  /** Less of the log, and it says so: up to where it must be filled before it counts again. */
+  /** Checks that a shortened log is reported, with the index up to which it must be repaired. */
   #expectPart(core: RecoveredMember['core'], matching: readonly State[]): State {
     const least = Math.min(...matching.map(({ terms }) => terms.length));
     expect(core.repairUntil).toBeGreaterThanOrEqual(least);
@@ -377,7 +372,7 @@ function live(seed: number, actions: readonly Action[]): Life {
 
 const RUNS = 150;
 
-describe('byte disk, random lives', () => {
+describe('byte disk, random histories', () => {
   it('without damage: always intact, at or after what was acknowledged', () => {
     const life = fc.array(fc.oneof(...peaceful), { minLength: 5, maxLength: 80 });
     const property = fc.property(fc.integer(), life, (seed, actions) => {

@@ -86,7 +86,7 @@ describe('byte disk', () => {
     expect(host.take().at(-1)).toEqual({ type: 'persisted', seq: 1 });
   });
 
-  it('short reads are read on from', () => {
+  it('short reads are continued', () => {
     const { disk, host, powerLoss } = create(5);
     disk.persist(write(1, 1, entries(1, 50, 1)));
     host.run();

@@ -1,4 +1,4 @@
-/** What a member asks of its disk without need is a finding, and what it needs is not. */
+/** Proves that needless requests of a member to its disk are findings, and that necessary ones are not. */
 import { describe, it } from 'vitest';
 import { CheckedStore } from '../../../sim/src/raft/checked-store.ts';
 import { expectViolation } from '../properties/violates.ts';

@@ -1,7 +1,4 @@
-/**
- * The object disk: order, grouping, what a crash leaves, and errors that are said rather than
- * hidden.
- */
+/** Proves the object disk's ordering, grouping, state after a crash, and error reporting. */
 import type { Disk } from 'seedraft/sim';
 import { createObjectDisk } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
@@ -117,7 +114,7 @@ describe('object disk', () => {
     });
   });
 
-  it('a failed fsync is said, and nothing is ever acknowledged again in this boot', () => {
+  it('a failed fsync is reported, and nothing more is acknowledged in this boot', () => {
     const { disk, host } = make();
     expect(disk.inject({ kind: 'fsync-failure' })).toBe(true);
     disk.persist(write(1, 1, entries(1, 1, 1)));

@@ -1,4 +1,4 @@
-/** Each kind of waste of a store or of rows is a finding, and the same with a reason is not. */
+/** Proves that each kind of wasted work in a store or its rows is a finding, unless it has a reason. */
 import { encodeTailMarker } from 'seedraft/store';
 import { describe, it } from 'vitest';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';

@@ -24,7 +24,7 @@ describe('the atlas', () => {
     [4, 1],
     [5, 2],
     [7, 3],
-  ])('%i voters bear %i damaged ones', (voters, most) => {
+  ])('%i voters tolerate %i damaged ones', (voters, most) => {
     const members = membersUpTo(voters);
     const atlas = new Atlas(
       worldOf(

@@ -1,8 +1,4 @@
-/**
- * Every fault class bites in a real run: injected into a small cluster, it finds its target, is
- * counted under its class and breaks no rule. (That the right thing happened to the world is the
- * engine's tests'; that it can do harm is the mutants'.)
- */
+/** Proves that every fault class takes effect in a real run: injected into a small cluster, it finds its target, is counted under its class and breaks no rule. The engine's tests check its exact effect, and the mutants show that it can do harm. */
 import {
   classesOf,
   defineScenario,
@@ -15,7 +11,7 @@ import {
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 
-/** Classes that need something to have happened before: what makes it happen. */
+/** The preparation for fault classes that need an earlier event. */
 const PREPARED: Readonly<Record<string, Partial<FaultPlan>>> = {
   'crash:joint': { fault: 'joint-change', parameters: { add: ['new'], remove: [], demote: [] } },
   'crash:behind-snapshot': {
@@ -62,7 +58,7 @@ function planOf(name: string, seed: string): Plan {
   return { ...plan, ...state, bytes, faults, beyondDriftBound: found.group === 'clock' };
 }
 
-describe('every fault class bites', () => {
+describe('every fault class takes effect', () => {
   test.each(FAULTS.flatMap(classesOf))('%s', (name) => {
     // A drawn target may be absent under one seed: three seeds are enough for any that can be there
     // at all.

@@ -1,7 +1,4 @@
-/**
- * A world that only looks and remembers: enough of FaultWorld to see what a fault asks for, without
- * an engine.
- */
+/** A fake FaultWorld that records what a fault asks for, without an engine. */
 import type { Configuration, MemberId } from 'seedraft/core';
 import {
   currentVoters,

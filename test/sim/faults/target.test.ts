@@ -1,4 +1,4 @@
-/** Targets in words resolve to whom the words say, at the moment they are asked. */
+/** Proves that named targets resolve to the right members at the time of the fault. */
 import { resolveTarget } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { configurationOf, drawOf, type FakeMember, fakeWorld } from './fake-world.ts';

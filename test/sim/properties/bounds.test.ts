@@ -177,11 +177,11 @@ describe('the vacuity guard', () => {
     ]),
   ) as unknown as Parameters<typeof vacuityGaps>[0];
 
-  it('is content when everything occurred', () => {
+  it('passes when everything occurred', () => {
     expect(vacuityGaps(full)).toEqual([]);
   });
 
-  it('has a sentence for each absence', () => {
+  it('has a message for each missing event', () => {
     const gaps = vacuityGaps({
       ...full,
       rules: { ...full.rules, S16: 0 },

@@ -1,8 +1,4 @@
-/**
- * A cluster made of fakes, for tests of the rules: each member is a plain record of what a real one
- * would show, and the test says what every step does. Nothing here knows Raft, so a test can let
- * members do what no Raft would.
- */
+/** A fake cluster for testing the rules. Each member is a plain record of what a real one would show, and the test defines every step. Nothing here knows Raft, so members can do what no correct Raft would. */
 import type {
   Configuration,
   Effects,
@@ -145,9 +141,9 @@ interface FakeRaft {
 export class FakeMember {
   readonly raft: FakeRaft;
   readonly view: MemberView;
-  /** All that is ever asked of it. */
+  /** The only methods that the rules call. */
   replica: { appliedIndex: number; clusterTime?: number } | null = null;
-  /** What it takes its configuration for. */
+  /** The configuration that it believes to be in force. */
   reads = (configuration: Configuration): Configuration => configuration;
   at = 0;
   seq = 0;
@@ -265,7 +261,7 @@ export class FakeMember {
     this.#cluster.rulebook.onDurable(this.view, this.seq);
   }
 
-  /** It hears that everything written so far is durable. */
+  /** Notifies the member that everything written so far is durable. */
   hear(): void {
     this.step({ message: { type: 'Persisted', at: this.at, seq: this.seq } });
   }
@@ -400,7 +396,7 @@ export class FakeCluster {
     for (const id of to) this.member(id).stepDurably({ write: { entries } });
   }
 
-  /** What `leader` has, `to` get, durably; then it commits everything, and so do they. */
+  /** Replicates the leader's log durably to `to`, then commits it on all of them. */
   settle(leader: MemberId, to: readonly MemberId[] = this.#voters()): void {
     const { log } = this.member(leader).raft;
     for (const id of to) {

@@ -24,7 +24,7 @@ interface Script {
   /** The shape that outsiders get. */
   shape?: 'cut off' | 'receives nothing' | 'sends nothing';
   dead?: readonly MemberId[];
-  /** The atlas's word. */
+  /** What the atlas reports. */
   impaired?: readonly MemberId[];
   /** Keys whose reads get no answer. */
   unread?: readonly string[];

@@ -1,7 +1,4 @@
-/**
- * What a healed core's surroundings keep to: come what may within it, a heartbeat is in time; and
- * wherever there is room, something may vary.
- */
+/** Proves that within the timing limits of a healed core every heartbeat arrives in time, and that the limits leave room for variation where possible. */
 
 import fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
@@ -16,11 +13,7 @@ const timeouts = (heartbeatInterval: number, room: number, span: number): RaftCo
   clockDriftBound: 0.05,
 });
 
-/**
- * The slow obvious twin: the longest gap between two heartbeats, in microseconds of the fast clock
- * of a follower. The leader's clock is slow, the first heartbeat meets no delay, the second every
- * one: a turn of the leader, the way, a turn of the follower.
- */
+/** The reference calculation: the longest gap between two heartbeats, in microseconds of a follower's fast clock. The leader's clock is slow, the first heartbeat has no delay, and the second has every delay: a turn of the leader, the network, and a turn of the follower. */
 function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: HealedLimits): number {
   const slow = 1 - drift / 1_000_000;
   const fast = 1 + drift / 1_000_000;
@@ -28,7 +21,7 @@ function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Heale
   return (sent + latency + (latency - latency / 2) + latency) * fast;
 }
 
-describe('the room between heartbeat and election timeout', () => {
+describe('the slack between heartbeat and election timeout', () => {
   it('is never overdrawn: with clocks apart, the slowest messages and turns, and clocks read in whole milliseconds', () => {
     fc.assert(
       fc.property(
@@ -53,7 +46,7 @@ describe('the room between heartbeat and election timeout', () => {
     expect(healedLimits(timeouts(1_379, 2, 1_174))).toEqual({ drift: 181, latency: 125 });
   });
 
-  it('bears nothing when it is no wider than the reading of a clock', () => {
+  it('allows nothing when it is no wider than the clock resolution', () => {
     expect(healedLimits(timeouts(50, 1, 50))).toBeNull();
   });
 });

@@ -1,4 +1,4 @@
-/** Asserts which rule a test breaks, with which words, and that its fields match these words. */
+/** Asserts which rule a test breaks, with which message, and that the violation's fields match that message. */
 import { Violation } from 'seedraft/sim';
 import { expect } from 'vitest';
 import { aboutViolation } from '../../../sim/src/recording/explanation/about.ts';
