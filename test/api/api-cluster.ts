@@ -10,7 +10,10 @@ import {
 import type { RunningNode } from 'seedraft/node';
 import { NodeCluster } from '../node/cluster.ts';
 
-/** Keeps the leader stable on a busy machine, since tests reuse the leader and followers that they found earlier. */
+/**
+ * Keeps the leader stable on a busy machine, since tests reuse the leader and followers that they
+ * found earlier.
+ */
 const RAFT = {
   electionTimeoutMin: 1000,
   electionTimeoutMax: 1500,

@@ -1,4 +1,9 @@
-/** Proves that every protocol withstands the same attacks: requests to a follower, the leader's process killed during requests, malformed, oversized and random input, hundreds of idle connections, and clients that do not read. Answers are correct and timely, nothing is applied twice, and nothing leaks. `npm run soak -- protocols` is the long version. */
+/**
+ * Proves that every protocol withstands the same attacks: requests to a follower, the leader's
+ * process killed during requests, malformed, oversized and random input, hundreds of idle
+ * connections, and clients that do not read. Answers are correct and timely, nothing is applied
+ * twice, and nothing leaks. `npm run soak -- protocols` is the long version.
+ */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';

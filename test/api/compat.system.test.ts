@@ -1,4 +1,7 @@
-/** Proves that the launchers work as in each system's quick start: real processes on one port each are started, queried, killed, wiped and restarted. */
+/**
+ * Proves that the launchers work as in each system's quick start: real processes on one port each
+ * are started, queried, killed, wiped and restarted.
+ */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,4 +1,6 @@
-/** Proves the gateway's time limits, in virtual time. All protocols use these limits and no others. */
+/**
+ * Proves the gateway's time limits, in virtual time. All protocols use these limits and no others.
+ */
 import { MemberGateway } from 'seedraft/api';
 import { get, put } from 'seedraft/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -9,7 +11,10 @@ const READ = { type: 'Query', mode: 'linearizable', query: get('', 'k') } as con
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Sends a request to a gateway whose member knows this leader (0 for none) and answers with `reply`. */
+/**
+ * Sends a request to a gateway whose member knows this leader (0 for none) and answers with
+ * `reply`.
+ */
 async function timed(asked, leader, reply, limits = {}) {
   const host = { status: () => ({ id: 1, leader }), request: async (request) => reply(request) };
   const began = performance.now();

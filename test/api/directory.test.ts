@@ -1,4 +1,7 @@
-/** Proves which addresses are given to clients. A restored backup holds the protocol addresses of the old cluster's members, under ids that the new cluster reuses. No client may be sent there. */
+/**
+ * Proves which addresses are given to clients. A restored backup holds the protocol addresses of
+ * the old cluster's members, under ids that the new cluster reuses. No client may be sent there.
+ */
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { KvValue } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
@@ -10,7 +13,10 @@ const THERE = '127.0.0.1:9002';
 let api: OpenedApi;
 afterEach(() => api.stop());
 
-/** Creates a follower of member 2, whose state holds `announced` as that member's address. Id 3 is reserved but unused. */
+/**
+ * Creates a follower of member 2, whose state holds `announced` as that member's address. Id 3 is
+ * reserved but unused.
+ */
 async function following(protocol: ProtocolName, announced: KvValue, incarnation = 'two') {
   const ticket = member(3, '', { name: '', clientAddress: '', role: 'learner' });
   const members = [member(1, 'one'), member(2, incarnation), ticket];
@@ -32,13 +38,16 @@ test.each<[string, KvValue, string?]>([
   ['another data directory', ['here', 'before', THERE]],
   ['a member that is bound to nothing yet', ['here', '', THERE], ''],
   ['nothing that is an address', ['here', 'two', 5]],
-])('an announcement by %s is ignored, and the request is answered locally', async (_, announced, incarnation) => {
-  await following('distraft', announced, incarnation);
-  expect(await ask(api.address, 'GET', '/k')).toMatchObject({ status: 200, body: { ok: true } });
-  const { body } = await ask(api.address, 'GET', '/');
-  const { members } = (body as { status: { members: object } }).status;
-  expect(Object.keys(members)).toEqual(['n1']);
-});
+])(
+  'an announcement by %s is ignored, and the request is answered locally',
+  async (_, announced, incarnation) => {
+    await following('distraft', announced, incarnation);
+    expect(await ask(api.address, 'GET', '/k')).toMatchObject({ status: 200, body: { ok: true } });
+    const { body } = await ask(api.address, 'GET', '/');
+    const { members } = (body as { status: { members: object } }).status;
+    expect(Object.keys(members)).toEqual(['n1']);
+  },
+);
 
 test('an announcement by a member of this cluster is used; an unused id has no address', async () => {
   const gateway = await following('distraft', ['here', 'two', THERE]);

@@ -1,4 +1,7 @@
-/** Proves that the gateway applies a request to any member at most once across leader changes, and that every request ends in time. */
+/**
+ * Proves that the gateway applies a request to any member at most once across leader changes, and
+ * that every request ends in time.
+ */
 import { MemberGateway } from 'seedraft/api';
 import { get, increment, type KvResult, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';

@@ -1,4 +1,7 @@
-/** A minimal HTTP client for tests: sends one request, returns status and body, and follows no redirects. */
+/**
+ * A minimal HTTP client for tests: sends one request, returns status and body, and follows no
+ * redirects.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 

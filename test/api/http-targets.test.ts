@@ -1,4 +1,6 @@
-/** Proves that no request target can lead to another host when a redirect appends it to an address. */
+/**
+ * Proves that no request target can lead to another host when a redirect appends it to an address.
+ */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -9,7 +11,11 @@ let api: OpenedApi;
 beforeAll(async () => {
   const reply = { type: 'Ok', index: 1, value: { status: 'missing' } } as const;
   const gateway = new GatewayDouble(() => reply, [member(1, 'a')]);
-  api = await openApi({ protocol: 'distraft', listen: { host: '127.0.0.1', port: 0 }, door: gateway });
+  api = await openApi({
+    protocol: 'distraft',
+    listen: { host: '127.0.0.1', port: 0 },
+    door: gateway,
+  });
 });
 
 afterAll(() => api.stop());

@@ -1,4 +1,7 @@
-/** Proves that JSON stored through one protocol is returned unchanged by every protocol, including keys such as `__proto__` at any depth. Uses real sockets and a real member. */
+/**
+ * Proves that JSON stored through one protocol is returned unchanged by every protocol, including
+ * keys such as `__proto__` at any depth. Uses real sockets and a real member.
+ */
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** Proves that a request refused as too slow is never executed, even if the rest of it arrives later. */
+/**
+ * Proves that a request refused as too slow is never executed, even if the rest of it arrives
+ * later.
+ */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';

@@ -55,7 +55,9 @@ export class Launchers {
   }
 }
 
-/** Sends one JSON object to a port, and returns the object received before the connection closes. */
+/**
+ * Sends one JSON object to a port, and returns the object received before the connection closes.
+ */
 export async function exchange(port: number, request: unknown): Promise<Record<string, unknown>> {
   const socket = connect(port, '127.0.0.1').setEncoding('utf8');
   socket.write(JSON.stringify(request));

@@ -1,4 +1,8 @@
-/** Proves linearizability across protocols: clients of three systems write and read one key on every member, while leaders are isolated and leadership is transferred. This detects a read from a deposed leader, a refused write that takes effect, and a write applied twice. */
+/**
+ * Proves linearizability across protocols: clients of three systems write and read one key on every
+ * member, while leaders are isolated and leadership is transferred. This detects a read from a
+ * deposed leader, a refused write that takes effect, and a write applied twice.
+ */
 import { casRegister, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
@@ -15,7 +19,10 @@ interface Client {
 const KEY = 'x';
 let cluster: ApiCluster;
 const clients: Client[] = [];
-/** One read-only client per member. No pending write blocks it, so it keeps reading while its member is isolated. */
+/**
+ * One read-only client per member. No pending write blocks it, so it keeps reading while its member
+ * is isolated.
+ */
 const readers: Client[] = [];
 
 beforeAll(async () => {

@@ -1,4 +1,7 @@
-/** Proves the origin checks: a foreign web page can neither read nor write through a browser that reaches the port, and allowed origins get the CORS responses that browsers need. */
+/**
+ * Proves the origin checks: a foreign web page can neither read nor write through a browser that
+ * reaches the port, and allowed origins get the CORS responses that browsers need.
+ */
 import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -18,7 +21,13 @@ const askedByClients = (): number =>
 
 const open = async (origins?: readonly string[], limits = {}): Promise<void> => {
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol: 'uring', listen, door: gateway, limits, ...(origins && { origins }) });
+  api = await openApi({
+    protocol: 'uring',
+    listen,
+    door: gateway,
+    limits,
+    ...(origins && { origins }),
+  });
 };
 
 afterEach(async () => {
@@ -26,7 +35,9 @@ afterEach(async () => {
   gateway.asked.length = 0;
 });
 
-/** Sends a request as a browser does, with the page's origin. `headers` include their line breaks. */
+/**
+ * Sends a request as a browser does, with the page's origin. `headers` include their line breaks.
+ */
 const send = (method: string, headers = '', body = ''): Promise<string> =>
   raw(
     api.address,

@@ -1,4 +1,7 @@
-/** Proves how each protocol reports a refused write and one of unknown outcome, which read consistency it requests, and which membership events uring pushes. */
+/**
+ * Proves how each protocol reports a refused write and one of unknown outcome, which read
+ * consistency it requests, and which membership events uring pushes.
+ */
 import { once } from 'node:events';
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';

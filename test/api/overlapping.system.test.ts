@@ -1,4 +1,8 @@
-/** Proves that every protocol answers all pipelined requests without further input, at whichever stage of one request the next arrives. The gateway takes several turns of the event loop, as a commit does. */
+/**
+ * Proves that every protocol answers all pipelined requests without further input, at whichever
+ * stage of one request the next arrives. The gateway takes several turns of the event loop, as a
+ * commit does.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** Proves the routes of raftify's example HTTP store, including failures that the original does not report. Uses real sockets and three real members. */
+/**
+ * Proves the routes of raftify's example HTTP store, including failures that the original does not
+ * report. Uses real sockets and three real members.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask, idleConnections, raw } from './http-client.ts';

@@ -1,4 +1,7 @@
-/** Proves raftnode's documented requests, and how misbehaving clients are handled. Uses real sockets and three real members. */
+/**
+ * Proves raftnode's documented requests, and how misbehaving clients are handled. Uses real sockets
+ * and three real members.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -61,7 +61,9 @@ const SCRIPTS = [
 ];
 const PATTERNS = ['*', '?', '[a-c]', '[^a]', '\\a', 'a*', '', '*\\', 'h[12]', '??'];
 
-/** Draws commands that both servers support: valid ones, and an invalid one for each error message. */
+/**
+ * Draws commands that both servers support: valid ones, and an invalid one for each error message.
+ */
 export class CommandDraws {
   readonly #stream: Stream;
   /** On this server, scripts and sketches cannot be combined. */
@@ -192,7 +194,10 @@ export class CommandDraws {
     }
   }
 
-  /** Differs each time, since the order in which two equal deadlines expire depends on a millisecond. */
+  /**
+   * Differs each time, since the order in which two equal deadlines expire depends on a
+   * millisecond.
+   */
   #life(): number {
     this.#lives = (this.#lives + 37) % 300;
     return 50_500 + 1000 * this.#lives;
@@ -214,7 +219,8 @@ export class CommandDraws {
 
   #transactional(): Argument[] {
     if (this.#stream.below(4) === 0) {
-      // Watch only existing keys: an absent key that is created and deleted is a documented difference.
+      // Watch only existing keys: an absent key that is created and deleted is a documented
+      // difference.
       this.#following = same(['WATCH', 'w']);
       return ['SET', 'w', '0'];
     }

@@ -1,4 +1,7 @@
-/** Runs redis-cli, redis-benchmark and redis-server. If one is missing, its tests are skipped with a hint on what to install. */
+/**
+ * Runs redis-cli, redis-benchmark and redis-server. If one is missing, its tests are skipped with a
+ * hint on what to install.
+ */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '../node/free-ports.ts';
@@ -6,7 +9,10 @@ import { RedisPeer } from './redis-peer.ts';
 
 const INSTALL = 'apt-get install -y redis-tools redis-server';
 
-/** Returns whether to skip the tests that need this program, and prints why. Throws instead if SEEDRAFT_REQUIRE includes `redis`. */
+/**
+ * Returns whether to skip the tests that need this program, and prints why. Throws instead if
+ * SEEDRAFT_REQUIRE includes `redis`.
+ */
 export function isMissing(program: string, args = ['--version'], install = INSTALL): boolean {
   if (spawnSync(program, args).status === 0) return false;
   const isRequired = (process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes('redis');

@@ -1,4 +1,7 @@
-/** Typical workloads of Redis client libraries, with invariants that must hold whatever happens to members. The libraries are unmodified, and use all members as sentinels. */
+/**
+ * Typical workloads of Redis client libraries, with invariants that must hold whatever happens to
+ * members. The libraries are unmodified, and use all members as sentinels.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -93,7 +96,10 @@ class Register {
 /** An impossible answer, as opposed to an error reported by a library. */
 export class Wrong extends Error {}
 
-/** Fails in-flight commands when a connection ends. By default the library resends them, which would apply increments twice. */
+/**
+ * Fails in-flight commands when a connection ends. By default the library resends them, which would
+ * apply increments twice.
+ */
 export function ioredis(members: readonly Address[]): Redis {
   const redis = new Redis({
     sentinels: [...members],
@@ -128,7 +134,10 @@ export class Shared {
 
 const LOCK_MS = 8000;
 
-/** Creates one user per library, each with its own connections, which prefer the first of these members. */
+/**
+ * Creates one user per library, each with its own connections, which prefer the first of these
+ * members.
+ */
 export async function usersAt(members: readonly Address[], shared: Shared): Promise<RedisUser[]> {
   const at = String(members[0]!.port);
   return [

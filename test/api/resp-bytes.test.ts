@@ -1,4 +1,6 @@
-/** Proves the byte level of RESP: parsing from any chunks, key encoding, glob patterns and replies. */
+/**
+ * Proves the byte level of RESP: parsing from any chunks, key encoding, glob patterns and replies.
+ */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { isWellFormed } from 'seedraft/codec';

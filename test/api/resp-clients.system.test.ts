@@ -1,4 +1,6 @@
-/** Proves that unmodified redis-cli, redis-benchmark, ioredis and node-redis work against followers. */
+/**
+ * Proves that unmodified redis-cli, redis-benchmark, ioredis and node-redis work against followers.
+ */
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,9 @@
-/** Differential test against a real Redis: the same random commands in the same pipelines must get the same replies, byte for byte. TTLs may differ by five seconds, and KEYS in order. It runs 1,000 commands; RESP_COMMANDS=10000 runs more. Documented differences (sketches read as values) are not drawn. */
+/**
+ * Differential test against a real Redis: the same random commands in the same pipelines must get
+ * the same replies, byte for byte. TTLs may differ by five seconds, and KEYS in order. It runs
+ * 1,000 commands; RESP_COMMANDS=10000 runs more. Documented differences (sketches read as values)
+ * are not drawn.
+ */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { ApiCluster } from './api-cluster.ts';

@@ -1,4 +1,8 @@
-/** Proves that users of each Redis library survive the loss of the leader: all continue, and nothing is lost, duplicated or half applied unless the library reported it. They run against three member processes, and the leader is killed under load. */
+/**
+ * Proves that users of each Redis library survive the loss of the leader: all continue, and nothing
+ * is lost, duplicated or half applied unless the library reported it. They run against three member
+ * processes, and the leader is killed under load.
+ */
 import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
 import { Cluster, type Member } from '../soak/cluster.ts';
@@ -16,7 +20,10 @@ const raft = {
 let cluster: Cluster | null = null;
 afterAll(() => cluster?.end());
 
-/** Resolves when all users have done this many iterations. Rejects on a wrong answer, or with the errors of those that are late. */
+/**
+ * Resolves when all users have done this many iterations. Rejects on a wrong answer, or with the
+ * errors of those that are late.
+ */
 async function work(users: readonly RedisUser[]): Promise<void> {
   const reports = new Map<string, string>();
   const all = users.map(async (user) => {

@@ -1,4 +1,7 @@
-/** Proves that popular Redis libraries work unmodified at every member. resp-killed.system.test.ts also kills the leader. */
+/**
+ * Proves that popular Redis libraries work unmodified at every member. resp-killed.system.test.ts
+ * also kills the leader.
+ */
 import { fileURLToPath } from 'node:url';
 import KeyvRedis from '@keyv/redis';
 import { RedisStore } from 'connect-redis';

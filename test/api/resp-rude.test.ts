@@ -1,4 +1,7 @@
-/** Proves that a small request of a Redis client cannot cause work that affects other clients. The gateway answers everything, so only the protocol is tested. */
+/**
+ * Proves that a small request of a Redis client cannot cause work that affects other clients. The
+ * gateway answers everything, so only the protocol is tested.
+ */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** Proves, at a follower, that each Redis script runs as one transaction over the keys that it read, despite concurrent writers. */
+/**
+ * Proves, at a follower, that each Redis script runs as one transaction over the keys that it read,
+ * despite concurrent writers.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster } from './api-cluster.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';

@@ -1,4 +1,7 @@
-/** Proves the Redis protocol: exact replies, pipelines, transactions, RESP versions and invalid input. Uses real sockets and three real members. */
+/**
+ * Proves the Redis protocol: exact replies, pipelines, transactions, RESP versions and invalid
+ * input. Uses real sockets and three real members.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { put } from 'seedraft/kv';
@@ -148,7 +151,7 @@ test('databases are namespaces; database 0 is the one that other protocols use',
   ]);
 });
 
-test('a scan of one type, and what other clients send for a cursor', async () => {
+test('SCAN filters by type, and handles the cursors that other clients send', async () => {
   await peer.pipeline([
     ['SELECT', '7'],
     ['SET', 'text', 'v'],
@@ -340,7 +343,7 @@ test('an oversized request is refused once received, and the connection stays op
   expect(replies[6]).toMatch(/^-EXECABORT /);
 });
 
-test('as many keys as a request holds are deleted, counted and read at once; KEYS knows no bound of its own', async () => {
+test('multi-key commands take as many keys as fit in a request; KEYS has no separate limit', async () => {
   await peer.ask('SELECT', '6');
   const names = Array.from({ length: 10_500 }, (_, n) => `k${n}`);
   for (let at = 0; at < names.length; at += 3000) {
@@ -379,7 +382,8 @@ test('a client that does not read is limited, then disconnected and its work dro
   await slow.nodes.until('it is cut off', async () =>
     (await calm.ask('INFO', 'clients')).includes('connected_clients:1'),
   );
-  // These interleave with any remaining work for the closed client, so its 500 reads would be done by then.
+  // These interleave with any remaining work for the closed client, so its 500 reads would be done
+  // by then.
   for (let n = 0; n < 50; n += 1) expect(await calm.ask('GET', 'nothing')).toBe(NIL);
   const large = asked.mock.calls.filter(([request]) => JSON.stringify(request).includes('large'));
   expect(large.length).toBeLessThan(250);
@@ -441,7 +445,7 @@ test('the leader stops amid requests: each is answered, and nothing acknowledged
   bystander.end();
 });
 
-test('without a leader: prompt errors, stale reads by wish, and a stop ends every connection', async () => {
+test('without a leader: prompt errors, stale reads on request, and a stop ends every connection', async () => {
   const last = await cluster.withoutLeader();
   const lonely = await RedisPeer.connect(last);
   const waits = cluster.countWaits(last);

@@ -1,4 +1,8 @@
-/** Proves that a cluster restored from a backup never sends a client to the original cluster, which still runs. Checks distraft's redirects, raftnode's peers and the native protocol, from the first answer on and across a leader change. */
+/**
+ * Proves that a cluster restored from a backup never sends a client to the original cluster, which
+ * still runs. Checks distraft's redirects, raftnode's peers and the native protocol, from the first
+ * answer on and across a leader change.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -87,10 +91,17 @@ async function start({ id, peerAddress, clientAddress }: FirstMember): Promise<R
   const { node } = started;
   const gateway = new MemberGateway(node);
   const distraft = await openApi({ protocol: 'distraft', door: gateway, listen });
-  return { node, distraft, raftnode: await openApi({ protocol: 'raftnode', door: gateway, listen }) };
+  return {
+    node,
+    distraft,
+    raftnode: await openApi({ protocol: 'raftnode', door: gateway, listen }),
+  };
 }
 
-/** Checks the addresses that every member gives out in every protocol. Returns the number of redirects. */
+/**
+ * Checks the addresses that every member gives out in every protocol. Returns the number of
+ * redirects.
+ */
 async function whereTheySend(values: string): Promise<number> {
   let redirects = 0;
   const http = new Set(restored.map(({ distraft }) => distraft.address));
@@ -124,7 +135,8 @@ test('no client is sent into the cluster that the backup was taken of', async ()
     wires.push(new RawClient(member.clientAddress));
     const welcome = await wires.at(-1)!.hello('', 'new');
     expect(welcome).toMatchObject({ type: 'welcome', clusterId: 'new' });
-    // Check from the start: alone, without a leader, and with the old cluster's announcements in its state.
+    // Check from the start: alone, without a leader, and with the old cluster's announcements in
+    // its state.
     const { members: listed } = (
       (await ask(restored.at(-1)!.distraft.address, 'GET', '/')).body as {
         status: { members: object };

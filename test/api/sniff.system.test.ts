@@ -1,4 +1,7 @@
-/** Proves that one port serves the native protocol and another one, told apart by their first bytes however these are split. */
+/**
+ * Proves that one port serves the native protocol and another one, told apart by their first bytes
+ * however these are split.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';

@@ -50,7 +50,10 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Returns, for each protocol, a write without a token, a write with one, and the expected part of the answer to the latter. */
+/**
+ * Returns, for each protocol, a write without a token, a write with one, and the expected part of
+ * the answer to the latter.
+ */
 const WRITES: Readonly<Record<ProtocolName, readonly [open: string, known: string, done: RegExp]>> =
   {
     redis: ['SET a 1\r\n', 'AUTH let-me-in\r\nSET a 1\r\n', /\+OK\r\n\+OK/],

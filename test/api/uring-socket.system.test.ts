@@ -1,4 +1,7 @@
-/** Proves uring's WebSocket: every subprotocol, through Select and through As, and pushed events. Uses real sockets and three real members. */
+/**
+ * Proves uring's WebSocket: every subprotocol, through Select and through As, and pushed events.
+ * Uses real sockets and three real members.
+ */
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

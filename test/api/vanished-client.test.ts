@@ -1,4 +1,7 @@
-/** Proves that a member frees the connections of clients that vanished without closing them, as after a power loss. */
+/**
+ * Proves that a member frees the connections of clients that vanished without closing them, as
+ * after a power loss.
+ */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';

@@ -1,4 +1,8 @@
-/** Measures the client's own cost: closed-loop callers share one connection to a separate process that answers at once. Rates are per second of the client's CPU time, to exclude the server and other load. */
+/**
+ * Measures the client's own cost: closed-loop callers share one connection to a separate process
+ * that answers at once. Rates are per second of the client's CPU time, to exclude the server and
+ * other load.
+ */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

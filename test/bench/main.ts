@@ -1,4 +1,8 @@
-/** `npm run bench [-- --json] [core|simulator|programs|check|store|client]` measures each speed beside another implementation or a baseline in the same run. It only prints, and never fails for being slow. */
+/**
+ * `npm run bench [-- --json] [core|simulator|programs|check|store|client]` measures each speed
+ * beside another implementation or a baseline in the same run. It only prints, and never fails for
+ * being slow.
+ */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { benchClient } from './client.ts';

@@ -1,4 +1,7 @@
-/** Proves that a client keeps the address it was given, and does not crash, when a member announces port 0. */
+/**
+ * Proves that a client keeps the address it was given, and does not crash, when a member announces
+ * port 0.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,8 @@
-/** Proves with three real processes, whose leader is killed with SIGKILL under load: each acknowledged write was applied exactly once, each failed write reports its true outcome, and a watcher ends with the exact state. */
+/**
+ * Proves with three real processes, whose leader is killed with SIGKILL under load: each
+ * acknowledged write was applied exactly once, each failed write reports its true outcome, and a
+ * watcher ends with the exact state.
+ */
 import { connect, type Kv, SeedraftError } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { Cluster } from '../soak/cluster.ts';

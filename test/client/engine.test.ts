@@ -1,4 +1,8 @@
-/** Proves, against a model cluster as hostile as the protocol allows: an acknowledged write ran exactly once, with that result; one that failed as `not applied` never runs; none runs twice; every call ends once, by its deadline; and after the faults end, every call is answered. */
+/**
+ * Proves, against a model cluster as hostile as the protocol allows: an acknowledged write ran
+ * exactly once, with that result; one that failed as `not applied` never runs; none runs twice;
+ * every call ends once, by its deadline; and after the faults end, every call is answered.
+ */
 
 import fc from 'fast-check';
 import { type Ask, Call, Engine, type Outcome } from 'seedraft/client/engine';
@@ -147,7 +151,8 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
   arrive();
   run.go(12_000);
   cluster.heal();
-  // An unnoticed broken connection outlasts the faults. Without a session, its next write rightly ends as `unknown`: at most one per member.
+  // An unnoticed broken connection outlasts the faults. Without a session, its next write rightly
+  // ends as `unknown`: at most one per member.
   const rounds = sessionTimeout === null ? MODEL_ADDRESSES.length : 0;
   for (let round = 0; round < rounds; round += 1) {
     const ask: Ask = { type: 'command', command: ['finds out', round], apart: null };

@@ -1,4 +1,7 @@
-/** Proves that a client behind one forwarded port works: it cannot reach the leader, so the member that it reaches forwards its writes. */
+/**
+ * Proves that a client behind one forwarded port works: it cannot reach the leader, so the member
+ * that it reaches forwards its writes.
+ */
 import { connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

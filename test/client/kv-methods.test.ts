@@ -1,4 +1,7 @@
-/** Proves that every command of the built-in state machine has a client method, and what each returns and throws. Uses three real members. */
+/**
+ * Proves that every command of the built-in state machine has a client method, and what each
+ * returns and throws. Uses three real members.
+ */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

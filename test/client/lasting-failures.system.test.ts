@@ -1,4 +1,8 @@
-/** Proves that a client does not retry permanent failures: mismatched TLS settings, another protocol's port, or an unknown token while a member is down. Each fails at once, with a code and a message that names the cause and a remedy. */
+/**
+ * Proves that a client does not retry permanent failures: mismatched TLS settings, another
+ * protocol's port, or an unknown token while a member is down. Each fails at once, with a code and
+ * a message that names the cause and a remedy.
+ */
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Server } from 'node:net';

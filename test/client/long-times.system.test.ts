@@ -1,4 +1,7 @@
-/** Proves that very long timeouts such as `1000h` and `Infinity` work. Node turns a delay above 24 days into 1 ms, with a warning. */
+/**
+ * Proves that very long timeouts such as `1000h` and `Infinity` work. Node turns a delay above 24
+ * days into 1 ms, with a warning.
+ */
 import { connect, openBackup } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

@@ -1,4 +1,9 @@
-/** A model cluster in virtual time that gives the protocol's guarantees and no more. It answers late or never, refuses, loses leadership with open requests and executes them later or never, forgets sessions, names wrong leaders, and breaks connections with data in flight. The client's reported outcomes are checked against what it executed. */
+/**
+ * A model cluster in virtual time that gives the protocol's guarantees and no more. It answers late
+ * or never, refuses, loses leadership with open requests and executes them later or never, forgets
+ * sessions, names wrong leaders, and breaks connections with data in flight. The client's reported
+ * outcomes are checked against what it executed.
+ */
 
 import type { Engine, Port } from 'seedraft/client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';

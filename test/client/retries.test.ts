@@ -1,4 +1,7 @@
-/** Proves, with scripted members, how the client handles each course of a request: what it resends under the same session and sequence, what it never resends, and which outcome it reports. */
+/**
+ * Proves, with scripted members, how the client handles each course of a request: what it resends
+ * under the same session and sequence, what it never resends, and which outcome it reports.
+ */
 import { describe, expect, test } from 'vitest';
 import { Script, type Sent } from './script.ts';
 
@@ -264,7 +267,8 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The abandoned session must not be adopted: the write would use it at a member that may not lead.
+    // The abandoned session must not be adopted: the write would use it at a member that may not
+    // lead.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();

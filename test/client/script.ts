@@ -1,4 +1,7 @@
-/** A client engine with scripted members: the test sees each request and decides whether and how to answer. */
+/**
+ * A client engine with scripted members: the test sees each request and decides whether and how to
+ * answer.
+ */
 import {
   type Ask,
   Call,

@@ -1,4 +1,7 @@
-/** A fake cluster with one real socket and no Raft: the built-in state machine behind the client protocol, with sessions and injectable faults. It is fast enough to benchmark the client against. */
+/**
+ * A fake cluster with one real socket and no Raft: the built-in state machine behind the client
+ * protocol, with sessions and injectable faults. It is fast enough to benchmark the client against.
+ */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';

@@ -1,4 +1,8 @@
-/** Proves over real sockets: each method sends the right request and returns its declared type; failures are recovered from where possible, and otherwise reported with code and outcome; nothing leaks. */
+/**
+ * Proves over real sockets: each method sends the right request and returns its declared type;
+ * failures are recovered from where possible, and otherwise reported with code and outcome; nothing
+ * leaks.
+ */
 import { readFileSync } from 'node:fs';
 import {
   type Client,
@@ -133,7 +137,8 @@ describe('failures in transit', () => {
       () => 'ok',
       (error: unknown) => error instanceof SeedraftError && `${error.code} ${error.outcome}`,
     );
-    // The two servers share no log, so the second does not know the session. In-flight writes must be answered or end as unknown.
+    // The two servers share no log, so the second does not know the session. In-flight writes must
+    // be answered or end as unknown.
     expect(['ok', 'SESSION_EXPIRED unknown']).toContain(outcome);
     await kv.put('c', 1);
     expect(next!.machine.query(['get', 'default', 'c'])).toMatchObject({ status: 'found' });

@@ -1,4 +1,8 @@
-/** Proves that, in any interleaving, no id is issued for two addresses, and an issued ticket stays in the log. The model cluster shows stale or uncommitted configurations, loses leaders with their appended entries, and loses answers. It uses the core's own configuration rules. */
+/**
+ * Proves that, in any interleaving, no id is issued for two addresses, and an issued ticket stays
+ * in the log. The model cluster shows stale or uncommitted configurations, loses leaders with their
+ * appended entries, and loses answers. It uses the core's own configuration rules.
+ */
 
 import fc from 'fast-check';
 import { Deadline, join, requestId, SeedraftError, type TicketDesk } from 'seedraft/client';

@@ -1,4 +1,8 @@
-/** Proves with real members: an id is reserved once and for one address, under concurrent requests and leader changes; several tickets become voters in one joint change or not at all; no member is recorded at another's address; and an embedded member supports all of this too. */
+/**
+ * Proves with real members: an id is reserved once and for one address, under concurrent requests
+ * and leader changes; several tickets become voters in one joint change or not at all; no member is
+ * recorded at another's address; and an embedded member supports all of this too.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -57,7 +61,7 @@ test('concurrent requests during leader changes get one unique id per address', 
   await expect(gone).rejects.toMatchObject({ code: 'NO_TICKET', outcome: 'not applied' });
 });
 
-test('one more member is never recorded where one is, be it asked for twice at once', async () => {
+test('no member is added at an occupied address, even by two concurrent requests', async () => {
   cluster = await NodeCluster.start(1);
   const { members } = await client();
   const [one] = cluster.first;

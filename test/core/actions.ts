@@ -6,8 +6,8 @@
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
 import { defaultConfig } from 'seedraft/core';
-import { ManualCluster, type Member } from './manual-cluster.ts';
 import type { Invariants } from './invariants.ts';
+import { ManualCluster, type Member } from './manual-cluster.ts';
 import { member, voters } from './world.ts';
 
 /** All ids that may ever be in the cluster. */
@@ -48,7 +48,9 @@ const change: fc.Arbitrary<MemberChange> = fc.oneof(
   fc.record({ type: fc.constant('remove' as const), id }),
 );
 
-function weighted(table: readonly (readonly [number, fc.Arbitrary<Action>])[]): fc.Arbitrary<Action> {
+function weighted(
+  table: readonly (readonly [number, fc.Arbitrary<Action>])[],
+): fc.Arbitrary<Action> {
   return fc.oneof(...table.map(([weight, arbitrary]) => ({ weight, arbitrary })));
 }
 
@@ -157,7 +159,12 @@ export function perform(cluster: ManualCluster, invariants: Invariants, drawn: A
   }
 }
 
-function performAt(cluster: ManualCluster, invariants: Invariants, target: Member, drawn: Action): void {
+function performAt(
+  cluster: ManualCluster,
+  invariants: Invariants,
+  target: Member,
+  drawn: Action,
+): void {
   switch (drawn.type) {
     case 'elect':
       cluster.tick(target);
@@ -204,7 +211,12 @@ function failDisk(cluster: ManualCluster, target: Member, code: string): void {
   cluster.step(target, { type: 'PersistFailed', seq: failed.persist.seq, code });
 }
 
-function request(cluster: ManualCluster, invariants: Invariants, target: Member, drawn: Action): void {
+function request(
+  cluster: ManualCluster,
+  invariants: Invariants,
+  target: Member,
+  drawn: Action,
+): void {
   if (drawn.type === 'propose') {
     for (let i = 0; i < drawn.count; i += 1) propose(cluster, invariants, target);
   } else if (drawn.type === 'read') {
@@ -219,7 +231,12 @@ function request(cluster: ManualCluster, invariants: Invariants, target: Member,
     cluster.step(target, { type: 'TransferLeadership', id: asked, target: drawn.target });
   } else if (drawn.type === 'change') {
     const { changes, mode } = drawn;
-    cluster.step(target, { type: 'ChangeMembership', id: invariants.ask(target, 'change'), changes, mode });
+    cluster.step(target, {
+      type: 'ChangeMembership',
+      id: invariants.ask(target, 'change'),
+      changes,
+      mode,
+    });
   }
 }
 

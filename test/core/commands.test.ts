@@ -1,24 +1,24 @@
 /**
  * Proves: no sequence of deliveries, losses, duplicates, ticks, writes, crashes, compactions,
- * membership changes and transfers that fast-check generates violates the invariants in invariants.ts;
- * and once faults stop, the cluster elects a leader, answers all pending requests and converges.
- * SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one.
+ * membership changes and transfers that fast-check generates violates the invariants in
+ * invariants.ts; and once faults stop, the cluster elects a leader, answers all pending requests
+ * and converges. SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ManualCluster, Member } from './manual-cluster.ts';
-import { assertLogsMatch, type Happened, Invariants } from './invariants.ts';
 import {
+  type Action,
+  action,
   assemble,
   flow,
   leaderOf,
-  type Action,
-  action,
   perform,
   propose,
   type Setup,
   setup,
 } from './actions.ts';
+import { assertLogsMatch, type Happened, Invariants } from './invariants.ts';
+import type { ManualCluster, Member } from './manual-cluster.ts';
 
 class ActionCommand implements fc.Command<Invariants, ManualCluster> {
   readonly order: Action;
@@ -75,9 +75,11 @@ function settle(cluster: ManualCluster, invariants: Invariants): void {
   }
   let asked = 0;
   const commits = () => {
-    if (invariants.committed.some(({ content }) => content === `command command ${asked}`)) return true;
+    if (invariants.committed.some(({ content }) => content === `command command ${asked}`))
+      return true;
     // If it is refused, for example during a leadership transfer, retry at the next leader.
-    if (!invariants.open.has(asked) && leads(cluster)) asked = propose(cluster, invariants, leaderOf(cluster)!);
+    if (!invariants.open.has(asked) && leads(cluster))
+      asked = propose(cluster, invariants, leaderOf(cluster)!);
     return false;
   };
   until(cluster, commits, 'a leader that commits a fresh proposal');

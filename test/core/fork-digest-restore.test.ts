@@ -8,9 +8,9 @@ import fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
 import { defaultConfig, Raft, type RaftOptions } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { ManualCluster, type Member } from './manual-cluster.ts';
-import { Invariants } from './invariants.ts';
 import { action, perform } from './actions.ts';
+import { Invariants } from './invariants.ts';
+import { ManualCluster, type Member } from './manual-cluster.ts';
 import { voters } from './world.ts';
 
 /** One boot of one member: how it was built, and every message that it received. */
@@ -41,8 +41,8 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
 }
 
 /**
- * The member as `ManualCluster.start` built it, captured at its first message, before its disk changes. Any
- * clock value that is not ahead will do.
+ * The member as `ManualCluster.start` built it, captured at its first message, before its disk
+ * changes. Any clock value that is not ahead will do.
  */
 function bootOptions(cluster: ManualCluster, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;

@@ -15,7 +15,7 @@ import type {
   Reply,
 } from 'seedraft/core';
 import { incomingVoters } from 'seedraft/core';
-import { type ManualCluster, holds, type Member } from './manual-cluster.ts';
+import { holds, type ManualCluster, type Member } from './manual-cluster.ts';
 
 const text = new TextDecoder();
 

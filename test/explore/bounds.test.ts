@@ -1,4 +1,6 @@
-/** Proves that invalid bounds are refused by name, and that the explorer's sets keep their contents. */
+/**
+ * Proves that invalid bounds are refused by name, and that the explorer's sets keep their contents.
+ */
 import { DEFAULT_BOUNDS, validateBounds } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { Frontier } from '../../sim/src/explore/frontier.ts';

@@ -1,4 +1,8 @@
-/** The reference implementation for sim/src/explore: a breadth-first search over whole states as JSON. It has no symmetry reduction, hashing, memoised steps or other shortcuts, and each member's clock really runs, with the timeouts that its seed draws. */
+/**
+ * The reference implementation for sim/src/explore: a breadth-first search over whole states as
+ * JSON. It has no symmetry reduction, hashing, memoised steps or other shortcuts, and each member's
+ * clock really runs, with the timeouts that its seed draws.
+ */
 import {
   defaultConfig,
   type Entry,

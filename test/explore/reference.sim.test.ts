@@ -1,4 +1,8 @@
-/** Proves that, on tiny bounds, exploration visits exactly the states that the reference explorer visits, up to the names of the members. Only the former uses symmetry, hashing, memoised steps and clock resets. */
+/**
+ * Proves that, on tiny bounds, exploration visits exactly the states that the reference explorer
+ * visits, up to the names of the members. Only the former uses symmetry, hashing, memoised steps
+ * and clock resets.
+ */
 import { type Bounds, DEFAULT_BOUNDS, Exploration } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { leastPortrait, type Scene, type Sitter, walkNaively } from './reference-explorer.ts';

@@ -18,7 +18,9 @@ test('each changes one place, and what comes of it can be compiled', async () =>
     const text = readFileSync(path.join(ROOT, mutation.file), 'utf8');
     const changed = applyMutant(mutation, mutation.file, text);
     expect(changed).toBe(
-      text.slice(0, mutation.at) + mutation.replace + text.slice(mutation.at + mutation.find.length),
+      text.slice(0, mutation.at) +
+        mutation.replace +
+        text.slice(mutation.at + mutation.find.length),
     );
     expect(changed).not.toBe(text);
     await transform(changed, { loader: 'ts' });

@@ -1,4 +1,7 @@
-/** Proves that wildcard and loopback addresses, which other hosts cannot use, are refused for a new member and warned of for an existing one. */
+/**
+ * Proves that wildcard and loopback addresses, which other hosts cannot use, are refused for a new
+ * member and warned of for an existing one.
+ */
 import { type FirstMember, type NodeOptions, startNode } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';

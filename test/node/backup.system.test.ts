@@ -1,4 +1,7 @@
-/** Proves over real sockets: a backup is complete and consistent under writes, needs the admin role, runs one at a time, and cannot be blocked for long by a client that does not read. */
+/**
+ * Proves over real sockets: a backup is complete and consistent under writes, needs the admin role,
+ * runs one at a time, and cannot be blocked for long by a client that does not read.
+ */
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';

@@ -1,4 +1,7 @@
-/** Proves that a new cluster starts only when every initial member has been up once. Until then nobody votes, and the missing members are reported. */
+/**
+ * Proves that a new cluster starts only when every initial member has been up once. Until then
+ * nobody votes, and the missing members are reported.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from './cluster.ts';
 

@@ -1,4 +1,7 @@
-/** Proves what the client port allows and answers, and that no client can harm the member or another client. */
+/**
+ * Proves what the client port allows and answers, and that no client can harm the member or another
+ * client.
+ */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
 import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';

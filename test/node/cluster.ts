@@ -1,4 +1,7 @@
-/** Real members in one process, with real sockets and in-memory directories. All waits are for events, never for a fixed time. */
+/**
+ * Real members in one process, with real sockets and in-memory directories. All waits are for
+ * events, never for a fixed time.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -17,7 +20,10 @@ import { freePort } from './free-ports.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 const FAST = { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 };
-/** Timing for tests that need a stable leader: with the fast timing, a busy machine may cause elections. */
+/**
+ * Timing for tests that need a stable leader: with the fast timing, a busy machine may cause
+ * elections.
+ */
 export const DEFAULT_TIMES = { raft: {} };
 
 export interface TestNode {
@@ -122,7 +128,10 @@ export class NodeCluster {
     for (const waiter of [...this.#waiters]) waiter();
   }
 
-  /** Resolves with the first result of `look`. It is called after each event, and periodically for changes that emit none. */
+  /**
+   * Resolves with the first result of `look`. It is called after each event, and periodically for
+   * changes that emit none.
+   */
   until<T>(
     what: string,
     look: () => T | null | undefined | false | Promise<T | false>,
@@ -169,7 +178,10 @@ export class NodeCluster {
     );
   }
 
-  /** Returns a leader that has committed its log as first seen, and therefore an entry of its own term. Other writes may continue. */
+  /**
+   * Returns a leader that has committed its log as first seen, and therefore an entry of its own
+   * term. Other writes may continue.
+   */
   leader(): Promise<RunningNode> {
     const held = new Map<string, number>();
     return this.until('a leader', () =>
@@ -201,7 +213,10 @@ export class NodeCluster {
     });
   }
 
-  /** Waits until the log binds each member to its data directory, after which no entry is added automatically. */
+  /**
+   * Waits until the log binds each member to its data directory, after which no entry is added
+   * automatically.
+   */
   bound(): Promise<true> {
     const isBound = (node: RunningNode): boolean =>
       node.status().configuration.members.every(({ incarnation }) => incarnation !== '');
@@ -214,7 +229,10 @@ export class NodeCluster {
   }
 }
 
-/** Starts a member, even on a port that this process has just released. A child forked by another test holds this process's sockets until it calls exec. */
+/**
+ * Starts a member, even on a port that this process has just released. A child forked by another
+ * test holds this process's sockets until it calls exec.
+ */
 export async function startAgain(options: NodeOptions): Promise<Starting> {
   for (let tries = 0; ; tries += 1) {
     const started = await startNode(options);

@@ -1,4 +1,7 @@
-/** Proves that the saved commit index survives a restart, is never taken from another member, and reports dropped entries exactly once. */
+/**
+ * Proves that the saved commit index survives a restart, is never taken from another member, and
+ * reports dropped entries exactly once.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

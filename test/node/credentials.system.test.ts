@@ -1,4 +1,8 @@
-/** Proves that certificates and tokens can be replaced while members run: unusable ones change nothing; valid ones apply to all ports and dials at once; TLS 1.2 is always refused; rejected peers learn why; and new tokens apply to open connections. */
+/**
+ * Proves that certificates and tokens can be replaced while members run: unusable ones change
+ * nothing; valid ones apply to all ports and dials at once; TLS 1.2 is always refused; rejected
+ * peers learn why; and new tokens apply to open connections.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -49,7 +53,7 @@ function shownAt(address: string, options: object = {}): Promise<string> {
 const shown = (node: RunningNode): Promise<string[]> =>
   Promise.all([node.peerAddress, node.clientAddress].map((address) => shownAt(address)));
 
-test('a certificate that cannot be used changes nothing, not even for the ports whose own is whole', async () => {
+test('an unusable certificate changes nothing, even for ports whose own certificate is valid', async () => {
   cluster = await NodeCluster.start(3, secured);
   await cluster.put('a', '1');
   const half = { ...certificate('renewed'), cert: pem('renewed.pem').slice(0, 300) };
@@ -84,7 +88,7 @@ test('TLS 1.2 is refused at both ports, before and after a renewal', async () =>
   }
 });
 
-test('a member is asked for by its name, by which routers pass TLS on; an IP address is no name', async () => {
+test('a member is dialled with its host name as SNI, and an IP address is not sent as one', async () => {
   const names: unknown[] = [];
   const server = createTlsServer(certificate('member'), ({ servername }) => names.push(servername));
   server.on('tlsClientError', () => {}).listen(0, 'localhost');

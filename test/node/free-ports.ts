@@ -1,4 +1,8 @@
-/** Free ports for servers that must know their port before they listen. They lie below the ephemeral range, whose ports could be taken before use or while a member is stopped. Each test process and child has its own range, which it claims by listening on the first port. */
+/**
+ * Free ports for servers that must know their port before they listen. They lie below the ephemeral
+ * range, whose ports could be taken before use or while a member is stopped. Each test process and
+ * child has its own range, which it claims by listening on the first port.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 

@@ -1,4 +1,7 @@
-/** Proves that a member reports a missing leader only after longer than an election takes, and then names the missing members. */
+/**
+ * Proves that a member reports a missing leader only after longer than an election takes, and then
+ * names the missing members.
+ */
 import type { Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { type ClusterView, Leaderless } from '../../packages/node/src/health/leaderless.ts';

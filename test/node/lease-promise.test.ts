@@ -1,4 +1,7 @@
-/** Proves that a restarted member honours the lease promises (not to vote for others) of earlier runs with other settings. */
+/**
+ * Proves that a restarted member honours the lease promises (not to vote for others) of earlier
+ * runs with other settings.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

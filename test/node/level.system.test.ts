@@ -1,4 +1,7 @@
-/** Proves with real directories: members keep their identity across restarts, a directory serves one process, and nothing is created unless requested. */
+/**
+ * Proves with real directories: members keep their identity across restarts, a directory serves one
+ * process, and nothing is created unless requested.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

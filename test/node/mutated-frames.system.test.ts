@@ -1,4 +1,8 @@
-/** Proves that 2,000 mutated frames at both ports of a running member do no harm: each is accepted or rejected, a working client notices nothing, and no data or memory is left behind. `npm run soak -- frames` sends a million. */
+/**
+ * Proves that 2,000 mutated frames at both ports of a running member do no harm: each is accepted
+ * or rejected, a working client notices nothing, and no data or memory is left behind. `npm run
+ * soak -- frames` sends a million.
+ */
 import { get, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
 import { fire } from '../soak/fire.ts';

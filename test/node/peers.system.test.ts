@@ -1,4 +1,7 @@
-/** Proves for the peer port: members authenticate, unknown or wrong peers are rejected with a reason and ignored, and a slow or lost peer does not affect the others. */
+/**
+ * Proves for the peer port: members authenticate, unknown or wrong peers are rejected with a reason
+ * and ignored, and a slow or lost peer does not affect the others.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -248,7 +251,9 @@ describe('admission', () => {
   });
 });
 
-/** A scripted peer port. It speaks the given versions, and records each handshake and what follows. */
+/**
+ * A scripted peer port. It speaks the given versions, and records each handshake and what follows.
+ */
 class ListeningPeer {
   versions: readonly number[] = [1];
   /** Handshakes are answered once this has happened. */

@@ -1,4 +1,7 @@
-/** A raw connection that sends any bytes and waits for frames. It knows only what the protocol's README documents. */
+/**
+ * A raw connection that sends any bytes and waits for frames. It knows only what the protocol's
+ * README documents.
+ */
 import { connect, type Socket } from 'node:net';
 import {
   type ClientFrame,

@@ -1,4 +1,8 @@
-/** Proves that resource exhaustion is reported before and while it happens, once each, with numbers and a remedy, and again when it is over. The state limit follows from the heap, and client connections leave a reserve of file descriptors. */
+/**
+ * Proves that resource exhaustion is reported before and while it happens, once each, with numbers
+ * and a remedy, and again when it is over. The state limit follows from the heap, and client
+ * connections leave a reserve of file descriptors.
+ */
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import {

@@ -1,4 +1,7 @@
-/** Proves that members redial by themselves after a network failure that drops packets without closing connections. Here, old connections never carry data again. */
+/**
+ * Proves that members redial by themselves after a network failure that drops packets without
+ * closing connections. Here, old connections never carry data again.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster, type Overrides } from './cluster.ts';
 import { freePort } from './free-ports.ts';

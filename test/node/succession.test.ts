@@ -1,4 +1,7 @@
-/** Proves that a joiner replaces the voter at its address, and that an initial member never replaces another. */
+/**
+ * Proves that a joiner replaces the voter at its address, and that an initial member never replaces
+ * another.
+ */
 import type { Member } from 'seedraft/core';
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';

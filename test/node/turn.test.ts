@@ -1,4 +1,7 @@
-/** Proves that a leader sends without waiting for its own disk (dissertation, 10.2.1): messages reach the sockets before the write reaches the store. The store gets each call once and in order. */
+/**
+ * Proves that a leader sends without waiting for its own disk (dissertation, 10.2.1): messages
+ * reach the sockets before the write reaches the store. The store gets each call once and in order.
+ */
 import type { Persist } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';

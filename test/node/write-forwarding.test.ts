@@ -1,4 +1,7 @@
-/** Proves that a client is redirected to the leader, and that writes are forwarded only for one that keeps returning, until the leader changes. */
+/**
+ * Proves that a client is redirected to the leader, and that writes are forwarded only for one that
+ * keeps returning, until the leader changes.
+ */
 import { expect, test } from 'vitest';
 import { WriteForwarding } from '../../packages/node/src/clients/write-forwarding.ts';
 
@@ -7,7 +10,7 @@ const asked = (...writes: readonly (readonly [now: number, leader: number])[]) =
   return writes.map(([now, leader]) => forwarding.shouldForward(now, leader));
 };
 
-test('after half a second of coming back in vain, and then at any time', () => {
+test('forwarding begins after half a second of failed redirects, and then stays on', () => {
   expect(asked([0, 1], [1, 1], [499, 1], [500, 1], [90_000, 1])).toEqual([
     false,
     false,

@@ -1,4 +1,8 @@
-/** Proves for bootstrap from flags: no member votes or acknowledges before every other initial member has bound it to its disk, and a replacement for a lost disk never completes bootstrap (swarm seed 558). fast-check draws message loss, reordering, restarts and one lost disk. */
+/**
+ * Proves for bootstrap from flags: no member votes or acknowledges before every other initial
+ * member has bound it to its disk, and a replacement for a lost disk never completes bootstrap
+ * (swarm seed 558). fast-check draws message loss, reordering, restarts and one lost disk.
+ */
 
 import fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
@@ -9,7 +13,9 @@ import { incarnationOf, TestCluster } from './cluster.ts';
 
 const SPACING = 10;
 
-/** An initial member whose disk holds one configuration. The test decides when a write completes. */
+/**
+ * An initial member whose disk holds one configuration. The test decides when a write completes.
+ */
 class BootstrapMember {
   readonly id: number;
   incarnation: string;

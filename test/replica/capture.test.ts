@@ -1,4 +1,7 @@
-/** Proves that a captured state belongs to one index, is as fresh as requested, and is released when it is no longer read. */
+/**
+ * Proves that a captured state belongs to one index, is as fresh as requested, and is released when
+ * it is no longer read.
+ */
 import { crc32c } from 'seedraft/codec';
 import type { Capture, ClientReply } from 'seedraft/replica';
 import { expect, test } from 'vitest';

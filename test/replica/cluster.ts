@@ -1,4 +1,8 @@
-/** A small driver: replicas over fake ports, with a clock that jumps from event to event. By default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has only the faults that a test injects. */
+/**
+ * A small driver: replicas over fake ports, with a clock that jumps from event to event. By
+ * default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has
+ * only the faults that a test injects.
+ */
 import { encode } from 'seedraft/codec';
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
 import {

@@ -1,4 +1,8 @@
-/** Proves against the reference model, under random requests, duplicates, crashes, partitions and snapshots: every command of a session runs once and always gets the same answer, members agree at equal indexes, and a snapshot plus its tail equals a full replay. */
+/**
+ * Proves against the reference model, under random requests, duplicates, crashes, partitions and
+ * snapshots: every command of a session runs once and always gets the same answer, members agree at
+ * equal indexes, and a snapshot plus its tail equals a full replay.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
@@ -145,7 +149,11 @@ function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: Refe
   for (const runs of Object.values(model.runs)) expect(runs).toBe(1);
 }
 
-function checkMembers(cluster: TestCluster, history: readonly Entry[], model: ReferenceModel): void {
+function checkMembers(
+  cluster: TestCluster,
+  history: readonly Entry[],
+  model: ReferenceModel,
+): void {
   const digest = fullReplay(history);
   for (const { replica, machine, death, applied } of cluster.members) {
     expect(death).toBeNull();

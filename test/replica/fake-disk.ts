@@ -1,4 +1,7 @@
-/** A minimal disk: acknowledged writes survive and all others are lost. Operations complete in order, when the cluster driver says so. */
+/**
+ * A minimal disk: acknowledged writes survive and all others are lost. Operations complete in
+ * order, when the cluster driver says so.
+ */
 import type {
   Configuration,
   Entry,

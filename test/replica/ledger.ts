@@ -1,4 +1,8 @@
-/** A small state machine that records each command in its state, so that duplicate, lost and reordered executions show. `{ add: amount, to: name }` returns the new total; `{ hold: name, until: time }` stores an item that expires at that cluster time. */
+/**
+ * A small state machine that records each command in its state, so that duplicate, lost and
+ * reordered executions show. `{ add: amount, to: name }` returns the new total; `{ hold: name,
+ * until: time }` stores an item that expires at that cluster time.
+ */
 import { Hash64 } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 

@@ -1,4 +1,7 @@
-/** Proves how each proposal outcome of the core maps to a reply, and that only one tick entry is in flight at a time. */
+/**
+ * Proves how each proposal outcome of the core maps to a reply, and that only one tick entry is in
+ * flight at a time.
+ */
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { Proposals } from '../../packages/replica/src/clients/proposals.ts';

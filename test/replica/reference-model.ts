@@ -1,4 +1,7 @@
-/** The reference model for the replica's state and sessions. It replays every entry from the first, with its own decoding, sessions as plain lists, and no snapshots. */
+/**
+ * The reference model for the replica's state and sessions. It replays every entry from the first,
+ * with its own decoding, sessions as plain lists, and no snapshots.
+ */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 

@@ -115,7 +115,8 @@ describe('commands', () => {
     for (let i = 1; i <= 20; i += 1) {
       const asked = cluster.now;
       expect(cluster.add(follower, 'x', 1)).toMatchObject({ type: 'Ok', value: i });
-      // One hop to the leader, a round trip to a majority, one hop back, and a write; in whole milliseconds.
+      // One hop to the leader, a round trip to a majority, one hop back, and a write; in whole
+      // milliseconds.
       expect(cluster.now - asked).toBeLessThanOrEqual(6);
     }
   });
@@ -155,7 +156,7 @@ describe('commands', () => {
     );
   });
 
-  test('at the state limit there is a way out: deletions, deadlines, and transactions of only such', () => {
+  test('at the state limit, deletions, deadlines and transactions of only these are accepted', () => {
     for (const limits of [{ maxStateBytes: 1500 }, { maxStateBytes: 1e9, maxHeapBytes: 1500 }]) {
       const cluster = new TestCluster({ ...limits, machine: () => new KvMachine() });
       const leader = cluster.leader();

@@ -1,4 +1,7 @@
-/** Proves that the session table matches a reference model, and that its digest and frozen copy are correct. */
+/**
+ * Proves that the session table matches a reference model, and that its digest and frozen copy are
+ * correct.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';

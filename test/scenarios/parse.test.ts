@@ -1,4 +1,7 @@
-/** Proves that scenario files parse into the plan's integers, that errors come with line, column and a hint, and that no input throws. */
+/**
+ * Proves that scenario files parse into the plan's integers, that errors come with line, column and
+ * a hint, and that no input throws.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { parseScenario } from 'seedraft';
 import { defineScenario, ScenarioError, scenarioToPlan } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** Proves that the host's time, randomness and metrics are refused while a run steps, however user code reaches them, and work normally outside a run. */
+/**
+ * Proves that the host's time, randomness and metrics are refused while a run steps, however user
+ * code reaches them, and work normally outside a run.
+ */
 import nodeCrypto, { getRandomValues, randomInt, randomUUID } from 'node:crypto';
 import { freemem } from 'node:os';
 import { hrtime } from 'node:process';

@@ -1,4 +1,8 @@
-/** Proves with whole runs on fixed plans that a healthy cluster serves its clients, that each fault hook works, and that verdicts are distinguished. The tests inject faults through the world's hooks; none is drawn. */
+/**
+ * Proves with whole runs on fixed plans that a healthy cluster serves its clients, that each fault
+ * hook works, and that verdicts are distinguished. The tests inject faults through the world's
+ * hooks; none is drawn.
+ */
 import type { MemberId } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
 import { type FaultPlan, type Plan, type RunResult, run, Violation } from 'seedraft/sim';

@@ -29,7 +29,9 @@ describe('a disk', () => {
 });
 
 describe('lease reads are checked', () => {
-  /** Returns the times, in ms, at which they are checked. The longest election timeout is 300 ms. */
+  /**
+   * Returns the times, in ms, at which they are checked. The longest election timeout is 300 ms.
+   */
   const judgedAt = (scenario) => {
     const plan = scenarioToPlan(defineScenario({ name: 'clocks', ...scenario }), '1');
     return [900, 1100, 1400, 2200, 2400].filter((at) => leasesHold(plan, at * 1000, at * 1000));

@@ -1,4 +1,8 @@
-/** Proves for a user's own state machine in the simulator: a correct one passes the whole swarm, checked against its own model; each kind of bug is found by a rule that names it; a wrong workload or model is a usage error, never a finding; and all of it is deterministic. */
+/**
+ * Proves for a user's own state machine in the simulator: a correct one passes the whole swarm,
+ * checked against its own model; each kind of bug is found by a rule that names it; a wrong
+ * workload or model is a usage error, never a finding; and all of it is deterministic.
+ */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import {

@@ -1,6 +1,6 @@
 /**
- * Protocols of one's own in the simulator: what is handed to a member and taken from it, what a
- * disk and a crash leave, who is to blame for what is thrown, and that a plan determines a run. The
+ * Proves for custom protocols in the simulator: what a member receives and returns, what a crash
+ * leaves on its disk, who is blamed for an exception, and that a plan determines a run. The
  * protocol under test is an echo that counts on its disk.
  */
 import { defineModel } from 'seedraft/check';
@@ -73,7 +73,7 @@ describe('a run', () => {
     expect(results[0]?.hash).toBe(results[1]?.hash);
   });
 
-  test('is found out when a member is not determined by what it is given', () => {
+  test('detects a member that is not determined by its inputs', () => {
     let ambient = 0;
     const strange = echo({
       member: (ports) => {
@@ -131,7 +131,7 @@ describe('a run', () => {
     );
   });
 
-  test('has a plan that a scenario file can say', () => {
+  test('has a plan that a scenario file can express', () => {
     const plan = planOf(echo(), { name: 'swarm', swarm: 'all' }, '3');
     const read = readScenario(JSON.parse(JSON.stringify(planToScenario(plan))));
     expect(read.ok).toBe(true);
@@ -182,7 +182,7 @@ describe('a bug', () => {
     expect(readScenario(scenario)).toMatchObject({ ok: false, problems: [{ path: ['expect'] }] });
   });
 
-  test('in what clients were told is found by the model', () => {
+  test('in the replies to clients is found by the model', () => {
     const model = defineModel({
       name: 'counter',
       initial: 0,
@@ -296,7 +296,7 @@ describe('a protocol that settles', () => {
   });
 });
 
-describe('a fault of its own', () => {
+describe('a custom fault', () => {
   /** Each order is mailed; a `careless` outbox forgets those that the provider refused. */
   const outbox = (careless: boolean): Protocol =>
     echo({
@@ -460,14 +460,14 @@ describe('the contract of a member', () => {
     ],
     ['a shape', echo({ messages: ['Copy', 'Copy'] as never }), /each type once/],
     ['a size', echo({ members: 0 }), /must be a number or \[fewest, most\]/],
-  ])("what is wrong with %s is its author's mistake", (_, own, reason) => {
+  ])("a defect of %s is its author's error", (_, own, reason) => {
     const plan = planOf(echo());
     const result = run(plan, { own });
     expect([result.verdict, result.rule]).toEqual(['mistake', null]);
     expect(result.reason).toMatch(reason);
   });
 
-  test('a fault that only Raft bears is a mistake of the scenario', () => {
+  test('a fault that only Raft supports is an error in the scenario', () => {
     const result = runOf(echo(), { name: 'raft', faults: [{ at: '1s', transfer: 'n2' }] });
     expect(result.verdict).toBe('mistake');
     expect(result.reason).toMatch(
@@ -475,7 +475,7 @@ describe('the contract of a member', () => {
     );
   });
 
-  test('a plan without its protocol, or with too few members for it, is a mistake too', () => {
+  test('a plan without its protocol, or with too few members for it, is an error too', () => {
     expect(run(planOf(echo())).reason).toMatch(/but none was given/);
     const plan = planOf(echo());
     const alone = { ...plan, members: plan.members.slice(0, 1) };
@@ -541,7 +541,7 @@ describe('a disk', () => {
     expect(heard).toEqual([]);
   });
 
-  test('loses a record, or all, only where the protocol bears it, and says so', () => {
+  test('loses one or all records only where the protocol tolerates it, and reports the loss', () => {
     const rot = [{ at: '1s', 'bit-rot': { target: 'n1', restart: '100ms' } }];
     expect(booting(rot).boots).toHaveLength(1);
     const { boots } = booting(rot, { mayLose: 1 });

@@ -1,6 +1,6 @@
 /**
- * A log is repaired by heartbeats alone: in an idle cluster nothing else is sent. Watched here,
- * since liveness mode would not show it: it writes.
+ * Proves that heartbeats alone repair a log, since an idle cluster sends nothing else. Liveness
+ * mode cannot show this, because it writes.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';

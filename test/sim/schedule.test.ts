@@ -1,7 +1,7 @@
 /**
- * Schedules: steps are read as they are written; a played schedule is a run like any other
- * (deterministic, judged, traced, hashed); what cannot be played is refused with its place; a
- * recorded run without faults breaks no rule when its time is taken away.
+ * Proves for schedules: steps are parsed as written; a played schedule is an ordinary run
+ * (deterministic, checked, traced and hashed); an unplayable step is refused with its location; and
+ * a recorded run without faults breaks no rule when replayed without its timing.
  */
 import { fc, test } from '@fast-check/vitest';
 import type { Message } from 'seedraft/core';
@@ -78,7 +78,7 @@ test.prop([step])('a step is read as it is written', (one) => {
   expect(parseStep(formatStep(one))).toEqual(one);
 });
 
-test.prop([fc.string()])('anything else is no step', (text) => {
+test.prop([fc.string()])('anything else is refused as a step', (text) => {
   const read = parseStep(text);
   if (read !== null) expect(formatStep(read)).toBe(text);
 });
@@ -114,7 +114,7 @@ describe('a played schedule', () => {
     expect(run(plan)).toMatchObject({ hash: result.hash, events: result.events });
   });
 
-  test('goes without what has nothing to do', () => {
+  test('skips steps that have nothing to do', () => {
     const idle = [
       'deliver n3->n1 AppendEntries#9',
       'restart n2',
@@ -181,7 +181,7 @@ describe('a played schedule', () => {
     expect(joined).toMatch(/n2->n1 AppendEntriesReply/);
   });
 
-  test('a disk is lost only where recovery stays possible, and its member comes back as a stranger', () => {
+  test('a disk is lost only if recovery stays possible, and its member returns as a new incarnation', () => {
     const lost = ['wipe n2', 'restart n2', 'wipe n3', 'restart n3'];
     const result = run(planOf([...ELECTION, ...lost]), { record: { trace: true } });
     expect(result).toMatchObject({ verdict: 'pass', reason: null });
@@ -191,7 +191,7 @@ describe('a played schedule', () => {
     expect(boots.at(-1)).toMatch(/n2 boots term=0 vote=nobody/);
   });
 
-  test('a write that fails stops its member, and what is spoilt is found at the next boot', () => {
+  test('a failed write stops its member, and corruption is found at the next boot', () => {
     const failing = ['fsync-failure n1', 'c0#1 put k0 at n1', 'persisted n1', 'restart n1'];
     const failed = run(planOf([...ELECTION, ...failing]));
     expect(failed).toMatchObject({ verdict: 'pass', reason: null });
@@ -299,7 +299,7 @@ describe('clocks that leases count on', () => {
   });
 });
 
-test('without a step goes what it sent, and what was numbered after it moves up', () => {
+test('removing a step removes the messages that it sent, and renumbers later ones', () => {
   const schedule = [...ELECTION, 'tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'];
   const plan = planOf(schedule);
   const steps = schedule.map((text) => parseStep(text)!);

@@ -1,7 +1,7 @@
 /**
- * The workloads `ring`, `expiry`, `sketches` and `locks`: the built-in machine passes under what
- * they do, with every kind of operation at work and judged; a machine that expires by a clock of
- * its own, or loses a vnode, is caught, by the rule that is about it.
+ * Proves for the workloads `ring`, `expiry`, `sketches` and `locks`: the built-in state machine
+ * passes, with every kind of operation exercised and checked; one that expires by its own clock, or
+ * loses a vnode, is caught by the relevant rule.
  */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
@@ -50,7 +50,7 @@ const found = ({ verdict, rule, sentence, reason }: RunResult) => ({
 const PASS = { verdict: 'pass', rule: null, why: null };
 
 describe.each(['ring', 'expiry', 'sketches', 'locks', 'kv'] as const)('%s', (kind) => {
-  it('passes, judged, with every operation at work', () => {
+  it('passes, with every operation exercised and checked', () => {
     const names = new Map<string, number>();
     for (const seed of ['a', 'b']) {
       const result = run(planOf(kind, seed), { record: { history: true } });

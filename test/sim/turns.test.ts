@@ -1,7 +1,7 @@
 /**
- * Members that work in turns do what the real node's driver does: everything that came is carried
- * out at one instant, completions before messages before requests before the tick, and the requests
- * as one call. Off, nothing of it happens; on, the run is as determined as ever.
+ * Proves that members which work in turns behave like the real node's driver: all pending inputs
+ * are processed at one instant, in the order completions, messages, requests (as one call) and
+ * tick. With turns off, none of this happens; with them on, runs stay deterministic.
  */
 import type { Message } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';

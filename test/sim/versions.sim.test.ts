@@ -1,7 +1,7 @@
 /**
- * Clusters of two versions, upgraded and taken back one by one: the feature level rises in each
- * run, and each has members that were taken back too late and stop over it. Watched here, since a
- * run in which neither came about would pass as well.
+ * Proves with clusters of two versions, upgraded and downgraded one member at a time, that the
+ * feature level rises in each run and that members downgraded too late stop. This is checked here
+ * because a run without either would also pass.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';

@@ -6,7 +6,10 @@ import type { FailureSignal, Operation } from './load.ts';
 export const LEVELS = [1, 16, 64, 256, 1000] as const;
 export type Level = (typeof LEVELS)[number];
 
-/** Operations per second, on two cores and a disk that syncs in 0.2 ms. If etcd deviates by more than NOISE, the round measured the machine's noise. */
+/**
+ * Operations per second, on two cores and a disk that syncs in 0.2 ms. If etcd deviates by more
+ * than NOISE, the round measured the machine's noise.
+ */
 export const ETCD_PER_SECOND: Readonly<Record<'puts' | 'gets', Readonly<Record<Level, number>>>> = {
   puts: { 1: 741, 16: 3100, 64: 5400, 256: 8000, 1000: 10_000 },
   gets: { 1: 1100, 16: 5300, 64: 7200, 256: 7500, 1000: 7900 },

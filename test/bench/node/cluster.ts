@@ -1,4 +1,7 @@
-/** Three members on loopback, with the load generator for their protocol. A `Contestant` decides which system they run. */
+/**
+ * Three members on loopback, with the load generator for their protocol. A `Contestant` decides
+ * which system they run.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type FailureSignal,

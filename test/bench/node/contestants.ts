@@ -92,7 +92,10 @@ export function member(
   return new MemberProcess(client, command, home);
 }
 
-/** Builds the load generator offline from Debian's packages, which takes half a minute the first time. Returns null if etcd is not installed. */
+/**
+ * Builds the load generator offline from Debian's packages, which takes half a minute the first
+ * time. Returns null if etcd is not installed.
+ */
 export function etcd(
   say: (line: string) => void,
   flags: readonly string[] = [],

@@ -1,8 +1,15 @@
-/** The protocol of the two load generators: commands and answers are JSON lines on standard input and output. `seedraft-load.ts` and `etcd-load/main.go` implement it alike, each in its own process. */
+/**
+ * The protocol of the two load generators: commands and answers are JSON lines on standard input
+ * and output. `seedraft-load.ts` and `etcd-load/main.go` implement it alike, each in its own
+ * process.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** `lone puts` applies only to seedraft's client, which otherwise batches concurrent puts into one request and one entry. */
+/**
+ * `lone puts` applies only to seedraft's client, which otherwise batches concurrent puts into one
+ * request and one entry.
+ */
 export type Operation = 'puts' | 'lone puts' | 'gets';
 
 /**

@@ -69,7 +69,10 @@ const ETCD_COMPACTS = [
 ];
 const wanted = values.only.split(',');
 const levels = LEVELS.filter((level) => values.levels.split(',').includes(`${level}`));
-/** The target applies to the first. With the second, elections are so short that all other costs show. */
+/**
+ * The target applies to the first. With the second, elections are so short that all other costs
+ * show.
+ */
 const failovers = values.quick
   ? [{ timeout: 1000, repetitions: 2 }]
   : [

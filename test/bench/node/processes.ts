@@ -1,4 +1,6 @@
-/** Starts, kills and restarts member processes of both systems, and reads their memory and CPU use. */
+/**
+ * Starts, kills and restarts member processes of both systems, and reads their memory and CPU use.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** The load generator for seedraft: closed-loop clients over seedraft/client, controlled by JSON lines (load.ts). It must measure the same things in the same way as etcd-load/main.go. */
+/**
+ * The load generator for seedraft: closed-loop clients over seedraft/client, controlled by JSON
+ * lines (load.ts). It must measure the same things in the same way as etcd-load/main.go.
+ */
 import { createInterface } from 'node:readline';
 import { type Client, connect } from 'seedraft/client';
 import type { Operation, Order, Outage, Throughput } from './load.ts';

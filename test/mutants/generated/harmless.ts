@@ -1,4 +1,8 @@
-/** Mutations that no cluster can observe, by id or for a whole file, each with the reason. All other survivors count as alive. Before adding one, look for its line in `planted/`: a hand-written bug may show its effect. */
+/**
+ * Mutations that no cluster can observe, by id or for a whole file, each with the reason. All other
+ * survivors count as alive. Before adding one, look for its line in `planted/`: a hand-written bug
+ * may show its effect.
+ */
 export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',
   'packages/replica/src/clients/invalid-change.ts': 'Its messages are for people.',

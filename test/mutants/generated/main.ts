@@ -1,4 +1,7 @@
-/** `npm run mutants -- --generated` samples generated mutations, and reports which of them the swarm finds. See test/mutants/README.md. */
+/**
+ * `npm run mutants -- --generated` samples generated mutations, and reports which of them the swarm
+ * finds. See test/mutants/README.md.
+ */
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,7 +12,13 @@ import { MUTANTS } from '../mutants.ts';
 import { mapConcurrently } from '../parallel.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
-import { drawn, type Mutation, mutationsIn, type PackageName, SOURCE_FOLDERS } from './mutations.ts';
+import {
+  drawn,
+  type Mutation,
+  mutationsIn,
+  type PackageName,
+  SOURCE_FOLDERS,
+} from './mutations.ts';
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';

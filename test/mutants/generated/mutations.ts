@@ -1,4 +1,7 @@
-/** Generates mutations with StrykerJS's instrumenter: conditions, bounds, operators and dropped statements. Each is a patch of one location, so it is built and tested like a hand-planted bug. */
+/**
+ * Generates mutations with StrykerJS's instrumenter: conditions, bounds, operators and dropped
+ * statements. Each is a patch of one location, so it is built and tested like a hand-planted bug.
+ */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -6,7 +9,10 @@ import { Instrumenter } from '@stryker-mutator/instrumenter';
 import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
-/** The folders that are mutated. The simulator runs all of them, except `OUTSIDE` and the folders of `store` that read files. */
+/**
+ * The folders that are mutated. The simulator runs all of them, except `OUTSIDE` and the folders of
+ * `store` that read files.
+ */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
   replica: 'packages/replica/src',
@@ -68,7 +74,10 @@ const LOGGER = {
   fatal: silent,
 };
 
-/** Returns all mutations in these packages, ordered by file and line. An id is stable while its file, line and mutation are. */
+/**
+ * Returns all mutations in these packages, ordered by file and line. An id is stable while its
+ * file, line and mutation are.
+ */
 export async function mutationsIn(packages: readonly PackageName[]): Promise<Mutation[]> {
   const found: Mutation[] = [];
   const ids = new Map<string, number>();
@@ -126,7 +135,10 @@ function shorten(code: string): string {
   return line.length > 60 ? `${line.slice(0, 57)}...` : line;
 }
 
-/** Draws `count` mutations by `seed`. A change of the code replaces only the mutations that it touches. */
+/**
+ * Draws `count` mutations by `seed`. A change of the code replaces only the mutations that it
+ * touches.
+ */
 export function drawn(all: readonly Mutation[], count: number, seed: string): Mutation[] {
   const rank = ({ id }: Mutation): string =>
     createHash('sha256').update(`${seed}/${id}`).digest('hex');

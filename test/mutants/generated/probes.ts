@@ -1,4 +1,8 @@
-/** Probes find the seeds in which a mutation would change anything. Runs are deterministic, so all other seeds equal the correct code's runs and are skipped. A wrong probe can hide a detection, but never invent one. */
+/**
+ * Probes find the seeds in which a mutation would change anything. Runs are deterministic, so all
+ * other seeds equal the correct code's runs and are skipped. A wrong probe can hide a detection,
+ * but never invent one.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
@@ -7,7 +11,10 @@ import { ROOT } from '../root.ts';
 import type { Mutation } from './mutations.ts';
 
 export interface Occasions {
-  /** By id: the seeds that reach the mutation and, as far as a probe can tell, get another value from it. */
+  /**
+   * By id: the seeds that reach the mutation and, as far as a probe can tell, get another value
+   * from it.
+   */
   readonly seeds: ReadonlyMap<string, readonly string[]>;
   /** By seed: the CPU time of its run; only those that ran. */
   readonly seconds: Readonly<Record<string, number>>;

@@ -1,4 +1,8 @@
-/** Compares the plain swarm with the steered one by the CPU time until a mutation is found. The times come from the run with probes, in which both swarms take turns in one warm process. A swarm that finds nothing is charged the whole time. */
+/**
+ * Compares the plain swarm with the steered one by the CPU time until a mutation is found. The
+ * times come from the run with probes, in which both swarms take turns in one warm process. A swarm
+ * that finds nothing is charged the whole time.
+ */
 
 import type { Planted } from '../mutant.ts';
 import { mapConcurrently } from '../parallel.ts';

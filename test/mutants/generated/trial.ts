@@ -20,7 +20,10 @@ export interface Fate {
   readonly file: string;
   readonly line: number;
   readonly title: string;
-  /** What killed the mutation: a rule's name, `never ends`, `ends the process`, `ERROR` or `not compiled`. Null if it survived. */
+  /**
+   * What killed the mutation: a rule's name, `never ends`, `ends the process`, `ERROR` or `not
+   * compiled`. Null if it survived.
+   */
   readonly rule: string | null;
   /** The number of seeds in which the mutation changes anything, as far as its probe can tell. */
   readonly occasions: number;
@@ -36,7 +39,9 @@ export function fateOf(mutation: Mutation, end: End, occasions = 0, seconds = 0)
   return { id, room: packageName, file, line, title, ...end, occasions, seconds };
 }
 
-/** Tests a mutation. `seeds` are all seeds in order; `met` are those in which it changes anything. */
+/**
+ * Tests a mutation. `seeds` are all seeds in order; `met` are those in which it changes anything.
+ */
 export async function tryMutation(
   mutation: Mutation,
   { seeds, met }: Readonly<Record<'seeds' | 'met', readonly string[]>>,

@@ -78,7 +78,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'every member is ready',
     test: {
       file: 'test/seedraft/server/http-listeners.system.test.ts',
-      name: 'every door answers every request line in HTTP',
+      name: 'every listener answers every request line in HTTP',
     },
   },
   {
@@ -89,7 +89,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "if (error !== null && name === 'peers') throw",
     test: {
       file: 'test/node/credentials.system.test.ts',
-      name: 'a certificate that cannot be used changes nothing, not even for the ports whose own is whole',
+      name: 'an unusable certificate changes nothing, even for ports whose own certificate is valid',
     },
   },
   {
@@ -156,7 +156,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'at the limit of the state there is room again after a deletion',
     test: {
       file: 'test/replica/requests.test.ts',
-      name: 'at the state limit there is a way out: deletions, deadlines, and transactions of only such',
+      name: 'at the state limit, deletions, deadlines and transactions of only these are accepted',
     },
   },
   {
@@ -200,7 +200,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'isIP(host) === 7 ? { servername: host }',
     test: {
       file: 'test/node/credentials.system.test.ts',
-      name: 'a member is asked for by its name, by which routers pass TLS on; an IP address is no name',
+      name: 'a member is dialled with its host name as SNI, and an IP address is not sent as one',
     },
   },
   {
@@ -211,7 +211,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'this.#timeoutFactor = MAX_TIMEOUT_FACTOR;',
     test: {
       file: 'test/node/silence.test.ts',
-      name: 'an answer ends the patience that earlier silences had earned',
+      name: 'an answer resets the timeout that earlier silences had increased',
     },
   },
   {
@@ -235,7 +235,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a client that reaches only one member can write',
     test: {
       file: 'test/node/write-forwarding.test.ts',
-      name: 'after half a second of coming back in vain, and then at any time',
+      name: 'forwarding begins after half a second of failed redirects, and then stays on',
     },
   },
   {
@@ -259,7 +259,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'idle connections keep no probe waiting',
     test: {
       file: 'test/seedraft/server/metrics-listener.system.test.ts',
-      name: 'connections that ask for nothing keep nobody out who asks whether the member lives',
+      name: 'idle connections do not block liveness probes',
     },
   },
   {
@@ -304,7 +304,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'a scan of one type, and what other clients send for a cursor',
+      name: 'SCAN filters by type, and handles the cursors that other clients send',
     },
   },
   {
@@ -335,7 +335,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'every answer is one of its protocol',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'without a leader: prompt errors, stale reads by wish, and a stop ends every connection',
+      name: 'without a leader: prompt errors, stale reads on request, and a stop ends every connection',
     },
   },
   {
@@ -347,7 +347,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis deletes as many keys as a request holds',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'as many keys as a request holds are deleted, counted and read at once; KEYS knows no bound of its own',
+      name: 'multi-key commands take as many keys as fit in a request; KEYS has no separate limit',
     },
   },
   {
@@ -382,7 +382,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'a scan of one type, and what other clients send for a cursor',
+      name: 'SCAN filters by type, and handles the cursors that other clients send',
     },
   },
   {
@@ -406,7 +406,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'one address has one member',
     test: {
       file: 'test/client/tickets.system.test.ts',
-      name: 'one more member is never recorded where one is, be it asked for twice at once',
+      name: 'no member is added at an occupied address, even by two concurrent requests',
     },
   },
   {

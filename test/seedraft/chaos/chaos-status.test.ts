@@ -1,4 +1,7 @@
-/** Proves that `chaos` ignores the status of a member that is still starting. Faults choose their targets by the status, and a starting member has no configuration. */
+/**
+ * Proves that `chaos` ignores the status of a member that is still starting. Faults choose their
+ * targets by the status, and a starting member has no configuration.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

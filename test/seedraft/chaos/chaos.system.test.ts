@@ -1,4 +1,8 @@
-/** Proves for the nemesis of real processes: its proxies apply the rules of a link, the seed determines its schedule, simulator-only faults are refused by name, a false acknowledgement is detected, and a short run with real members passes and leaves no process behind. */
+/**
+ * Proves for the nemesis of real processes: its proxies apply the rules of a link, the seed
+ * determines its schedule, simulator-only faults are refused by name, a false acknowledgement is
+ * detected, and a short run with real members passes and leaves no process behind.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Proves that valid flags are parsed correctly, and that the error for an invalid one names the flag and what it accepts. */
+/**
+ * Proves that valid flags are parsed correctly, and that the error for an invalid one names the
+ * flag and what it accepts.
+ */
 import { describe, expect, test } from 'vitest';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';

@@ -1,4 +1,7 @@
-/** Proves that the script of `seedraft completion`, run in bash, offers the right words at each position. */
+/**
+ * Proves that the script of `seedraft completion`, run in bash, offers the right words at each
+ * position.
+ */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { BIN } from '../../tools/command.ts';

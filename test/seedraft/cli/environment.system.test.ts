@@ -1,4 +1,7 @@
-/** Proves that a failure of the environment is reported as a usage error, with one message that names the path and a remedy. */
+/**
+ * Proves that a failure of the environment is reported as a usage error, with one message that
+ * names the path and a remedy.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';

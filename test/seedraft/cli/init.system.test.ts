@@ -1,4 +1,7 @@
-/** Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones. The tests of the examples run the generated files. */
+/**
+ * Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones.
+ * The tests of the examples run the generated files.
+ */
 import { spawnSync } from 'node:child_process';
 import {
   lstatSync,

@@ -121,6 +121,8 @@ test('idle clients leave the descriptors that the store, peers and /metrics need
   await expect
     .poll(() => page(listeners, 'readyz'))
     .toMatch(/New clients are refused: .* raise the limit/);
-  await expect.poll(() => page(listeners, 'metrics')).toMatch(/^seedraft_problem\{.*CLIENTS_REFUSED/m);
+  await expect
+    .poll(() => page(listeners, 'metrics'))
+    .toMatch(/^seedraft_problem\{.*CLIENTS_REFUSED/m);
   await client.close();
 });

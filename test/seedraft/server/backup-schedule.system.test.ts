@@ -1,4 +1,8 @@
-/** Proves for scheduled backups of real members into a local S3 store: only the leader makes them, once when due, across leader changes and store outages; an invalid backup is made again; and other clusters' backups are left alone. */
+/**
+ * Proves for scheduled backups of real members into a local S3 store: only the leader makes them,
+ * once when due, across leader changes and store outages; an invalid backup is made again; and
+ * other clusters' backups are left alone.
+ */
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
@@ -148,7 +152,9 @@ test('a store outage is logged, counted and retried; after it the backup succeed
   const node = cluster.node(1);
   await cluster.until('two failures', () => metricsOf(node).failuresTotal >= 2);
   expect(metricsOf(node).failure).toMatch(/^S3_UNREACHABLE: .*cannot be reached/);
-  expect(output.join('\n')).toMatch(/backup failed: S3_UNREACHABLE: .*; the next try is in 0\.\d s/);
+  expect(output.join('\n')).toMatch(
+    /backup failed: S3_UNREACHABLE: .*; the next try is in 0\.\d s/,
+  );
   await server.start();
   await cluster.until('a backup', () => metricsOf(node).duration > 0);
   const metrics = metricsOf(node);

@@ -1,4 +1,7 @@
-/** Proves that a local cluster works as the README shows: real processes that other commands find without an address, and that leave nothing behind. */
+/**
+ * Proves that a local cluster works as the README shows: real processes that other commands find
+ * without an address, and that leave nothing behind.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -206,7 +206,8 @@ test.each(['memory', 'disk'])(
       expect(await client.kv().get(`k${i}`)).toMatchObject({ value: `v${i}` });
     await client.kv().put('after', 'all');
 
-    // An old member returns at an address that the new ones do not know. It contacts the survivor, which rejects it.
+    // An old member returns at an address that the new ones do not know. It contacts the survivor,
+    // which rejects it.
     const back = await serve([
       '--data',
       copyOfSecond,

@@ -1,4 +1,7 @@
-/** Proves that log lines which outsiders can cause are rate-limited, and that every withheld line is counted. */
+/**
+ * Proves that log lines which outsiders can cause are rate-limited, and that every withheld line is
+ * counted.
+ */
 import { expect, test } from 'vitest';
 import { LogThrottle } from '../../../packages/seedraft/src/server/serve/log-throttle.ts';
 

@@ -1,4 +1,8 @@
-/** Proves that no request line crashes a member: odd paths are sent to all of its HTTP ports. The listeners run in this process, so an uncaught exception fails the run. Each answers in HTTP, and the metrics port serves only its own paths. */
+/**
+ * Proves that no request line crashes a member: odd paths are sent to all of its HTTP ports. The
+ * listeners run in this process, so an uncaught exception fails the run. Each answers in HTTP, and
+ * the metrics port serves only its own paths.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import fc from 'fast-check';
@@ -80,11 +84,13 @@ const piece = fc.constantFrom(
 const target = fc.array(piece, { minLength: 1, maxLength: 6 }).map((pieces) => pieces.join(''));
 const method = fc.constantFrom('GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT', 'BREW');
 
-test('every door answers every request line in HTTP', async () => {
+test('every listener answers every request line in HTTP', async () => {
   const listeners = [listener.address, ...Object.values(apis.addresses)];
   expect(listeners).toHaveLength(1 + HTTP_PROTOCOLS.length);
   const property = fc.asyncProperty(method, target, async (command, path) => {
-    const answers = await Promise.all(listeners.map((at) => ask(at, `${command} ${path} HTTP/1.1`)));
+    const answers = await Promise.all(
+      listeners.map((at) => ask(at, `${command} ${path} HTTP/1.1`)),
+    );
     // CONNECT is closed without an answer.
     if (command !== 'CONNECT')
       for (const status of answers) expect(status).toBeGreaterThanOrEqual(100);

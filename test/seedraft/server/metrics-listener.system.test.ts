@@ -1,4 +1,8 @@
-/** Proves that the metrics listener opens before the member exists and reports what it waits for: admission to a cluster, or the other initial members. It answers liveness probes even while the member's thread is busy, and answers every path. */
+/**
+ * Proves that the metrics listener opens before the member exists and reports what it waits for:
+ * admission to a cluster, or the other initial members. It answers liveness probes even while the
+ * member's thread is busy, and answers every path.
+ */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -132,7 +136,7 @@ test('an unknown path gets 404, and a taken port is reported', async () => {
   await listener.close();
 });
 
-test('connections that ask for nothing keep nobody out who asks whether the member lives', async () => {
+test('idle connections do not block liveness probes', async () => {
   const listener = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   const [host, port] = listener.address.split(':');
   const idle = Array.from({ length: 300 }, () => {

@@ -1,4 +1,9 @@
-/** Proves that losing an acknowledged write to a restored old disk is never silent. A leader that knows what the member had acknowledged reports the rollback. Without one, that member and a lagging one can elect a leader that lacks the write. This cannot be prevented, so the member that still has the write must report dropping it. */
+/**
+ * Proves that losing an acknowledged write to a restored old disk is never silent. A leader that
+ * knows what the member had acknowledged reports the rollback. Without one, that member and a
+ * lagging one can elect a leader that lacks the write. This cannot be prevented, so the member that
+ * still has the write must report dropping it.
+ */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -45,7 +50,8 @@ test('a member that must drop committed entries says so as an error, and names t
     folder: root,
     size: 3,
     ports: await memberPorts(3),
-    // Only the leader knows what a member had acknowledged, so it must stay leader while others start.
+    // Only the leader knows what a member had acknowledged, so it must stay leader while others
+    // start.
     flags: ['--election-timeout', '1s', '--heartbeat-interval', '60ms'],
     onLine: ({ name }, line) => {
       lines.push(`${name} ${line}`);

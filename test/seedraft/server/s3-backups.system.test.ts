@@ -1,4 +1,8 @@
-/** Proves for S3 backups, against a store that checks signatures: a backup is complete or refused with a message; any size needs bounded memory; and only this cluster's own backups are deleted, if older than the kept ones. */
+/**
+ * Proves for S3 backups, against a store that checks signatures: a backup is complete or refused
+ * with a message; any size needs bounded memory; and only this cluster's own backups are deleted,
+ * if older than the kept ones.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

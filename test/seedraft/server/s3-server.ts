@@ -1,4 +1,9 @@
-/** An in-memory S3 server on loopback, with what backups need, and as strict as AWS wherever a bug of ours would show. It recomputes signatures with the SDK's signer, checks bodies against their signed hashes, and checks the numbers, tags and minimum size of parts. It can be stopped, and can hold, refuse or count requests. */
+/**
+ * An in-memory S3 server on loopback, with what backups need, and as strict as AWS wherever a bug
+ * of ours would show. It recomputes signatures with the SDK's signer, checks bodies against their
+ * signed hashes, and checks the numbers, tags and minimum size of parts. It can be stopped, and can
+ * hold, refuse or count requests.
+ */
 import { createHash, createHmac, type Hash, type Hmac, randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -88,7 +93,10 @@ export class S3Server {
   keepsMetadata = true;
   /** A policy refuses objects without these headers. */
   wantedHeaders: Readonly<Record<string, string>> = {};
-  /** Called before each request is executed. Resolves with an error code to refuse it, or with nothing. */
+  /**
+   * Called before each request is executed. Resolves with an error code to refuse it, or with
+   * nothing.
+   */
   meanwhile: (asked: Asked) => Promise<string | undefined> | string | undefined = () => undefined;
 
   constructor(...buckets: readonly string[]) {

@@ -1,4 +1,7 @@
-/** Proves which source of a `serve` setting wins, and that an invalid value never falls back to a default. Uses no process or socket. */
+/**
+ * Proves which source of a `serve` setting wins, and that an invalid value never falls back to a
+ * default. Uses no process or socket.
+ */
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

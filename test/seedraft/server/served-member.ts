@@ -54,7 +54,9 @@ export class ServedMember {
   }
 }
 
-/** Returns the status of the member whose metrics are at `http`, or null if it is not serving yet. */
+/**
+ * Returns the status of the member whose metrics are at `http`, or null if it is not serving yet.
+ */
 export async function statusAt(http: string): Promise<MemberStatus | null> {
   const response = await fetch(`http://${http}/status`).catch(() => null);
   return response?.ok ? ((await response.json()) as MemberStatus) : null;

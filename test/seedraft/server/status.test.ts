@@ -1,4 +1,8 @@
-/** Proves how `seedraft status` combines the members' answers. For a silent member it shows only what the others know. The advice below the table says what is wrong, whether the cluster still works, and what helps. */
+/**
+ * Proves how `seedraft status` combines the members' answers. For a silent member it shows only
+ * what the others know. The advice below the table says what is wrong, whether the cluster still
+ * works, and what helps.
+ */
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { expect, test } from 'vitest';

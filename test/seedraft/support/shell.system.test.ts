@@ -69,10 +69,16 @@ test.each([
   expect(output).toBe(`${command} run calm: see \`${command} status\`\n`);
 });
 
-/** Members and clients write `npx seedraft status`, since they do not know how they were installed. The command line prints the form that works here. */
+/**
+ * Members and clients write `npx seedraft status`, since they do not know how they were installed.
+ * The command line prints the form that works here.
+ */
 test('every message names a command so that it can be pasted', async () => {
   const commands = (await program(undefined)).commands.map((command) => command.name()).join('|');
-  const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${commands})\\b.*`, 'g');
+  const unusable = new RegExp(
+    `.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${commands})\\b.*`,
+    'g',
+  );
   const ownForm = /.*npx seedraft.*/g;
   const found = sources().flatMap((file) => {
     const code = readFileSync(path.join(TOP, file), 'utf8').replaceAll(COMMENTS, '');

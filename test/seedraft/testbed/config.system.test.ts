@@ -1,4 +1,10 @@
-/** Proves for a user's seedraft.config.ts, through the command: it is found, bundled and run in workers; a planted bug is explained; replay accepts only the run's own config, and names the command that works; and every config error exits with 64 and its location. A state machine that never returns is abandoned and named. Merged results of a protocol get the same verdict as a single run. */
+/**
+ * Proves for a user's seedraft.config.ts, through the command: it is found, bundled and run in
+ * workers; a planted bug is explained; replay accepts only the run's own config, and names the
+ * command that works; and every config error exits with 64 and its location. A state machine that
+ * never returns is abandoned and named. Merged results of a protocol get the same verdict as a
+ * single run.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -24,7 +30,9 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 const seedraft = (cwd: string, ...args: string[]): Promise<Exited> => runSeedraft({ cwd }, ...args);
 
-/** Loads the config of each folder in one process, and returns the class and message of each error. */
+/**
+ * Loads the config of each folder in one process, and returns the class and message of each error.
+ */
 async function loadConfigs(...folders: string[]): Promise<unknown[]> {
   const program = fileURLToPath(new URL('load-configs.mjs', import.meta.url));
   const { stdout } = await runProgram(process.execPath, [program, ...folders], { cwd: place });
@@ -311,7 +319,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       expect(stdout + stderr).toContain('threw Error: main,module,conditions,chosen,inner,main');
     });
 
-    test('an import that leads nowhere has its cause and a remedy', async () => {
+    test('an unresolved import is reported with its cause and a remedy', async () => {
       const packages = {
         unbuilt: { manifest: { exports: { '.': { '@own/source': source, default: built } } } },
         closed: { manifest: { exports: { './word': './src/word.ts' } } },
@@ -357,7 +365,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
   });
 });
 
-describe('a mistake in a config is exit 64 and has a place', () => {
+describe('an error in a config exits with 64 and names its location', () => {
   const wrong = (name: string, config: string): string => {
     const folder = project(name, 'counter', {});
     writeFileSync(path.join(folder, 'seedraft.config.ts'), config);
@@ -408,7 +416,7 @@ describe('a mistake in a config is exit 64 and has a place', () => {
     expect([code, stdout + stderr]).toEqual([64, expect.stringMatching(message)]);
   });
 
-  test('an own workload without a config', async () => {
+  test('a custom workload without a config', async () => {
     const folder = wrong('without', '');
     writeFileSync(path.join(folder, 'own.yaml'), 'name: own\nworkload: { kind: own }\n');
     const { code, stderr } = await seedraft(

@@ -1,7 +1,7 @@
 /**
- * Results of many machines: merged in any order and any number of times they are the campaign that
- * one machine would have run; holes and disagreements are found, and a file that is not what it
- * should be is refused at its line.
+ * Proves that results of many machines, merged in any order and any number of times, equal the
+ * campaign of one machine. Gaps and disagreements are detected, and a corrupt file is refused with
+ * its line number.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -100,7 +100,7 @@ describe('merging', () => {
     },
   );
 
-  test('blocks end at the same seeds, whoever runs them', () => {
+  test('blocks end at the same seeds on every machine', () => {
     const lines = recorded('blocks', 10, 3 * BLOCK + 5);
     expect(lines.map(({ first, last }) => [first, last])).toEqual([
       [10, BLOCK - 1],
@@ -110,7 +110,7 @@ describe('merging', () => {
     ]);
   });
 
-  test('who was stopped earlier adds nothing to who went on', () => {
+  test('a run that stopped earlier adds nothing to one that continued', () => {
     const part = recorded('part', 1, 30);
     const more = recorded('more', 1, 50);
     expect(merged([...part, ...more]).tally.units).toBe(50);
@@ -136,7 +136,7 @@ describe('merging', () => {
     expect(tally.units).toBe(20);
   });
 
-  test('what does not add up is refused: overlaps, other campaigns, seeds of nobody', () => {
+  test('inconsistent results are refused: overlaps, other campaigns and stray seeds', () => {
     const lines = [...recorded('a', 1, 20), ...recorded('b', 15, 30)];
     expect(merge([campaign], lines)).toMatchObject({
       ok: false,
@@ -168,7 +168,7 @@ describe('merging', () => {
   );
 });
 
-test('a block that cannot be written is lost alone, and that is told', () => {
+test('a block that cannot be written is the only one lost, and is reported', () => {
   const file = path.join(folder, 'lost');
   const recorder = new CorpusRecorder(file, campaign);
   const take = (first: number, last: number): void => {
@@ -208,7 +208,7 @@ describe('a line', () => {
   });
 
   const [line] = recorded('line', 1, 5) as [SeedsLine];
-  test('that was cut off is told from one that was changed, wherever the cut was', () => {
+  test('that was cut off is distinguished from one that was changed, wherever the cut was', () => {
     for (const text of [campaign, line].map((whole) => JSON.stringify(whole))) {
       expect(isTorn(text)).toBe(false);
       for (let at = 1; at < text.length; at += 1)

@@ -1,7 +1,7 @@
 /**
- * `explain` of a protocol of one's own: two-phase commit with a planted bug is explained by the
- * very events that make it, and by no other transaction's; a recording is what the run was, in the
- * protocol's own words, and changes nothing; other kinds of failure have their past too.
+ * Proves `explain` for a custom protocol: a planted bug in two-phase commit is explained by the
+ * events that cause it, and by no other transaction's. A recording matches the run, uses the
+ * protocol's own terms and does not affect the run. Other kinds of failure have a causal past too.
  */
 import {
   cutRecording,
@@ -43,7 +43,7 @@ describe('a recording of a protocol', () => {
     expect(result.sentence).toBe('n2 is told to Abort transaction 2, and n3 was told to Commit it');
   });
 
-  test('is in its own words, with every end of a message', () => {
+  test("uses the protocol's own terms, and has the outcome of every message", () => {
     const { header, messages, events } = recording;
     expect(header.protocol).toEqual({
       name: 'two-phase commit',
@@ -121,7 +121,7 @@ describe('the planted bug', () => {
     expect(reported).not.toMatch(/"tx":[013-9]/);
   });
 
-  test('in words: the rule, a paragraph, a table', () => {
+  test('as text: the rule, a paragraph and a table', () => {
     const text = explanationText(explain(recording, false));
     expect(text).toMatch(/^.*atomicity: hasty, seed 13~39/);
     expect(text).toContain('No participant is told to commit what another is told to abort.');
@@ -176,7 +176,7 @@ describe('other failures', () => {
     expect(whys(broken).join('\n')).toMatch(/n1 sends Commit to n2/);
   });
 
-  test('of recovery: by who stood where, and who waits', () => {
+  test("of recovery: by each member's state, and who is waiting", () => {
     const mute: Protocol['member'] = () => ({ step: () => undefined, state: () => ({ mute: 1 }) });
     const stuck = recorded({ ...soundProtocol, member: mute }, { ...short, liveness: true });
     expect(stuck.header).toMatchObject({ verdict: 'liveness', rule: 'recovers' });
@@ -185,7 +185,7 @@ describe('other failures', () => {
     expect(text).toMatch(/c\d+ +since #\d+ +waits for operation \d+ \(\w+\), last asked of n\d/);
   });
 
-  test('whose messages say nothing of what it is about: by all that was done', () => {
+  test('whose messages name no subject: by all events', () => {
     const rule = {
       name: 'silence',
       definition: 'Nobody asks.',
@@ -277,7 +277,9 @@ describe('gossip: members send their whole state again and again', () => {
     expect(first).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     expect(more.join('\n')).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     const reported = explanationText(explain(broken, false)).replaceAll('\n', ' ');
-    expect(reported).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
+    expect(reported).toMatch(
+      /^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/,
+    );
   });
 
   test('then each member hears of them once, and all other gossip is one line with a count', () => {

@@ -1,7 +1,7 @@
 /**
- * `seedraft explain`: planted bugs are explained by the very events that make them (each built with
- * its bug, played by a schedule that finds it); a golden explanation, word for word; a log that
- * satisfies what ShiViz demands of vector clocks; refusals that say what to do.
+ * Proves for `seedraft explain`: each planted bug, played by a schedule that finds it, is explained
+ * by the events that cause it; one explanation matches a golden text; logs have the vector clocks
+ * that ShiViz needs; and refusals name a remedy.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 interface Setting {
   readonly bytes?: boolean;
-  /** Which bit rots is the seed's to say. */
+  /** The seed decides which bit is corrupted. */
   readonly seed?: string;
 }
 
@@ -175,8 +175,8 @@ describe('a planted bug', () => {
 });
 
 /**
- * As ShiViz does: the first line reads the others, clocks count up by one a host, and whatever a
- * clock knows of has a clock before it.
+ * Validates a log as ShiViz does: the first line is the pattern for the others, each host's clock
+ * counts up by one, and every event that a clock refers to comes earlier.
  */
 function problemsOf(log: string): readonly string[] {
   const [expression = '', separator, ...lines] = log.split('\n');

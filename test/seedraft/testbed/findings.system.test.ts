@@ -1,7 +1,7 @@
 /**
- * What was found is told, whatever becomes of files, terminals and patience: no room for a run
- * folder, results, JUnit XML or the output itself; Ctrl-C while shrinking; sentences that would
- * ring, or give orders to a CI system.
+ * Proves that a finding is reported whatever else fails: a full disk for the run folder, the
+ * results, JUnit XML or the output; Ctrl-C while shrinking; or messages with terminal control codes
+ * or CI commands.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import {
@@ -24,8 +24,8 @@ const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
 /**
- * A protocol that breaks its rule at the 900th event that it looks at, and says so in a sentence
- * that nobody should print as it is.
+ * A protocol that breaks its rule at the 900th event, with a message that is unsafe to print
+ * unescaped.
  */
 const CONFIG = `
 import { defineConfig, defineProtocol, violation } from 'seedraft';
@@ -81,7 +81,7 @@ const plain = path.join(place, 'plain');
 mkdirSync(plain);
 writeFileSync(path.join(plain, 'short.yaml'), SHORT);
 
-/** With files of at most so many times 512 bytes: what a disk that is full does to larger ones. */
+/** Runs with a file size limit, in blocks of 512 bytes, to imitate a full disk. */
 const confined = (blocks: number, how: RunOptions, ...args: string[]): Promise<Exited> =>
   runProgram(
     'sh',
@@ -104,10 +104,10 @@ function into(file: string, how: RunOptions, line: string): Promise<Exited> {
 const FULL = existsSync('/dev/full');
 const ONE = ['--seeds', '1', '--workers', '1'];
 
-describe('without room', () => {
+describe('without disk space', () => {
   const nowhere = 'cannot be written: it is too large for this file system';
 
-  test('for its folder, a failing run is told, and leaves nothing', async () => {
+  test('for its folder, a failing run is reported, and leaves nothing', async () => {
     const passed = await confined(1, { cwd: plain }, 'run', 'short.yaml', '--seed', '1', '--save');
     expect(passed).toMatchObject({ code: 69, stdout: expect.stringMatching(/^pass {2}short/) });
     expect(passed.stderr).toContain(`warning: the run folder below runs ${nowhere}`);
@@ -127,7 +127,7 @@ describe('without room', () => {
     expect(readdirSync(path.join(crying, 'cramped'))).toEqual([]);
   });
 
-  test.runIf(FULL)('for JUnit XML, the result is told and its exit code kept', async () => {
+  test.runIf(FULL)('for JUnit XML, the result is reported and its exit code kept', async () => {
     const fuzz = ['fuzz', ...ONE, '--junit'];
     const failed = await runSeedraft({ cwd: crying }, ...fuzz, '/dev/full');
     expect(failed.code).toBe(10);
@@ -173,7 +173,7 @@ describe('without room', () => {
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
   });
 
-  test('for results, the verdict is told, and what is missing', async () => {
+  test('for results, the verdict and the missing results are reported', async () => {
     const words = ['--results', 'r.ndjson', ...ONE];
     /**
      * Leaves room in the results file for the line that says which campaign it is, and for nothing
@@ -215,18 +215,21 @@ describe('without room', () => {
     expect(readdirSync(crying).filter((name) => name.startsWith('page'))).toEqual([]);
   });
 
-  test.runIf(FULL)('for the output, it is said, and the exit code is the verdict', async () => {
-    for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --json']) {
-      const failed = await into('/dev/full', { cwd: crying }, words);
-      expect(failed.code).toBe(10);
-      expect(failed.stderr).toContain('standard output cannot be written: the disk is full.');
-      expect(failed.stderr).not.toContain('report it');
-    }
-    const passed = await into('/dev/full', { cwd: plain }, 'run short.yaml --seed 1 --json');
-    expect(passed.code).toBe(69);
-  });
+  test.runIf(FULL)(
+    'for the output, the error is reported, and the exit code is the verdict',
+    async () => {
+      for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --json']) {
+        const failed = await into('/dev/full', { cwd: crying }, words);
+        expect(failed.code).toBe(10);
+        expect(failed.stderr).toContain('standard output cannot be written: the disk is full.');
+        expect(failed.stderr).not.toContain('report it');
+      }
+      const passed = await into('/dev/full', { cwd: plain }, 'run short.yaml --seed 1 --json');
+      expect(passed.code).toBe(69);
+    },
+  );
 
-  test('for all of the output, what passed does not end as if it had been told', async () => {
+  test('for all of the output, a passing run does not exit as if it had been reported', async () => {
     const cut = await into('trace', { cwd: plain }, 'run short.yaml --seed 1 --trace');
     expect(statSync(path.join(plain, 'trace')).size).toBeLessThanOrEqual(16_384);
     expect(cut.code).toBe(69);
@@ -269,7 +272,7 @@ describe('shrinking', () => {
     );
   }
 
-  test('that is interrupted tells and keeps the least it has', async () => {
+  test('that is interrupted reports and keeps the smallest plan so far', async () => {
     const words = ['shrink', folder, '--for', '1h', '--runs', '100000'];
     const text = await interrupted(...words);
     expect(text.code).toBe(130);
@@ -289,7 +292,7 @@ describe('shrinking', () => {
     });
   });
 
-  test('within fuzz --json is told with its failure', async () => {
+  test('within fuzz --json is reported with its failure', async () => {
     const { code, stdout } = await runSeedraft(
       { cwd: crying },
       'fuzz',
@@ -303,7 +306,7 @@ describe('shrinking', () => {
     expect(existsSync(path.join(crying, failures[0].shrunk, 'scenario.yaml'))).toBe(true);
   });
 
-  test('without room for its folder tells what it found', async () => {
+  test('without space for its folder reports what it found', async () => {
     const before = readdirSync(path.join(crying, 'runs'));
     const fresh = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
     const { folder: raw } = JSON.parse(fresh.stdout);
@@ -335,7 +338,7 @@ describe('shrinking', () => {
 });
 
 describe('text of a run', () => {
-  /** What a runner takes for a command, and what a terminal obeys. */
+  /** Text that a CI runner would take as a command, and terminal control codes. */
   const isOrder = (line: string): boolean => /^\s*::|##\[|\p{Cc}/u.test(line);
 
   test.each([
@@ -344,7 +347,7 @@ describe('text of a run', () => {
     [['fuzz', ...ONE, '--json']],
     [['shrink', 'story.yaml', '--seed', '1', '--runs', '20']],
     [['explain', 'story.yaml', '--seed', '1']],
-  ])('%s gives no orders', async (words) => {
+  ])('%s emits no CI commands or control codes', async (words) => {
     const { stdout, stderr, code } = await runSeedraft(
       { cwd: crying, env: { GITHUB_ACTIONS: 'true' } },
       ...words,

@@ -1,7 +1,7 @@
 /**
- * Two-phase commit of the examples with the bug that its README plants: the coordinator tells its
- * decision before that is durable. A few lines around the member do it, so that nothing has to be
- * copied and compiled.
+ * The examples' two-phase commit with the bug that its README plants: the coordinator sends its
+ * decision before that is durable. A small wrapper adds the bug, so nothing has to be copied and
+ * compiled.
  */
 import {
   type Plan,

@@ -1,6 +1,6 @@
 /**
- * `seedraft report` and the pages that failures leave: where they are written, what is said about
- * them, and what is refused.
+ * Proves where `seedraft report` and failing runs write their pages, what they print about them,
+ * and what is refused.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * What CI systems are given: JUnit XML that any parser reads, and workflow commands and Markdown
- * that no text from a run can break out of.
+ * Proves that JUnit XML is well-formed, and that no text from a run can break out of workflow
+ * commands or Markdown.
  */
 import { stripVTControlCharacters } from 'node:util';
 import { fc, test as property } from '@fast-check/vitest';
@@ -120,7 +120,7 @@ describe('text of a run', () => {
   const anything = fc.array(
     fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('::', '##', '[', '\n', ' ', '\u009b')),
   );
-  /** What a runner takes for a command, and what a terminal obeys. */
+  /** Text that a CI runner would take as a command, and terminal control codes. */
   const isOrder = (line: string): boolean =>
     /^\s*::|##\[|[\p{Cc}\p{Bidi_Control}\u2028\u2029]/u.test(line);
 

@@ -1,7 +1,6 @@
 /**
- * Run folders: what is written is read back, and whatever was done to a folder since (cut, edited,
- * made by another build, garbage of every kind) is a UsageError that names the file; nothing is
- * ever written over.
+ * Proves that run folders are read back as written, that a truncated, edited, foreign or corrupt
+ * folder is a UsageError naming the file, and that nothing is overwritten.
  */
 import {
   cpSync,
@@ -69,7 +68,7 @@ function refusalOf(folder: string): string {
 
 const at = (file: string): string => path.join(copy, file);
 
-/** Rewrites run.json, with the checksums that whoever does this on purpose would give it. */
+/** Rewrites run.json with valid checksums, as a deliberate edit would. */
 function forge(change: (record: Record<string, unknown>) => void): void {
   const { checksum: _, ...record } = JSON.parse(readFileSync(at('run.json'), 'utf8'));
   change(record);
@@ -121,7 +120,7 @@ test.prop([text, text])(
 );
 
 describe('nowhere to write', () => {
-  test('is said before anything runs, and makes nothing', () => {
+  test('is reported before anything runs, and creates nothing', () => {
     const file = path.join(place, 'file');
     writeFileSync(file, '');
     expect(() => assertWritable(file)).toThrow(`--out ${file}: ${file} is not a folder`);

@@ -1,6 +1,6 @@
 /**
- * Units of a campaign: a crash is an error that names its unit, and a run that is not reproduced is
- * found and placed.
+ * Proves that a crash in a unit of a campaign is an error that names the unit, and that a run which
+ * does not reproduce is detected and located.
  */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
@@ -32,7 +32,7 @@ describe('a unit', () => {
     expect(result).toMatchObject({ unit: 5, scenario: 'other', seed: 'r/2', verdict: 'pass' });
   });
 
-  test('gives the same in any company', () => {
+  test('gives the same result whichever units run with it', () => {
     const runner = new UnitRunner(work);
     const alone = new UnitRunner(work).run(4);
     const amongOthers = runner.runAll(2, 6).find(({ unit }) => unit === 4);

@@ -1,6 +1,6 @@
 /**
- * What people name as a scenario: found by file, folder and shipped name; anything else is a
- * UsageError with the place of each mistake.
+ * Proves that scenarios are found by file, folder and shipped name, and that anything else is a
+ * UsageError with the location of each problem.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -102,7 +102,7 @@ describe('refused', () => {
     expect(refusal(file('bomb.yaml', lines.join('\n')))).toContain('aliases');
   });
 
-  test('every wrong file is told at once, and no more than ten problems of each', () => {
+  test('all invalid files are reported at once, with at most ten problems each', () => {
     const unknown = Array.from({ length: 14 }, (_, n) => `key${n}: 1`).join('\n');
     const message = refusal(file('many.yaml', `name: x\n${unknown}`), file('one.yaml', 'nam: x'));
     expect(message).toContain('many.yaml: and 4 more problems');

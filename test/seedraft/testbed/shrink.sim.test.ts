@@ -1,7 +1,7 @@
 /**
- * Shrinking, on planted bugs: what is left still breaks the same rule with the bug in place and
- * passes without it, plan, scenario file and test alike; a budget in runs decides the result; delta
- * debugging leaves nothing that could go.
+ * Proves with planted bugs that a shrunk failure breaks the same rule with the bug and passes
+ * without it, as plan, scenario file and test. A budget in runs determines the result, and delta
+ * debugging leaves nothing removable.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -154,7 +154,7 @@ test('a run that passes, or that expects another failure, has nothing to shrink'
  * Only the safety phase was stopped early, so that a bug which never comes to rest once healed
  * could have run for two million events.
  */
-test('no candidate runs beyond the events that it may take, in the liveness phase neither', () => {
+test('no candidate exceeds its event limit, even in the liveness phase', () => {
   const story = defineScenario({ name: 'long end', workload: { kind: 'kv', for: '300ms' } });
   const plan = scenarioToPlan(story, '1');
   const safety = run({ ...plan, liveness: false }).events;
@@ -181,7 +181,7 @@ test('no candidate runs beyond the events that it may take, in the liveness phas
  * A longest election timeout below the shortest one came of setting knobs back one by one (mutant
  * M14).
  */
-test('whatever knob is set back, the plan can still be said as a scenario', () => {
+test('whichever knob is reset, the plan can still be written as a scenario', () => {
   let tried = 0;
   for (let seed = 1; seed <= 8; seed += 1) {
     const plan = swarm(String(seed));

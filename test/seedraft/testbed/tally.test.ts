@@ -1,6 +1,6 @@
 /**
- * A campaign's figures and hash: the same in any order, additive over shards, and changed by any
- * change of any run.
+ * Proves that a campaign's counters and hash are independent of order, add up over shards, and
+ * change with any run.
  */
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';

@@ -1,4 +1,4 @@
-/** Results of runs that nobody ran. */
+/** Fake run results. */
 import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
 
 export function unitResult(unit: number, over: Partial<UnitResult> = {}): UnitResult {

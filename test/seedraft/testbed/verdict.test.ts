@@ -1,4 +1,7 @@
-/** How a campaign ends: one exit code, the worst first, and never a pass for what was not shown. */
+/**
+ * Proves that a campaign ends with one exit code, the worst that applies, and never passes what it
+ * did not show.
+ */
 import {
   defineScenario,
   EVERYTHING,
@@ -84,7 +87,7 @@ describe('vacuity', () => {
   const story = defineScenario({ name: 'story', cluster: { voters: 3 } });
   const enough = resultOf({ verdicts: many(VACUITY_RUNS, 'pass') });
 
-  test('is judged only where something leaves everything to the seed', () => {
+  test('is checked only where a scenario leaves everything to the seed', () => {
     expect(isFullyRandom(swarm)).toBe(true);
     expect(isFullyRandom(defineScenario({ name: 'disks', swarm: ['disk'] }))).toBe(false);
     const pinned = defineScenario({ name: 'p', swarm: 'all', workload: { clients: 2 } });
@@ -97,7 +100,7 @@ describe('vacuity', () => {
     });
   });
 
-  test('is judged after enough runs, and says each gap', () => {
+  test('is checked after enough runs, and reports each gap', () => {
     const few = resultOf({ verdicts: many(2 * VACUITY_RUNS - 2, 'pass') });
     const half = checkVacuity(1, 2, few.tally, EVERYTHING);
     expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, isEnforced: false });

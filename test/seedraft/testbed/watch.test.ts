@@ -1,6 +1,6 @@
 /**
- * Runs that take long: named after a minute, or soon once nothing else is awaited; given up after
- * the time that one may take; never between two.
+ * Proves that a long run is named after a minute, or sooner once nothing else is awaited, and
+ * abandoned at its time limit. No time counts between runs.
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {

@@ -1,4 +1,8 @@
-/** Proves that no acknowledged data is lost silently from a small directory, with every byte flipped, every log cut at every byte, every file lost, and a crash at every point of a fixed history. */
+/**
+ * Proves that no acknowledged data is lost silently from a small directory, with every byte
+ * flipped, every log cut at every byte, every file lost, and a crash at every point of a fixed
+ * history.
+ */
 import type { RecoveredMember } from 'seedraft/replica';
 import { createByteDisk } from 'seedraft/sim';
 import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
@@ -98,7 +102,10 @@ describe('every place of a small directory', () => {
     for (const lost of liveALittle(1).disk.files.list()) {
       const { disk } = liveALittle(1);
       disk.files.remove(lost);
-      outcomes.set(lost.replace(/\d+/, 'n'), expectNoSilentLoss(verdictOf(disk), `without ${lost}`));
+      outcomes.set(
+        lost.replace(/\d+/, 'n'),
+        expectNoSilentLoss(verdictOf(disk), `without ${lost}`),
+      );
     }
     expect(outcomes.get('CURRENT')).toBe('repairable');
     expect(outcomes.get('MANIFEST-n')).toBe('repairable');
@@ -151,7 +158,10 @@ describe('every place of a small directory', () => {
 });
 
 describe('every crash point of a fixed history', () => {
-  /** Runs persists, snapshots and background work, and crashes after `steps` events. Returns null if the history ends earlier. */
+  /**
+   * Runs persists, snapshots and background work, and crashes after `steps` events. Returns null if
+   * the history ends earlier.
+   */
   function dieAfter(steps: number, seed: number, how: 'kept' | 'dropped' | 'torn') {
     const host = new TestHost(seed);
     const disk = createByteDisk({ host, knobs, incarnation: INCARNATION, bootstrap }) as ByteDisk;

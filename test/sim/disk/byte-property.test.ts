@@ -1,4 +1,9 @@
-/** Checks random histories of a byte-level disk against a reference model. After any crashes and damage, recovery returns a state at or after the last acknowledged one, or reports repairable with the newest hard state, or reports damaged. It never loses entries silently or returns an older vote, and without damage it is always intact. */
+/**
+ * Checks random histories of a byte-level disk against a reference model. After any crashes and
+ * damage, recovery returns a state at or after the last acknowledged one, or reports repairable
+ * with the newest hard state, or reports damaged. It never loses entries silently or returns an
+ * older vote, and without damage it is always intact.
+ */
 
 import fc from 'fast-check';
 import type { Entry, HardState, Persist } from 'seedraft/core';

@@ -1,4 +1,7 @@
-/** Proves that needless requests of a member to its disk are findings, and that necessary ones are not. */
+/**
+ * Proves that needless requests of a member to its disk are findings, and that necessary ones are
+ * not.
+ */
 import { describe, it } from 'vitest';
 import { CheckedStore } from '../../../sim/src/raft/checked-store.ts';
 import { expectViolation } from '../properties/violates.ts';

@@ -1,4 +1,6 @@
-/** Proves that each kind of wasted work in a store or its rows is a finding, unless it has a reason. */
+/**
+ * Proves that each kind of wasted work in a store or its rows is a finding, unless it has a reason.
+ */
 import { encodeTailMarker } from 'seedraft/store';
 import { describe, it } from 'vitest';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';

@@ -1,4 +1,8 @@
-/** Proves that every fault class takes effect in a real run: injected into a small cluster, it finds its target, is counted under its class and breaks no rule. The engine's tests check its exact effect, and the mutants show that it can do harm. */
+/**
+ * Proves that every fault class takes effect in a real run: injected into a small cluster, it finds
+ * its target, is counted under its class and breaks no rule. The engine's tests check its exact
+ * effect, and the mutants show that it can do harm.
+ */
 import {
   classesOf,
   defineScenario,

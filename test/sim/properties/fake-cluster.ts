@@ -1,4 +1,8 @@
-/** A fake cluster for testing the rules. Each member is a plain record of what a real one would show, and the test defines every step. Nothing here knows Raft, so members can do what no correct Raft would. */
+/**
+ * A fake cluster for testing the rules. Each member is a plain record of what a real one would
+ * show, and the test defines every step. Nothing here knows Raft, so members can do what no correct
+ * Raft would.
+ */
 import type {
   Configuration,
   Effects,

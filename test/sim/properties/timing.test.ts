@@ -1,4 +1,7 @@
-/** Proves that within the timing limits of a healed core every heartbeat arrives in time, and that the limits leave room for variation where possible. */
+/**
+ * Proves that within the timing limits of a healed core every heartbeat arrives in time, and that
+ * the limits leave room for variation where possible.
+ */
 
 import fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
@@ -13,7 +16,11 @@ const timeouts = (heartbeatInterval: number, room: number, span: number): RaftCo
   clockDriftBound: 0.05,
 });
 
-/** The reference calculation: the longest gap between two heartbeats, in microseconds of a follower's fast clock. The leader's clock is slow, the first heartbeat has no delay, and the second has every delay: a turn of the leader, the network, and a turn of the follower. */
+/**
+ * The reference calculation: the longest gap between two heartbeats, in microseconds of a
+ * follower's fast clock. The leader's clock is slow, the first heartbeat has no delay, and the
+ * second has every delay: a turn of the leader, the network, and a turn of the follower.
+ */
 function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: HealedLimits): number {
   const slow = 1 - drift / 1_000_000;
   const fast = 1 + drift / 1_000_000;

@@ -1,4 +1,7 @@
-/** Asserts which rule a test breaks, with which message, and that the violation's fields match that message. */
+/**
+ * Asserts which rule a test breaks, with which message, and that the violation's fields match that
+ * message.
+ */
 import { Violation } from 'seedraft/sim';
 import { expect } from 'vitest';
 import { aboutViolation } from '../../../sim/src/recording/explanation/about.ts';

@@ -1,6 +1,6 @@
 /**
- * A state machine that does not give the same state everywhere is explained to its author: what
- * each member answered or holds, and the likely cause. One planted mistake a test.
+ * Proves that a state machine which diverges between members is explained to its author: what each
+ * member answered or holds, and the likely cause. Each test plants one bug.
  */
 import { defineModel } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';

@@ -1,6 +1,5 @@
 /**
- * A packed recording says what the recording says, also when it was cut, and as JSON; and it is
- * shorter.
+ * Proves that a packed recording is shorter and has the same content, also when cut and as JSON.
  */
 import {
   cutRecording,

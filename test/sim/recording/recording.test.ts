@@ -1,7 +1,7 @@
 /**
- * A recording is what the run was: the same hash as unrecorded, states that equal the members' own
- * at any event, a sender before every arrival, causes before their events, and an end for every
- * loss.
+ * Proves that a recording matches its run: the same hash as without recording, the members' own
+ * states at any event, a sender before every arrival, causes before their effects, and an outcome
+ * for every lost message.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
