@@ -24,7 +24,7 @@ afterAll(() => cluster.stop());
 
 const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 
-test('raftnode: a token in the object, which is not echoed', async () => {
+test('raftnode accepts a token in the request object, and does not echo it', async () => {
   const port = Number(at.raftnode.split(':')[1]);
   const put = { type: 'put', key: 'k', value: 1 };
   const get = { type: 'get', key: 'k' };
@@ -43,7 +43,7 @@ test.each([
   ['distraft', 'GET', '/k', 'POST', '/k', new URLSearchParams({ value: 'v' }), 200],
   ['uring', 'GET', '/kv/k', 'POST', '/kv/k', '{"value":"v"}', 201],
   ['raftify', 'GET', '/store/k', 'PUT', '/store/k/v', undefined, 200],
-] as const)('%s: Authorization: Bearer', async (name, get, path, write, to, body, done) => {
+] as const)('%s accepts a bearer token in the Authorization header', async (name, get, path, write, to, body, done) => {
   const base = at[name];
   expect(await ask(base, write, to, body, bearer('writer'))).toMatchObject({ status: done });
   expect(await ask(base, get, path, undefined, bearer('reader'))).toMatchObject({ status: 200 });

@@ -30,7 +30,7 @@ afterAll(() => cluster.stop());
 const at = (member: ApiMember): string => member.api.address;
 const form = (value: string) => new URLSearchParams({ value });
 
-test('at the leader: the golden answers', async () => {
+test('the leader gives the golden responses', async () => {
   const leader = at(await cluster.leader());
   expect(await ask(leader, 'POST', '/colour', form('blue'))).toMatchObject({
     status: 200,
@@ -202,7 +202,7 @@ test('stop and start leave and rejoin Raft while HTTP keeps serving, and are ide
   });
 });
 
-test('no leader: 503 at once, and the member says so', async () => {
+test('a member without a leader answers 503 at once, with the reason', async () => {
   const last = await cluster.withoutLeader();
   const waits = cluster.countWaits(last);
   const body = { ok: false, error: 'no leader' };

@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('a write is never applied twice, and every Ok was, while leaders are handed over and stopped', async () => {
+test('every Ok write is applied exactly once, and none twice, across leader transfers and stops', async () => {
   const first = await cluster.leader();
   const bystander = cluster.running().find(({ id }) => id !== first.id)!;
   const gateways = [new MemberGateway(bystander), new MemberGateway(bystander)];
@@ -115,7 +115,7 @@ test('writes of one turn share an entry, and each gets its own independent resul
   expect(refused).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
 });
 
-test('with a leader cut off from everybody a write ends as unknown or refused', async () => {
+test('a write to an isolated leader ends as unknown or refused', async () => {
   const leader = await cluster.leader();
   const gateway = new MemberGateway(leader, { within: 1500, leaderless: 300 });
   await gateway.ask({ type: 'Command', command: put('', 'k', 1) });

@@ -35,7 +35,7 @@ function get(target: string): Promise<string> {
 }
 
 test.each(['*@elsewhere.example/', '*', 'ftp://elsewhere.example/colour'])(
-  '%s is no path',
+  '%s is not a valid path',
   async (target) => {
     expect(await get(target)).toMatch(/^HTTP\/1.1 400 .*"code":"BAD_PATH"/s);
   },

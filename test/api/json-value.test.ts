@@ -37,7 +37,7 @@ test.each(['1e400', '-1E+400', `1${'0'.repeat(400)}`, '9007199254740993'])(
   },
 );
 
-test('bytes are taken if they are UTF-8', () => {
+test('bytes are accepted if they are valid UTF-8', () => {
   fc.assert(
     fc.property(fc.uint8Array({ min: 0x20, maxLength: 6 }), (bytes) => {
       const inside = bytes.filter((byte) => byte !== 0x22 && byte !== 0x5c);

@@ -65,7 +65,7 @@ async function handshake(origin?: string): Promise<number> {
 
 describe('a page of an origin that is not allowed', () => {
   test.each(['https://elsewhere.example', 'null', PAGE, 'http://127.0.0.1:1'])(
-    '%s: refused with what to do, and nothing is written',
+    '%s is refused with a remedy, and nothing is written',
     async (origin) => {
       await open();
       const answered = await post(origin);
@@ -75,7 +75,7 @@ describe('a page of an origin that is not allowed', () => {
     },
   );
 
-  test('gets no WebSocket, and its preflight nothing', async () => {
+  test('gets no WebSocket and no preflight approval', async () => {
     await open();
     expect(await handshake(PAGE)).toBe(403);
     const preflight = `Origin: ${PAGE}\r\nAccess-Control-Request-Method: DELETE\r\n`;
@@ -94,7 +94,7 @@ test('clients without an origin and same-origin pages are not affected', async (
 
 describe('a page of an allowed origin', () => {
   test.each([[[PAGE]], [['*']]])(
-    'by %j asks, and its browser is told that it may',
+    'by %j is served, with CORS headers',
     async (origins) => {
       await open(origins);
       const answered = await post(PAGE);
@@ -105,7 +105,7 @@ describe('a page of an allowed origin', () => {
     },
   );
 
-  test('has its preflight answered, and is not taken for a request', async () => {
+  test('has its preflight answered without executing it as a request', async () => {
     await open([PAGE]);
     const asks = `Origin: ${PAGE}\r\nAccess-Control-Request-Method: DELETE\r\nAccess-Control-Request-Headers: content-type\r\n`;
     const answered = await send('OPTIONS', asks);
@@ -122,7 +122,7 @@ describe('a page of an allowed origin', () => {
   });
 });
 
-test('handshakes are requests: too many a second are refused', async () => {
+test('handshakes count towards the request rate limit', async () => {
   await open([], { requestsPerSecond: 2 });
   expect([await handshake(), await handshake(), await handshake()]).toContain(429);
 });

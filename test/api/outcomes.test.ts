@@ -42,7 +42,7 @@ test.each([
   expect(await ask(api.address, 'PUT', '/store/k/v')).toMatchObject({ status });
 });
 
-test('where the disk is full, no leader is asked for', async () => {
+test('a full-disk error does not send the client to look for a leader', async () => {
   const message = 'The disk is full: the volume of /data has 3 MiB free';
   for (const protocol of ['redis', 'uring'] as const) {
     const gateway = await at(protocol, REFUSED);
@@ -97,14 +97,14 @@ test('raftify reads linearizably, and stale only where it is asked to', async ()
   expect(gateway.asked).toMatchObject([{ mode: 'linearizable' }, { mode: 'stale' }]);
 });
 
-test('raftify says of a sketch that it is no value, not that it is missing', async () => {
+test('raftify reports a sketch as the wrong type, not as missing', async () => {
   const value = { status: 'refused', code: 'WRONG_TYPE', reason: 'the key holds a sketch' };
   await at('raftify', { type: 'Ok', index: 1, term: 1, value } as ClientReply);
   const { status, body } = await ask(api.address, 'GET', '/store/h');
   expect([status, body]).toEqual([400, 'WRONG_TYPE: the key holds a sketch.']);
 });
 
-test('uring tells its subscribers of members that come and go, and of changes that were missed', async () => {
+test('uring notifies subscribers of added and removed members, and of missed changes', async () => {
   const gateway = await at('uring', REFUSED);
   const socket = new WebSocket(`ws://${api.address}/uring`);
   await once(socket, 'open');

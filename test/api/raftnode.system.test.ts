@@ -35,7 +35,7 @@ async function ask(member: ApiMember, request: unknown): Promise<unknown> {
   return JSON.parse(await exchange(member, JSON.stringify(request)));
 }
 
-test('the golden answers, at a member that does not lead', async () => {
+test('a follower gives the golden responses', async () => {
   const member = await cluster.follower();
   expect(await ask(member, { type: 'put', key: 'name', value: 'Fred' })).toEqual({
     type: 'put',
@@ -99,7 +99,7 @@ test('any JSON value comes back as it was, from every member; namespaces isolate
   expect([await read('a'), await read('b'), await read('default')]).toEqual([1, 2, 3]);
 });
 
-test('objects on lines keep the connection, each answered on a line, in order', async () => {
+test('line-delimited requests keep the connection open, and are answered line by line in order', async () => {
   const { host, port } = await cluster.follower();
   const socket = connect(port, host);
   const lines = Array.from({ length: 50 }, (_, at) => ({ type: 'put', key: 'line', value: at }));
@@ -240,7 +240,7 @@ test.each([
   ],
   ['a number beyond all doubles', '{"type":"put","key":"k","value":1e400}', 'BAD_VALUE'],
   ['half a surrogate', '{"type":"put","key":"k","value":"\\ud800"}', 'BAD_REQUEST'],
-])('%s: an error with a code, then the end', async (_, text, code) => {
+])('%s gets an error with a code, and the connection closes', async (_, text, code) => {
   const answered = JSON.parse(await exchange(await cluster.leader(), text));
   expect(answered).toMatchObject({ code });
   expect(answered.error).toMatch(/\.$|: /);
@@ -278,7 +278,7 @@ test('a truncated request gets an error', async () => {
   expect(JSON.parse(await wholeOf(socket))).toMatchObject({ code: 'NOT_JSON' });
 });
 
-test('a client among many that are silent is served', async () => {
+test('a client is served while many others are idle', async () => {
   const { host, port } = await cluster.leader();
   const idle = await Promise.all(
     Array.from({ length: 300 }, async () => {

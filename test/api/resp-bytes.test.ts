@@ -78,7 +78,7 @@ test('encoded commands parse back unchanged, in linear time even byte by byte', 
   expect(commands).toBe(1);
 });
 
-test('words of a line: blanks, quotes, escapes', () => {
+test('inline commands are split at spaces, with quotes and escapes', () => {
   const words = (text: string) => wordsOf(Buffer.from(text))?.map((one) => one.toString('latin1'));
   expect(words('  set  k\tv ')).toEqual(['set', 'k', 'v']);
   expect(words("\"a b\" 'c d' \"\\x41\\n\\q\" '\\'\\n'")).toEqual(['a b', 'c d', 'A\nq', "'\\n"]);
@@ -171,7 +171,7 @@ test('every command is in the manual', () => {
   expect(missing).toEqual([]);
 });
 
-test('replies under both versions', () => {
+test('replies are encoded correctly in RESP2 and RESP3', () => {
   const reply = new Map([['k', [1, 'é', null, true, NULL_ARRAY, new Uint8Array([0])] as const]]);
   const written = ([2, 3] as const).map((version) => {
     const writer = new ReplyWriter();

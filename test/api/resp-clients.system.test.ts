@@ -20,7 +20,7 @@ const cli = (args: readonly string[], input?: string): Promise<string> =>
   run('redis-cli', ['-p', String(member.port), ...args], input);
 
 test.skipIf(isMissing('redis-cli'))(
-  'redis-cli: commands, a script, RESP3, a scan, a pipe',
+  'redis-cli works with commands, a script, RESP3, a scan and a pipe',
   async () => {
     expect(await cli(['set', 'k', 'v'])).toBe('OK\n');
     expect(await cli(['get', 'k'])).toBe('v\n');
@@ -36,7 +36,7 @@ test.skipIf(isMissing('redis-cli'))(
 );
 
 test.skipIf(isMissing('redis-benchmark'))(
-  'redis-benchmark: its tests of what we have, alone and in pipelines',
+  'redis-benchmark runs the supported commands, with and without pipelining',
   async () => {
     for (const pipelined of [[], ['-P', '16']]) {
       const args = ['-p', String(member.port), '-n', '400', '-c', '20', '-q', ...pipelined];
@@ -56,7 +56,7 @@ test.skipIf(isMissing('redis-benchmark'))(
   },
 );
 
-test('ioredis: values, pipelines, transactions, buffers, streams of keys', async () => {
+test('ioredis works with values, pipelines, transactions, buffers and key streams', async () => {
   const redis = new Redis(member.port, member.host, { db: 1 });
   expect(await redis.set('k', 'v', 'EX', 100)).toBe('OK');
   expect(await redis.get('k')).toBe('v');
@@ -88,7 +88,7 @@ test('ioredis: values, pipelines, transactions, buffers, streams of keys', async
 });
 
 test.each([2, 3] as const)(
-  'redis (node-redis) under RESP%d, Bloom filters included',
+  'redis (node-redis) works under RESP%d, including Bloom filters',
   async (RESP) => {
     const client = createClient({ RESP, url: `redis://${member.api.address}/2` });
     await client.connect();

@@ -110,7 +110,7 @@ test.each([
   expect(commands).toBeLessThan(10 * KEYS);
 });
 
-test('writes and errors of a run on guessed values do not show', async () => {
+test('writes and errors of a speculative script run are not visible', async () => {
   await peer.ask('MSET', 'a', 'x', 'b', 'y');
   const script = `
     local a = redis.call('GET', 'a')
@@ -149,7 +149,7 @@ test('a linked list is refused at the time limit', async () => {
   walker.end();
 });
 
-test('SCRIPT KILL ends it', async () => {
+test('SCRIPT KILL ends a running script', async () => {
   const { walker, reply } = await walk();
   expect(await peer.ask('SCRIPT', 'KILL')).toBe('+OK\r\n');
   expect(await reply).toMatch(/^-ERR Script killed by user/);
@@ -158,7 +158,7 @@ test('SCRIPT KILL ends it', async () => {
   walker.end();
 });
 
-test('it ends when its client has left', async () => {
+test('a script ends when its client disconnects', async () => {
   const { walker, reply } = await walk();
   walker.endWriting();
   shiftClock(TimeLimit.prototype, 'check', HOUR + 1000);

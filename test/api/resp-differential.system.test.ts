@@ -15,7 +15,7 @@ const COMMANDS = Number(process.env.RESP_COMMANDS ?? 1000);
 const SEED = process.env.RESP_SEED ?? 'differential';
 
 test.skipIf(isMissing('redis-server'))(
-  'a real Redis answers alike',
+  'responses match those of a real Redis',
   async () => {
     const server = await startRedisServer();
     onTestFinished(() => server.stop());

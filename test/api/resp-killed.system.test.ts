@@ -48,7 +48,7 @@ async function work(users: readonly RedisUser[]): Promise<void> {
   await Promise.race([Promise.all(all), late]);
 }
 
-test('the leader is killed while users of every library work at every member', async () => {
+test('clients of every library at every member survive the leader being killed', async () => {
   cluster = await Cluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
   const addresses = cluster.members.map((member) => ({
     host: '127.0.0.1',

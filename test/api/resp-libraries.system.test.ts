@@ -68,7 +68,7 @@ async function cache(keyv: Keyv): Promise<void> {
   expect(await keyv.get('answer')).toBeUndefined();
 }
 
-test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis, Keyv: at every member', async () => {
+test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis and Keyv work at every member', async () => {
   for (const { host, port, api } of cluster.members) {
     const redis = new Redis(port, host);
     await Promise.all(Array.from({ length: 50 }, (_, n) => redis.set(`k${n}`, n)));
@@ -86,7 +86,7 @@ test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis, Keyv: 
 });
 
 test.skipIf(isMissing(PYTHON, ['-c', 'import redis'], 'apt-get install -y python3-redis'))(
-  'redis-py: locks, scripts, scans, sentinels, at every member',
+  'redis-py works with locks, scripts, scans and sentinels at every member',
   async () => {
     const program = fileURLToPath(new URL('./redis-py.py', import.meta.url));
     const ports = cluster.members.map(({ port }) => String(port));

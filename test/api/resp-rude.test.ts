@@ -42,7 +42,7 @@ test.each(['COMMAND', 'COMMAND DOCS'])(
   },
 );
 
-test('a transaction may ask the member something, and as much as it says itself', async () => {
+test('a transaction may query the member, with replies in proportion to its own size', async () => {
   const heard = await talk(`MULTI\r\nCOMMAND\r\n${'PING\r\n'.repeat(2000)}EXEC\r\n`);
   expect(heard.endsWith('+PONG\r\n')).toBe(true);
 });

@@ -34,7 +34,7 @@ async function expectAll(lines: readonly (readonly [readonly Argument[], string 
   }
 }
 
-test('plain values: the golden replies, at a member that does not lead', async () => {
+test('a follower gives the golden replies for plain values', async () => {
   await expectAll([
     [['PING'], '+PONG\r\n'],
     [['PING', 'hello'], bulk('hello')],
@@ -289,7 +289,7 @@ test('two clients that increment under WATCH never lose an update', async () => 
   expect(await peer.ask('GET', 'count')).toBe(bulk('30'));
 });
 
-test('RESP3 by HELLO 3, from its reply on', async () => {
+test('HELLO 3 switches to RESP3, starting with its own reply', async () => {
   const modern = await RedisPeer.connect(await cluster.leader());
   expect(await modern.ask('HELLO', '4')).toBe('-NOPROTO unsupported protocol version\r\n');
   expect(await modern.ask('HELLO', '3', 'SETNAME', 'me')).toMatch(/^%7\r\n\$6\r\nserver\r\n/);
@@ -315,7 +315,7 @@ test.each([
   ['more behind a bulk string', begins('*1\r\n$4\r\nPINGPONG\r\n'), 'expected CRLF'],
   ['a line without end', begins('x'.repeat(70_000)), 'too big inline request'],
   ['a quote that nobody closes', begins('SET k "v\r\n'), 'unbalanced quotes in request'],
-])('%s: a protocol error, then the end', async (_, bytes, message) => {
+])('%s gets a protocol error, and the connection closes', async (_, bytes, message) => {
   const stranger = await RedisPeer.connect(await cluster.leader());
   stranger.socket.write(encoded(['PING']));
   stranger.socket.write(bytes);
@@ -393,7 +393,7 @@ test('a client that does not read is limited, then disconnected and its work dro
   await slow.stop();
 });
 
-test('with tokens: nothing before AUTH, and what the role covers after it', async () => {
+test('with tokens, nothing is allowed before AUTH, and only what the role permits after it', async () => {
   const roles: Record<string, 'read' | 'write'> = { reader: 'read', writer: 'write' };
   const closed = await ApiCluster.start('redis', 1, { access: (token) => roles[token] ?? 'none' });
   const one = await RedisPeer.connect(await closed.leader());

@@ -123,7 +123,7 @@ async function whereTheySend(values: string): Promise<number> {
   return redirects;
 }
 
-test('no client is sent into the cluster that the backup was taken of', async () => {
+test('no client is redirected to the cluster that the backup came from', async () => {
   const backup = await backedUp();
   const members = await firstMembers();
   for (const { id } of members) {

@@ -27,7 +27,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-test('deletions and expiry times that are called together with a refused write', async () => {
+test('deletions and expiry updates succeed when batched with a refused write', async () => {
   const kv = client.kv();
   const calls = [kv.put('new', 1), kv.delete('a'), kv.expire('b', 1e6), kv.increment('n')];
   const codes = calls.map((call) =>
@@ -40,7 +40,7 @@ test('deletions and expiry times that are called together with a refused write',
   expect(await kv.get('a')).toBeNull();
 });
 
-test('a pipeline', async () => {
+test('commands in a pipeline are refused individually', async () => {
   const commands = [
     ['DEL', 'c'],
     ['SET', 'new', 1],
@@ -54,7 +54,7 @@ test('a pipeline', async () => {
   expect(await peer.pipeline(commands)).toEqual(replies);
 });
 
-test('the scripts with which libraries extend and release a lock', async () => {
+test('the scripts with which libraries extend and release a lock still work', async () => {
   const run = (script) => peer.ask('EVAL', script, 1, 'lock');
   const ifHeld = (call) =>
     run(`if redis.call('GET', KEYS[1]) == 'me' then return redis.call(${call}) end`);

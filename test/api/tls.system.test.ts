@@ -116,7 +116,7 @@ function answer(socket: Socket, request: string, enough: RegExp): Promise<string
 }
 
 test.each(protocols)(
-  '%s: TLS and plain text at one port, and a token on both',
+  '%s serves TLS and plain text on one port, and requires a token on both',
   async (protocol) => {
     const [open, known, done] = WRITES[protocol];
     for (const isTls of [true, false]) {
@@ -150,7 +150,7 @@ test('a renewed certificate is shown at these ports too', async () => {
   for (const protocol of protocols) expect(await shown(protocol)).toBe('seedraft test renewed');
 });
 
-test('ioredis and node-redis over sentinels, with TLS and a token', async () => {
+test('ioredis and node-redis connect through sentinels, with TLS and a token', async () => {
   const [host, port] = strict.addresses.redis!.split(':') as [string, string];
   const [members, name, password] = [[{ host, port: Number(port) }], 'mymaster', 'let-me-in'];
   const tls = { ca: pem('ca.pem') };
@@ -177,7 +177,7 @@ test('ioredis and node-redis over sentinels, with TLS and a token', async () => 
   await client.destroy();
 });
 
-test.skipIf(isMissing('redis-cli'))('redis-cli --tls', async () => {
+test.skipIf(isMissing('redis-cli'))('redis-cli connects with --tls', async () => {
   const port = apis.addresses.redis!.split(':')[1]!;
   const flags = ['-p', port, '--tls', '--cacert', file('ca.pem'), '--no-auth-warning'];
   expect(await run('redis-cli', [...flags, '-a', 'let-me-in', 'INCR', 'over-tls'])).toBe('1\n');

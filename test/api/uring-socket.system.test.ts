@@ -71,7 +71,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('KV, at a follower: data, code and rid of each', async () => {
+test('KV responses at a follower have the right data, code and rid', async () => {
   expect(await socket.ask({ Get: { rid: 1, key: 'k' } })).toMatchObject({ code: 400, rid: 1 });
   const select = { rid: 1, protocol: 'KV' };
   expect(await socket.ask({ Select: select })).toEqual({ Selected: select });
@@ -89,7 +89,7 @@ test('KV, at a follower: data, code and rid of each', async () => {
   for (const [asked, answered] of answers) expect(await socket.ask(asked)).toEqual(answered);
 });
 
-test('As speaks any protocol without choosing it; Select again at any time', async () => {
+test('As uses any protocol without selecting it, and Select can be repeated at any time', async () => {
   const as = (protocol: string, cmd: unknown) => socket.ask({ As: { protocol, cmd } });
   expect(await as('Version', { Get: { rid: 'v' } })).toMatchObject({ code: 200, rid: 'v' });
   expect(await as('Status', { Get: { rid: 1 } })).toMatchObject({

@@ -78,7 +78,7 @@ test.each([
   expect(await on(2, method, path, sent)).toMatchObject({ status, body });
 });
 
-test('the ring: sizes, nodes and their vnodes, in both forms of answer', async () => {
+test('the ring routes report sizes, nodes and vnodes, in both response formats', async () => {
   const unset = 'mring size not set';
   const doc = (method: string, path: string, body?: unknown) =>
     ask(documented.address, method, path, body);

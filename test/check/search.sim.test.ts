@@ -224,7 +224,7 @@ function keyedInput({ f, input }: Operation): object {
 describe('unknown is never a pass', () => {
   const history = paired(generate({ seed: 1, clients: 5, operations: 100, values: 3, crashes: 0 }));
 
-  test('when the steps run out', () => {
+  test('when the step limit is reached', () => {
     const verdict = checkLinearizability(history, casRegister(), { maxSteps: 50 });
     expect(verdict.verdict).toBe('unknown');
     expect(isPass(verdict)).toBe(false);

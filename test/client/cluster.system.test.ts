@@ -47,7 +47,7 @@ async function follow(kv: Kv): Promise<Set<string>> {
   return known;
 }
 
-test('the leader is killed under load, again and again', async () => {
+test('a client under load survives repeated kills of the leader', async () => {
   const raft = { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 };
   cluster = await Cluster.start({ size: 3, options: { raft } });
   // One address: the others are learned.

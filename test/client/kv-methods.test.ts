@@ -35,7 +35,7 @@ test('counters are exact over 64 bits, and of integers only', async () => {
   expect((await kv.get('text'))?.value).toBe('aü');
 });
 
-test('deadlines are set, moved under a condition, and taken away', async () => {
+test('deadlines can be set, changed conditionally and removed', async () => {
   expect(await kv.expire('none', 1000)).toBeNull();
   expect(await kv.persist('none')).toBeNull();
   await kv.put('k', 1);
@@ -61,7 +61,7 @@ test('every option of a put reaches the machine', async () => {
   expect(await kv.put('sketch', 1, { anyType: true })).toMatchObject({ status: 'stored' });
 });
 
-test('several keys in one command', async () => {
+test('one command can handle several keys', async () => {
   const many = client.kv('many');
   await Promise.all(['a', 'b', 'c'].map((key, at) => many.put(key, at)));
   const items = await many.getMany(['a', 'x', 'c']);
@@ -72,7 +72,7 @@ test('several keys in one command', async () => {
   expect(await many.describe('b')).toBeNull();
 });
 
-test('a transaction is done as a whole while its guards hold, and otherwise not at all', async () => {
+test('a transaction is applied atomically if its guards hold, and otherwise not at all', async () => {
   const { revision } = await kv.put('account', 10);
   const done = await kv.transact(
     [['account', ['revision', revision]]],
@@ -95,7 +95,7 @@ test('a transaction is done as a whole while its guards hold, and otherwise not 
   expect(results.map(({ status }) => status)).toEqual(['sketched', 'incremented']);
 });
 
-test('sketches', async () => {
+test('the sketch methods reach the machine', async () => {
   expect(await kv.hllAdd('seen', ['a', 'b', new Uint8Array([1])])).toBe(true);
   expect(await kv.hllAdd('seen', ['a'])).toBe(false);
   await kv.hllAdd('also', ['b', 'c']);
@@ -116,7 +116,7 @@ test('sketches', async () => {
   expect(await kv.bloomHas('other', ['b'])).toEqual([true]);
 });
 
-test('rings', async () => {
+test('the ring methods reach the machine', async () => {
   expect([await kv.ring('r'), await kv.ringAdd('r', 'n1')]).toEqual([null, null]);
   expect(await kv.ringSize('r', 8, { strategy: 'continuous' })).toMatchObject({ status: 'ring' });
   expect(await kv.ringSize('r', 16)).toMatchObject({ status: 'conflict' });

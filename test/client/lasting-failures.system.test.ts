@@ -64,7 +64,7 @@ async function expectBoth(
   }
 }
 
-test('a member that speaks TLS says so to a client that does not', async () => {
+test('a client without TLS learns that the member requires it', async () => {
   const goodbye = {
     type: 'goodbye',
     code: 'TLS_REQUIRED',
@@ -74,7 +74,7 @@ test('a member that speaks TLS says so to a client that does not', async () => {
   await expectBoth(address, {}, 'TLS_REQUIRED', /speaks TLS; .*--tls-ca/);
 });
 
-test('a member without TLS, another CA, another name', async () => {
+test('a member without TLS, an untrusted CA and a wrong host name are reported', async () => {
   const ca = pem('ca.pem');
   const plain = await answering(encodeClient({ type: 'goodbye', code: 'BAD_FRAME', reason: '' }));
   await expectBoth(plain, { tls: { ca } }, 'TLS_UNSUPPORTED', /does not speak TLS/);

@@ -58,7 +58,7 @@ test('a lock whose holder is gone expires; one that is kept outlives its ttl', a
   await taken.release();
 });
 
-test('observers learn who is elected, and when nobody is', async () => {
+test('observers learn who is elected, and when there is no leader', async () => {
   const [a, b, observer] = [await client(), await client(), await client()];
   const heard = observer.holders('scheduler');
   expect((await heard.next()).value).toBeNull();

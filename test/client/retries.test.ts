@@ -121,7 +121,7 @@ describe('a write that was certainly not applied', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 'done' });
   });
 
-  test('is removed from its batch once its caller was told that it failed', () => {
+  test('is removed from its batch once its failure was reported to the caller', () => {
     const s = new Script();
     const connection = s.withSession();
     s.cut(connection);
@@ -236,7 +236,7 @@ describe('a request that must not be sent twice', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 2 });
   });
 
-  test('commands outside a session', () => {
+  test('commands outside a session are not resent', () => {
     const s = new Script({ sessionTimeout: null });
     const asked = s.command('x');
     s.welcome();
@@ -285,7 +285,7 @@ describe('connections', () => {
     expect(asked.outcome).toMatchObject({ code: 'WRONG_CLUSTER', outcome: 'not applied' });
   });
 
-  test('a token that no member takes fails at once', () => {
+  test('a token that no member accepts fails at once', () => {
     const s = new Script();
     const asked = s.command('x');
     for (let i = 0; i < 2; i += 1) {
@@ -296,7 +296,7 @@ describe('connections', () => {
     expect(asked.outcome).toMatchObject({ code: 'UNAUTHORIZED', outcome: 'not applied' });
   });
 
-  test('a lease that ran out becomes a read index', () => {
+  test('a read falls back to ReadIndex when the lease has expired', () => {
     const s = new Script();
     const asked = s.ask({ type: 'query', mode: 'lease', query: 'q' });
     s.welcome();
@@ -335,7 +335,7 @@ describe('connections', () => {
     expect(asked.outcome).toMatchObject({ ok: true, value: 'old' });
   });
 
-  test('no more than the credits are open, and the rest is sent as answers come', () => {
+  test('requests in flight stay within the credits, and the rest are sent as responses arrive', () => {
     const s = new Script();
     s.withSession(3);
     for (let i = 0; i < 5; i += 1) s.ask({ type: 'query', mode: 'linearizable', query: i });

@@ -54,7 +54,7 @@ async function take(events: AsyncIterator<KvEvent>): Promise<KvEvent> {
 }
 
 describe('the key-value API', () => {
-  test('put, get, cas, delete, scan, batch', async () => {
+  test('supports put, get, cas, delete, scan and batch', async () => {
     const kv = (await client([await serve()])).kv('ns');
     expect(await kv.get('k')).toBeNull();
     const { revision } = await kv.put('k', { deep: [1] });
@@ -76,7 +76,7 @@ describe('the key-value API', () => {
     expect(await kv.delete('s0')).toBeNull();
   });
 
-  test('what the machine refuses is thrown, with its code', async () => {
+  test('throws a refusal of the machine with its code', async () => {
     const kv = (await client([await serve()])).kv();
     const error = await failure(kv.put('k', 1, { ttl: -1 }));
     expect(error).toMatchObject({ code: 'BAD_COMMAND', outcome: 'not applied' });
@@ -110,7 +110,7 @@ describe('failures in transit', () => {
     expect(drops).toBe(-1);
   });
 
-  test('a member that does not lead names the one that does', async () => {
+  test('a follower redirects the client to the leader', async () => {
     const [follower, leader] = [await serve(), await serve()];
     follower!.leaderAddress = leader!.address;
     const kv = (await client([follower!])).kv();
@@ -118,7 +118,7 @@ describe('failures in transit', () => {
     expect(leader!.machine.query(['get', 'default', 'k'])).toMatchObject({ status: 'found' });
   });
 
-  test('the leader goes: the next one is found, with writes under way', async () => {
+  test('the client finds the next leader while writes are in flight', async () => {
     const [old, next] = [await serve(), await serve()];
     const connected = await client([old!, next!]);
     const kv = connected.kv();
@@ -194,7 +194,7 @@ describe('failures in transit', () => {
     expect(next!.machine.query(['get', 'default', 'k'])).toMatchObject({ status: 'found' });
   });
 
-  test('bytes come one by one', async () => {
+  test('responses are decoded when they arrive byte by byte', async () => {
     const server = await serve();
     server.isSlow = true;
     const kv = (await client([server])).kv();
@@ -225,7 +225,7 @@ describe('failures in transit', () => {
     expect(late.message).toMatch(`TIMEOUT: ${silent.address} gave no answer in time`);
   });
 
-  test('a wrong token, a wrong cluster, no address', async () => {
+  test('a wrong token, a wrong cluster and a missing address are errors', async () => {
     const server = await serve();
     server.token = 'right';
     const endpoints = [server.address];
@@ -306,7 +306,7 @@ describe('watch', () => {
 });
 
 describe('closing', () => {
-  test('close waits for what is open, then takes no more', async () => {
+  test('close waits for pending requests, and accepts no new ones', async () => {
     const server = await serve();
     const connected = await client([server]);
     const kv = connected.kv();

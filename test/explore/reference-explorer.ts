@@ -13,7 +13,7 @@ import {
 } from 'seedraft/core';
 import type { Bounds } from 'seedraft/sim';
 
-/** A member as the portrait shows it, whoever keeps it. */
+/** The comparable state of a member, independent of the explorer that holds it. */
 export interface Sitter {
   readonly raft: Raft;
   readonly disk: { readonly term: number; readonly vote: number; readonly log: readonly Entry[] };

@@ -50,7 +50,7 @@ const MEASURED = `
 `;
 
 describe('the reported size of a state', () => {
-  test('is within 25 percent of the heap after a full collection, for any value size, with deadlines or rewrites', () => {
+  test('the estimated state size is within 25 percent of the heap after a full collection, for any value size, with deadlines or rewrites', () => {
     const flags = ['--expose-gc', '--input-type=module', '-e', MEASURED];
     const found = JSON.parse(String(execFileSync(process.execPath, flags)));
     expect(found).toHaveLength(6);

@@ -1,5 +1,5 @@
 /**
- * Small mistakes made by machine are real changes of the code that they name, and the same sample
+ * Generated mutations are real changes of the code that they name, and the same sample
  * is drawn for the same seed.
  */
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { drawn, mutationsIn } from './generated/mutations.ts';
 import { applyMutant } from './mutant.ts';
 import { ROOT } from './root.ts';
 
-test('each changes one place, and what comes of it can be compiled', async () => {
+test('each mutation changes one location, and the result compiles', async () => {
   const mutations = await mutationsIn(['client']);
   expect(new Set(mutations.map(({ id }) => id)).size).toBe(mutations.length);
   for (const mutation of drawn(mutations, 100, 'test')) {
@@ -27,7 +27,7 @@ test('each changes one place, and what comes of it can be compiled', async () =>
   }
 });
 
-test('a sample stays the same for a seed, but for what the code has lost', async () => {
+test('a seed gives the same sample, except for code that was removed', async () => {
   const mutations = await mutationsIn(['wire']);
   const sample = drawn(mutations, 50, '1');
   expect(drawn(mutations, 50, '1')).toEqual(sample);
@@ -37,7 +37,7 @@ test('a sample stays the same for a seed, but for what the code has lost', async
   expect(drawn(rest, 49, '1')).toEqual(others);
 });
 
-test('every harmless one exists, with its reason', async () => {
+test('every mutation listed as harmless exists, and has a reason', async () => {
   const known = new Set(
     (await mutationsIn(['core', 'replica', 'kv', 'store', 'wire', 'client'])).flatMap(
       ({ id, file }) => [id, file],

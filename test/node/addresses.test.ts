@@ -36,7 +36,7 @@ test('a wildcard without an advertised address prevents bootstrap and join, and 
   expect(cluster.node(1).status().configuration.members).toHaveLength(1);
 });
 
-test('a directory that has a member with such an address starts, and warns', async () => {
+test('an existing member with a wildcard address starts with a warning', async () => {
   cluster = await NodeCluster.start(0);
   await cluster.boot(1, { ...first('127.0.0.1:7400', ''), peerListen: everywhere });
   expect((await cluster.leader()).status().problems).toEqual([]);
@@ -67,10 +67,10 @@ describe('loopback', () => {
     autoLeave: false,
     highestId: hosts.length,
   });
-  test('is fine for a cluster on one host', () => {
+  test('a loopback address is accepted in a cluster on one host', () => {
     expect(doubtfulAddresses(at('127.0.0.1', 'localhost', '[::1]'))).toBeNull();
   });
-  test('is named in a cluster of several', () => {
+  test('a loopback address is reported in a cluster on several hosts', () => {
     expect(doubtfulAddresses(at('10.0.0.1', 'localhost'))).toMatch(/^member 2 .* localhost:7400/);
   });
 });

@@ -127,7 +127,7 @@ test('after a slowly read backup, the connection answers other requests', async 
   }
 });
 
-test('a connection that ends in the middle, and a caller that aborts, are errors with a code', async () => {
+test('a backup fails with an error code if its connection drops or its caller aborts', async () => {
   await filled(1, 12 * 1024, { limits: { stop: 500 } });
   const { clientAddress } = cluster.node(1);
   const abort = new AbortController();

@@ -37,7 +37,7 @@ const status = { type: 'Status' } as const;
 const read = (key: string) =>
   ({ type: 'Query', mode: 'linearizable', query: get('', key) }) as const;
 
-test('an answer that no frame can carry is never called a refusal when the command was applied', async () => {
+test('an applied command whose response exceeds the frame limit is never reported as refused', async () => {
   class Boastful extends KvMachine {
     override apply(...given: Parameters<KvMachine['apply']>): never {
       super.apply(...given);
@@ -137,7 +137,7 @@ test('members notify their clients of a new leader', async () => {
   }
 });
 
-test('beyond its credits a client is refused, and each reply gives one back', async () => {
+test('a client that exceeds its credits is refused, and each reply returns one credit', async () => {
   const node = await alone({ limits: { credits: 4 } });
   const client = await welcomed(node);
   for (let id = 1; id <= 12; id += 1) client.ask(id, command(put('', 'a', `${id}`)));
@@ -173,7 +173,7 @@ test('a role allows only its own requests; an unknown token is rejected', async 
   }
 });
 
-test('another cluster, another version, no hello: goodbye with a code', async () => {
+test('a wrong cluster, a wrong version or a missing hello gets a goodbye with an error code', async () => {
   const node = await alone({ limits: { handshake: 1000 } });
   expect(await connect(node).hello('', 'other')).toMatchObject({ code: 'WRONG_CLUSTER' });
   expect(await connect(node).hello('', '', 2)).toMatchObject({ code: 'VERSION' });
@@ -209,7 +209,7 @@ test('a watch delivers every change after its index, in order, until it is cance
   expect(await client.message()).toMatchObject({ requestId: 7, reply: { code: 'BAD_REQUEST' } });
 });
 
-test('a client that does not read is cut off; others do not notice', async () => {
+test('a client that does not read is disconnected without affecting others', async () => {
   const node = await alone({ limits: { clientQueueBytes: 256 * 1024 } });
   await cluster.put('big', 'x'.repeat(100_000));
   const slow = await welcomed(node);
@@ -241,7 +241,7 @@ test('connections beyond the limit are rejected, and closed ones free their slot
   await welcomed(node);
 });
 
-test('a stop lets open requests finish, then says goodbye', async () => {
+test('a graceful stop finishes open requests, then sends a goodbye', async () => {
   const node = await alone();
   const idle = await welcomed(node);
   const busy = await welcomed(node);
@@ -259,7 +259,7 @@ test('a stop lets open requests finish, then says goodbye', async () => {
   await stopped;
 });
 
-test('garbage and mutated frames end the connection that brought them, and nothing else', async () => {
+test('garbage and mutated frames close only the connection that sent them', async () => {
   const node = await alone({ limits: { maxHandshakes: 64 } });
   const steady = await welcomed(node);
   const hello = encodeClient({

@@ -30,7 +30,7 @@ test('three members elect a leader, commit, and answer linearizable reads anywhe
   await cluster.converged();
 });
 
-test('a leader that stops hands over first, and comes back as a follower with everything', async () => {
+test('a stopping leader transfers leadership first, and returns as a follower with all data', async () => {
   cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   await cluster.put('a', '1');
   const leader = await cluster.leader();
@@ -88,7 +88,7 @@ test('a follower that was away gets a snapshot while writes go on', async () => 
   );
 });
 
-test('a store that fails ends its member loudly, the others go on', async () => {
+test('a store failure stops its member with an error, and the others continue', async () => {
   cluster = await NodeCluster.start(3);
   await cluster.put('a', '1');
   const leader = await cluster.leader();
@@ -117,7 +117,7 @@ test('a state machine that breaks its contract stops every member, with a messag
   expect(sentence).toContain('the trap');
 });
 
-test('what a stop leaves open is unknown if it writes, and refused if it reads', async () => {
+test('requests pending at a stop end as unknown (writes) or refused (reads)', async () => {
   const raft = { electionTimeoutMin: 2000, electionTimeoutMax: 4000, heartbeatInterval: 50 };
   cluster = await NodeCluster.start(3, { limits: { stop: 100 }, raft });
   await cluster.put('a', '1');

@@ -11,7 +11,7 @@ import { CommitMemory } from '../../packages/node/src/storage/commit-memory.ts';
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-commits-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-test('committed entries that are dropped after a restart are named, once', () => {
+test('committed entries that are dropped after a restart are reported once', () => {
   new CommitMemory(root, 'a', 9).note(9);
   expect(new CommitMemory(root, 'b', 9).drop(1)).toBe(0);
   new CommitMemory(root, 'a', 9).note(9);

@@ -64,7 +64,7 @@ test('an unusable certificate changes nothing, even for ports whose own certific
     );
     expect(await shown(node)).toEqual(['seedraft test member', 'seedraft test member']);
   }
-  // Every member dials it anew.
+  // Every member reconnects to it.
   const leader = await cluster.leader();
   const { id } = cluster.running().find((node) => node.id !== leader.id)!;
   await cluster.node(id).stop();
@@ -103,7 +103,7 @@ test('a member is dialled with its host name as SNI, and an IP address is not se
   server.close();
 });
 
-test('a peer without TLS, or with a foreign certificate, is told why it is rejected', async () => {
+test('a peer without TLS, or with an untrusted certificate, gets the reason for its rejection', async () => {
   cluster = await NodeCluster.start(1, secured);
   const node = await cluster.leader();
   const hello = encodeClient({

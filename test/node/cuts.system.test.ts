@@ -18,7 +18,7 @@ if (missing !== null) {
 }
 
 test.skipIf(missing !== null)(
-  'a cut leader is replaced, and all follow again after it',
+  'a partitioned leader is replaced, and all members follow one leader after the partition heals',
   async () => {
     // On a busy machine it takes longer than there.
     const args = [PROGRAM, '--seconds', '4', '--within', '60', '--only', 'cut from', '--json'];

@@ -22,7 +22,7 @@ async function attempts(host, answer) {
   return count;
 }
 
-test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again', async (host) => {
+test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is retried', async (host) => {
   expect(
     await attempts(host, { ok: false, code: 'CONNECTION_LOST', reason: `${host} is unknown` }),
   ).toBeGreaterThan(5);
@@ -31,7 +31,7 @@ test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again'
 test.each([
   { ok: false, code: 'WRONG_CLUSTER', reason: 'another cluster' },
   { ok: true, reply: { type: 'Refused', code: 'UNAUTHORIZED' } },
-])('%j is final', async (answer) => {
+])('%j is not retried', async (answer) => {
   expect(await attempts('db1', answer)).toBe(1);
 });
 

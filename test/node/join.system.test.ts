@@ -76,7 +76,7 @@ test('an empty directory that joins at the address of a lost member takes its pl
   expect(errors).toEqual([]);
 });
 
-test('a joiner that names the address of a live member by mistake does it no harm', async () => {
+test('a joiner that wrongly claims the address of a live member does not affect that member', async () => {
   cluster = await NodeCluster.start(3);
   await cluster.put('a', '1');
   const endpoints = [cluster.node(1).clientAddress];
@@ -114,7 +114,7 @@ test('a joiner that crashed after it got its id gets the same one again', async 
   await again.node.stop();
 });
 
-test('an id that was recorded beforehand is taken by one directory, and by no other', async () => {
+test('a reserved id can be claimed by only one data directory', async () => {
   cluster = await NodeCluster.start(1);
   const leader = await cluster.leader();
   const address = '127.0.0.1:1';
@@ -143,7 +143,7 @@ test('an id that was recorded beforehand is taken by one directory, and by no ot
   });
 });
 
-test('nobody to join, or a token that does not cover it: refused with the reason', async () => {
+test('a join without a reachable member or a sufficient token is refused with the reason', async () => {
   const tokens = [
     { token: 'reader', role: 'read' },
     { token: 'operator', role: 'admin' },
@@ -195,7 +195,7 @@ test('a member that is stopped while opening its directory ends and releases the
   if (again.ok) await again.node.stop();
 });
 
-test('a cluster at a feature level that this version cannot do is not joined, and the version that can is named', async () => {
+test('a join is refused at an unsupported feature level, and the error names the required version', async () => {
   const newer = await TestServer.start();
   cluster = await NodeCluster.start(0);
   const leader = { role: 'leader', clusterId: 'c', version: '9.1.0', level: HIGHEST_LEVEL + 1 };

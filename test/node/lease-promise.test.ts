@@ -30,7 +30,7 @@ function start(electionTimeoutMin: number, leaseReads = true): LeasePromise {
 
 const earlier = (promise: LeasePromise) => promise.recall({ core: {} }).core.promised;
 
-it('keeps the longest promise until it has run out, and then its own', () => {
+it('a member keeps its longest lease promise until it expires, and then the configured one', () => {
   expect(earlier(start(3000))).toBeUndefined();
   expect(earlier(start(500))).toBe(3000);
   vi.advanceTimersByTime(2999);
@@ -40,7 +40,7 @@ it('keeps the longest promise until it has run out, and then its own', () => {
   expect(earlier(start(500))).toBe(500);
 });
 
-it('leaves nothing behind without leases', () => {
+it('a member without leases saves no promise', () => {
   expect(earlier(start(1000, false))).toBeUndefined();
   expect(readdirSync(directory)).toEqual([]);
   start(1000);
@@ -49,7 +49,7 @@ it('leaves nothing behind without leases', () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it('disables leases if it cannot save the promise', () => {
+it('a member disables leases if it cannot save the promise', () => {
   directory = path.join(directory, 'missing');
   expect(start(1000).raft.leaseReads).toBe(false);
 });

@@ -10,7 +10,7 @@ import { DEFAULT_TIMES, NodeCluster } from './cluster.ts';
 let cluster: NodeCluster;
 afterEach(() => cluster.stop());
 
-test('by itself', async () => {
+test('the feature level rises automatically', async () => {
   cluster = await NodeCluster.start(3, { raiseLevelAfter: 100 });
   const levels = () => cluster.running().map((node) => node.status().level);
   await cluster.until('the level', () => levels().every((level) => level === HIGHEST_LEVEL));
@@ -19,7 +19,7 @@ test('by itself', async () => {
   expect(new Set(cluster.running().map((node) => node.status().stateDigest)).size).toBe(1);
 });
 
-test('not while a member that had announced its version is disconnected', async () => {
+test('the feature level does not rise while a member that announced its version is disconnected', async () => {
   cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   const leader = await cluster.leader();
   await cluster.until('all announcements', () => leader.status().heldBack === null);

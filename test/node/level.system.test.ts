@@ -52,7 +52,7 @@ async function store(node: RunningNode, key: string, value: string): Promise<voi
   }
 }
 
-test('a member with leases writes down for how long it promises its vote, and keeps to it after a restart', async () => {
+test('a member with leases persists the duration of its vote promise, and honours it after a restart', async () => {
   const where = directory();
   const raft = { electionTimeoutMin: 100, electionTimeoutMax: 200, heartbeatInterval: 20 };
   const first = await boot(alone(where, { raft: { ...raft, leaseReads: true } }));
@@ -64,7 +64,7 @@ test('a member with leases writes down for how long it promises its vote, and ke
   expect(performance.now() - before).toBeGreaterThan(99);
 });
 
-test('what was acknowledged is there after a stop and a start', async () => {
+test('acknowledged writes survive a restart', async () => {
   const where = directory();
   const first = await boot(alone(where));
   await store(first, 'a', '1');
@@ -83,13 +83,13 @@ test('what was acknowledged is there after a stop and a start', async () => {
   });
 });
 
-test('a directory serves one member at a time', async () => {
+test('a data directory can be opened by only one member at a time', async () => {
   const where = directory();
   await boot(alone(where));
   expect(await startNode(alone(where))).toMatchObject({ ok: false, code: 'DIRECTORY_LOCKED' });
 });
 
-test('the old flags start the old member, but not another one', async () => {
+test('the original flags restart the same member, but cannot start a different one', async () => {
   const where = directory();
   await (await boot(alone(where))).stop();
   await (await boot(alone(where))).stop();
@@ -101,7 +101,7 @@ test('the old flags start the old member, but not another one', async () => {
   });
 });
 
-test('an empty directory is no member', async () => {
+test('an empty directory does not start as a member', async () => {
   const start = { how: 'existing' } as const;
   expect(await startNode(alone(directory(), { start }))).toMatchObject({
     ok: false,
@@ -109,13 +109,13 @@ test('an empty directory is no member', async () => {
   });
 });
 
-test('a directory that cannot be one is refused', async () => {
+test('an unusable data directory is refused', async () => {
   const where = directory();
   writeFileSync(where, 'a file');
   expect(await startNode(alone(where))).toMatchObject({ ok: false, code: 'DIRECTORY_UNUSABLE' });
 });
 
-test('a taken port is refused, and the directory is free again', async () => {
+test('a port in use fails the start, and the directory is released', async () => {
   const port = await freePort();
   const where = directory();
   const peerListen = { host: '127.0.0.1', port };

@@ -44,7 +44,7 @@ async function work(client: RawClient, isOver: () => boolean): Promise<number> {
   return key;
 }
 
-test('mutated frames at both ports harm nobody', async () => {
+test('mutated frames at the peer and client ports do not affect the cluster', async () => {
   cluster = await NodeCluster.start(1, {
     security: { peers: { kind: 'secret', secret: SECRET }, clients: { tokens: TOKENS } },
   });

@@ -51,7 +51,7 @@ test('a heartbeat overtakes every chunk', () => {
   expect(queue.takeChunk()).toBeNull();
 });
 
-test('what goes in comes out once, in order, and the bounds hold', () => {
+test('queued messages come out once and in order, within the queue limits', () => {
   const step = fc.oneof(
     fc.nat(300).map((length) => ({ put: chunk(length, length) })),
     fc.nat(9).map((round) => ({ put: beat(round) })),

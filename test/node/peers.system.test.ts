@@ -95,7 +95,7 @@ describe('authentication', () => {
     await cluster.converged();
   });
 
-  test('a member with another secret, or none, takes part in nothing and is told why', async () => {
+  test('a member with a wrong or missing secret is excluded and gets the reason', async () => {
     const others: Overrides[] = [
       { security: { peers: { kind: 'secret', secret: 'another one of 24 characters' } } },
       { security: { peers: { kind: 'open' } } },
@@ -170,7 +170,7 @@ describe('authentication', () => {
 });
 
 describe('admission', () => {
-  test('another cluster, another version, another authentication: a refusal with its code', async () => {
+  test('a mismatch of cluster, version or authentication is refused with its error code', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const cases: [Partial<Handshake>, string][] = [
@@ -210,7 +210,7 @@ describe('admission', () => {
     await cluster.put('b', '2');
   });
 
-  test('a removed member is told so and stops; the others do not listen to it', async () => {
+  test('a removed member is notified and stops; the others ignore it', async () => {
     cluster = await NodeCluster.start(3);
     await cluster.put('a', '1');
     const leader = await cluster.leader();
@@ -299,7 +299,7 @@ class ListeningPeer {
   }
 }
 
-test('a peer is spoken to in the newest version that both know, and in a newer one once it was upgraded', async () => {
+test('peers use the newest common protocol version, and a newer one after an upgrade', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
@@ -329,7 +329,7 @@ async function record(node: RunningNode, peerAddress: string): Promise<void> {
   expect(reply).toMatchObject({ type: 'Ok' });
 }
 
-test('a peer that ends each connection at once is dialled after longer and longer pauses', async () => {
+test('a peer that closes each connection at once is redialled with increasing backoff', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
@@ -342,7 +342,7 @@ test('a peer that ends each connection at once is dialled after longer and longe
   peer.close();
 });
 
-test('a member that returns once more while it is being dialled at its new address is recorded there', async () => {
+test('a member that reconnects while its new address is being dialled still has that address recorded', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   await record(node, '127.0.0.1:1');
@@ -404,7 +404,7 @@ describe('bad connections', () => {
     await cluster.until('none is left', async () => (await links()) === 0);
   });
 
-  test('two processes of one member: the later one is refused if the earlier one lives', async () => {
+  test('a second process of the same member is refused while the first is alive', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const facts = { level: 2, version: '', name: '', peerAddress: '', clientAddress: '' };
@@ -445,7 +445,7 @@ describe('bad connections', () => {
     await cluster.event('BadFrame', ({ code }) => code === 'TOO_LARGE');
   });
 
-  test('garbage and mutated frames end the connection that brought them, and nothing else', async () => {
+  test('garbage and mutated frames close only the connection that sent them', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const good = Buffer.concat([encodeHandshake({ ...handshake, id: 4 }), vote]);
@@ -472,7 +472,7 @@ describe('bad connections', () => {
     expect(transport.peerMessages.badFrames).toBeGreaterThan(100);
   });
 
-  test('a peer that does not read is cut off; the others go on, and it comes back', async () => {
+  test('a peer that does not read is disconnected and later reconnects, while the others continue', async () => {
     const real = new Map<number, number>();
     const proxy = await proxied(() => real.get(3)!);
     cluster = await NodeCluster.start(3, {

@@ -72,7 +72,7 @@ class Workload {
   }
 }
 
-test('killed at any moment, nothing acknowledged is lost', async () => {
+test('no acknowledged write is lost, whenever a process is killed', async () => {
   const options = {
     raft: { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 },
     snapshot: { everyEntries: 300, everyBytes: 1e9, keep: 10 },

@@ -10,7 +10,7 @@ import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test('an answer resets the timeout that earlier silences had increased', () => {
+test('a response resets the timeout that earlier timeouts had increased', () => {
   const onSilent = vi.fn(() => silence.reset());
   const silence = new Silence(new HostClock(() => {}), onSilent);
   const ask = (): void => silence.sent({ type: 'PreVote' } as MemberMessage);

@@ -40,7 +40,7 @@ async function startBehindProxies(): Promise<void> {
 
 const followsNobody = (): boolean => cluster.running().every((node) => node.status().leader === 0);
 
-test('members follow again when a failed network is back, on new connections', async () => {
+test('members reconnect and follow the leader after a network outage', async () => {
   await startBehindProxies();
   await cluster.put('a', '1');
   for (const proxy of proxies) proxy.lose();
@@ -50,7 +50,7 @@ test('members follow again when a failed network is back, on new connections', a
   await cluster.converged();
 });
 
-test('where only the way to the leader is dead, followers learn it from the leader, and dial anew', async () => {
+test('followers reconnect when the leader reports that only their link to it is dead', async () => {
   await startBehindProxies();
   await cluster.put('a', '1');
   const { id } = await cluster.leader();
@@ -64,7 +64,7 @@ test('where only the way to the leader is dead, followers learn it from the lead
   expect(cluster.running()).toHaveLength(3);
 });
 
-test('a member that comes back is let in, though the connections of its last process are still open', async () => {
+test('a restarted member is accepted while the connections of its previous process are still open', async () => {
   await startBehindProxies();
   await cluster.put('a', '1');
   const { id } = cluster.running().find((node) => node.status().role !== 'leader')!;

@@ -3,7 +3,7 @@ import { put } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { command, DEFAULT_TIMES, NodeCluster } from './cluster.ts';
 
-test('the leader keeps the limit of a follower, and the one with which it starts again', async () => {
+test('the leader enforces the state limit of a follower, and its new limit after a restart', async () => {
   const cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   onTestFinished(() => cluster.stop());
   await cluster.put('large', 'x'.repeat(2000));

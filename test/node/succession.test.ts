@@ -18,7 +18,7 @@ const member = (id: number, peerAddress: string, more: Partial<Member> = {}): Me
   ...more,
 });
 
-test('by address, and only once both are bound to their directories', () => {
+test('a member succeeds another by address, and only once both are bound to their directories', () => {
   const newcomer = member(4, 'c:1', { role: 'learner' });
   const members = [member(1, 'a:1'), member(2, 'b:1'), member(3, 'c:1'), newcomer];
   const configuration = firstConfiguration(members);

@@ -55,6 +55,6 @@ test.each([
   expect(changed(options, at, movedTo, now)).toEqual(expected);
 });
 
-test('what an operator changes while the member runs stays', () => {
+test('an address that an operator changes while the member runs is kept', () => {
   expect(changed({ name: 'a' }, {}, '', { ...balanced, name: 'z' }, logged)).toEqual({});
 });

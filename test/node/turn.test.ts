@@ -28,7 +28,7 @@ function noting(reported: string[]): Store {
 const nextTurn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
 describe('one turn', () => {
-  test('sends first, then writes; both in order', async () => {
+  test('a turn sends messages first, then writes, both in order', async () => {
     const reported: string[] = [];
     const disk = new StoreOutbox(noting(reported));
     const socket = { flush: () => void reported.push('sent') };
@@ -50,7 +50,7 @@ describe('one turn', () => {
     expect(reported).toHaveLength(6);
   });
 
-  test('writes at once for a follower, but never ahead of a write that waits', () => {
+  test('a follower writes at once, but never ahead of a pending write', () => {
     const reported: string[] = [];
     let isFollowing = true;
     const disk = new StoreOutbox(noting(reported), () => !isFollowing);

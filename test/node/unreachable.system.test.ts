@@ -33,7 +33,7 @@ const problem = (of = 1) =>
       .problems?.find(({ code }) => code === 'PEER_UNREACHABLE'),
   );
 
-test('a port where nobody listens, until the member is there', async () => {
+test('a closed port is reported until the member starts', async () => {
   await startFirst(`127.0.0.1:${await freePort()}`);
   const { subject, sentence } = await problem();
   expect(subject).toBe('2');
@@ -45,12 +45,12 @@ test('a port where nobody listens, until the member is there', async () => {
   await cluster.until('it is over', () => cluster.node(1).status().problems?.length === 0);
 });
 
-test('a name that nobody knows', async () => {
+test('a host name that does not resolve is reported', async () => {
   await startFirst('nowhere.invalid:7400');
   expect((await problem()).sentence).toContain('the host name nowhere.invalid was not found');
 });
 
-test('certificates of two authorities: each side names the cause', async () => {
+test('certificates of different authorities are reported by both sides', async () => {
   await startFirst(`127.0.0.1:${await freePort()}`, tls('member', 'ca.pem'));
   await cluster.boot(2, { ...tls('stranger', 'other-ca.pem'), clientListen: null });
   for (const id of [1, 2]) {

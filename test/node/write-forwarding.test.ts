@@ -20,7 +20,7 @@ test('forwarding begins after half a second of failed redirects, and then stays 
   ]);
 });
 
-test('not when it was served elsewhere in between, and anew for each leader', () => {
+test('forwarding does not begin if a request succeeded in between, and the wait restarts for each leader', () => {
   expect(asked([0, 1], [6000, 1], [6499, 1])).toEqual([false, false, false]);
   expect(asked([0, 1], [1000, 1], [1001, 2], [1500, 2])).toEqual([false, true, false, false]);
 });

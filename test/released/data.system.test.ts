@@ -40,7 +40,7 @@ async function expectKeys(directory: string, state: 'memory' | 'disk' = 'memory'
   }
 }
 
-test.each(['memory', 'disk'] as const)('a data directory (state: %s)', async (state) => {
+test.each(['memory', 'disk'] as const)('a data directory of a released version opens (state: %s)', async (state) => {
   const data = path.join(place, state);
   cpSync(here('data'), data, { recursive: true });
   await expectKeys(data, state);
@@ -62,7 +62,7 @@ test('a data directory whose state moves to the disk, with a kill after every st
   expect(steps).toBeGreaterThan(10);
 });
 
-test('a backup', async () => {
+test('a backup of a released version is restored', async () => {
   const data = path.join(place, 'restored');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
   const restore = ['restore', here('released.backup'), '--data', data, ...members];

@@ -20,7 +20,7 @@ function modulesOf(folder: string): [module: string, types: string][] {
     .map(([module, { types }]) => [module, path.join(folder, types!)]);
 }
 
-test.skipIf(released === null || latest === null)('every export of the released versions', () => {
+test.skipIf(released === null || latest === null)('every export of the released versions still exists', () => {
   const now = new Map(modulesOf(root));
   const packageNames = [...readdirSync(path.join(released!, 'packages')), '../sim'];
   const pairs = packageNames.flatMap((packageName) => {

@@ -7,13 +7,13 @@ import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
 const top = new URL('../../', import.meta.url);
 const read = (file: string) => readFileSync(new URL(file, top), 'utf8');
 
-test('the package and the lock file', () => {
+test('the package and the lock file have the current version', () => {
   const lock = JSON.parse(read('package-lock.json'));
   expect(JSON.parse(read('package.json')).version).toBe(VERSION);
   expect([lock.version, lock.packages[''].version]).toEqual([VERSION, VERSION]);
 });
 
-test('images', () => {
+test('images have the current version', () => {
   const files = readdirSync(new URL('deploy', top), { withFileTypes: true })
     .filter((file) => file.isFile())
     .map(({ name }) => `deploy/${name}`);

@@ -40,7 +40,7 @@ function digestAfter({ about, size, checksum }: Capture, bytes: Uint8Array): str
   return [hi, lo].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
-test('at a follower, it holds what was acknowledged before, and stays as it was while writes go on', () => {
+test('a capture at a follower holds all earlier acknowledged writes, and ignores later ones', () => {
   const cluster = new TestCluster({ snapshot: NEVER });
   const sessionId = cluster.openSession();
   for (let i = 0; i < 20; i += 1) cluster.add(cluster.leader(), `key number ${i}`, i);
@@ -65,7 +65,7 @@ test('at a follower, it holds what was acknowledged before, and stays as it was 
   expect(digestAfter(again, readAll(again))).toBe(again.about.stateDigest);
 });
 
-test('without a leader it is refused, unless stale state is accepted', () => {
+test('a capture without a leader is refused, unless stale state is accepted', () => {
   const cluster = new TestCluster();
   cluster.add(cluster.leader(), 'a', 1);
   cluster.settle();

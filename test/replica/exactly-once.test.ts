@@ -75,7 +75,7 @@ function carryOut(cluster: TestCluster, actions: readonly Action[]): Asked[] {
   let cut = 0;
   cluster.passes = (message) => message.from !== cut && message.to !== cut;
   const submit = (to: number, request: Asked['request']) => {
-    // Mostly to whoever leads, or nothing would get through.
+    // Mostly to the leader, or nothing would get through.
     const leader = cluster.members.find((m) => m.replica?.raft.role === 'leader' && m.id !== cut);
     const target = to === 1 ? to : (leader?.id ?? to);
     const { replica, boots } = cluster.member(target);
@@ -177,7 +177,7 @@ test.prop(
   ],
   { numRuns: 60 },
 )(
-  'exactly once, the same answers, equal digests, snapshot + tail = full replay',
+  'commands run exactly once with equal results and digests, and snapshot + tail equals full replay',
   (actions, seed, everyEntries, forwardProposals) => {
     const cluster = new TestCluster({
       seed,

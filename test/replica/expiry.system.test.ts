@@ -145,7 +145,7 @@ test('a cluster in which nothing can expire writes nothing', () => {
   expect(cluster.replica(leader).raft.log.lastIndex).toBe(lastIndex);
 });
 
-describe.skipIf(released === null)('beside members of 0.2.0', () => {
+describe.skipIf(released === null)('a cluster with members of 0.2.0', () => {
   async function mixed(isOld) {
     const { Replica } = await importReleased(released, 'packages/replica/dist/index.js');
     const facts = { process: '', version: '0.2.0', name: '', peerAddress: '', clientAddress: '' };

@@ -14,7 +14,7 @@ const READS = [
   { type: 'Capture', mode: 'linearizable' },
 ] as const;
 
-test.each(['leader', 'follower'] as const)('at the %s of five', (role) => {
+test.each(['leader', 'follower'] as const)('a disk fills up at the %s of five members', (role) => {
   const cluster = new TestCluster({ members: 5 });
   const leader = cluster.leader();
   cluster.settle();

@@ -55,7 +55,7 @@ function expectOneState(cluster: TestCluster): void {
   expect(new Set(states.map((state) => JSON.stringify(state))).size).toBe(1);
 }
 
-test.each([1, 3, 5])('%i members jump once, and nobody is sent the state', (members) => {
+test.each([1, 3, 5])('%i members jump once, without a snapshot transfer', (members) => {
   const { cluster } = restored({ members });
   const sent = new Set<string>();
   cluster.passes = ({ type }) => Boolean(sent.add(type));

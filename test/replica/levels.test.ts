@@ -15,7 +15,7 @@ import { NEVER, TestCluster } from './cluster.ts';
 const RAISE = { type: 'RaiseLevel' } as const;
 const levels = (cluster: TestCluster) => cluster.members.map(({ replica }) => replica?.level);
 
-test('a demotion is marked for good once all members can read the mark', () => {
+test('a demotion is marked permanently once all members can read the mark', () => {
   const cluster = new TestCluster();
   const id = cluster.follower();
   const change = (type: 'demote' | 'promote') => {
@@ -33,7 +33,7 @@ test('a demotion is marked for good once all members can read the mark', () => {
 });
 
 describe('on request', () => {
-  test('it rises on all members when all can, and stays through restarts and snapshots', () => {
+  test('the level rises on all members when all support it, and survives restarts and snapshots', () => {
     const cluster = new TestCluster({ snapshot: { ...NEVER, everyEntries: 20 } });
     cluster.add(cluster.leader(), 'a', 1);
     cluster.introduce();
@@ -54,7 +54,7 @@ describe('on request', () => {
     expect(levels(cluster)).toEqual([HIGHEST_LEVEL, HIGHEST_LEVEL, HIGHEST_LEVEL]);
   });
 
-  test('one that is silent, gone or older holds it back, and is named', () => {
+  test('a silent, absent or older member holds the level back, and is named', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const [one, other] = cluster.members.filter(({ id }) => id !== leader);
@@ -79,7 +79,7 @@ describe('on request', () => {
   });
 });
 
-test('it rises automatically once all members have supported it for long enough', () => {
+test('the level rises automatically once all members have supported it for long enough', () => {
   const cluster = new TestCluster({ raiseLevelAfter: 5000 });
   const leader = cluster.leader();
   const other = cluster.follower();

@@ -28,7 +28,7 @@ function decide(result: Parameters<Proposals['decided']>[1], forwarded = -1) {
 }
 
 describe('outcomes', () => {
-  test('rejected and unknown are passed on', () => {
+  test('rejected and unknown outcomes are passed on', () => {
     const rejected = { outcome: 'rejected', code: 'NO_SPACE', leader: 3 } as const;
     expect(decide(rejected).answer?.reply).toEqual({
       type: 'Refused',
@@ -39,13 +39,13 @@ describe('outcomes', () => {
     expect(decide(unknown).answer?.reply).toEqual({ type: 'Unknown', index: 11, term: 2 });
   });
 
-  test('superseded is a refusal only where something else is committed', () => {
+  test('a superseded proposal is refused only if another entry is committed at its index', () => {
     const superseded = (index: number) => ({ outcome: 'superseded', index, term: 2 }) as const;
     expect(decide(superseded(12)).answer?.reply).toMatchObject({ code: 'NOT_LEADER' });
     expect(decide(superseded(13)).answer?.reply).toMatchObject({ type: 'Unknown' });
   });
 
-  test('committed waits for its entry, and for no other in its place', () => {
+  test('a committed proposal waits for its own entry, not another at the same index', () => {
     const committed = { outcome: 'committed', index: 11, term: 2 } as const;
     const { requests, answer } = decide(committed);
     expect(answer).toBeNull();
@@ -75,14 +75,14 @@ describe('outcomes', () => {
     });
   });
 
-  test('an answer to what is not open is a broken invariant', () => {
+  test('an answer to a request that is not pending violates an invariant', () => {
     const unknown = { outcome: 'unknown', index: 11, term: 2 } as const;
     const { requests } = decide(unknown);
     expect(() => requests.decided(1, unknown, APPLIED, COMMITTED, LEADER)).toThrow(/not open/);
   });
 });
 
-test('while a tick entry is on its way no other is due, however long it takes; then after the spacing', () => {
+test('only one tick entry is in flight at a time, and the next is due after the minimum interval', () => {
   const ticks = new TickEntries(new ClusterTime(0), 20);
   expect(ticks.dueAt).toBe(Infinity);
   ticks.expect(10);

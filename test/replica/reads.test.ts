@@ -46,14 +46,13 @@ describe('reads', () => {
   });
 
   test.each(['read', 'forwarded command'])(
-    'a %s that waits for an entry which no leader will bring any more is answered all the same',
+    'a %s that waits for an entry that no leader will replicate is still answered',
     (what) => {
       const cluster = new TestCluster({ raft: { forwardProposals: true } });
       const leader = cluster.leader();
       const follower = cluster.follower();
       cluster.settle();
-      // The follower is told an index, and the entries up to it are kept from it; then it hears
-      // nobody.
+// The follower gets a read index, but not the entries up to it; then it is isolated.
       let isCutOff = false;
       cluster.passes = (message) => {
         if (message.to !== follower) return true;

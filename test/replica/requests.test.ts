@@ -31,7 +31,7 @@ describe('commands', () => {
     for (const { id } of cluster.members) expect(cluster.ledger(id).totals.get('x')).toBe(7);
   });
 
-  test('commands that come together share a write and a message, and are answered one by one', () => {
+  test('concurrent commands share a write and a message, and are answered individually', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     cluster.settle();
@@ -195,7 +195,7 @@ describe('commands', () => {
         },
       },
     ],
-  ])('what the codec cannot carry (%s) is a bad request, and no entry', (_, unfit) => {
+  ])('a value that the codec cannot encode (%s) is a bad request, and creates no entry', (_, unfit) => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const before = cluster.replica(leader).raft.log.lastIndex;
@@ -230,7 +230,7 @@ describe('commands', () => {
 });
 
 describe('sessions', () => {
-  test('its id is the index of its registration; a duplicate gets the same result and runs once', () => {
+  test('a session id is the index of its registration; a duplicate gets the same result and runs once', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const opened = cluster.call(leader, { type: 'OpenSession', timeout: 60_000 });
@@ -371,7 +371,7 @@ describe('a member that must stop', () => {
   test.each([
     ['throw', /apply threw Error: as asked/],
     ['promise', /returned a promise/],
-  ])('a machine that answers with %s stops it, by name', (fail, message) => {
+  ])('stops with a named error if its machine answers with %s', (fail, message) => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     cluster.ask(leader, { ...command(0, 0, 0), command: { fail } });
@@ -380,7 +380,7 @@ describe('a member that must stop', () => {
     expect(String(cluster.member(leader).death)).toMatch(message);
   });
 
-  test('a result that no message can carry stops it, inside a session', () => {
+  test('stops if a result inside a session cannot be encoded', () => {
     const cluster = new TestCluster();
     const session = cluster.openSession();
     const leader = cluster.leader();

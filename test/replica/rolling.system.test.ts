@@ -1,7 +1,7 @@
 /**
  * Proves, over seeded sequences of restarts in which each member returns as the version before or
  * as this one, of commands, snapshots, cuts, changes of voters and orders to raise the feature
- * level: nobody forks; no lease read misses what was acknowledged; the level never falls and rises
+ * level: no member diverges; no lease read misses what was acknowledged; the level never falls and rises
  * only when all members are there and can do it; and a member of the version before never applies
  * an entry that it cannot read, but stops.
  */
@@ -28,7 +28,7 @@ class Rolling {
   readonly draw: (below: number) => number;
   readonly cluster: TestCluster;
   raised = 0;
-  /** Lease reads that were answered at once by whoever was cut off. */
+  /** Lease reads that were answered at once by a partitioned member. */
   alone = 0;
   changed = 0;
   stopped = 0;

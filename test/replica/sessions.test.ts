@@ -98,7 +98,7 @@ function expireAll(sessions: Sessions, time: number): number[] {
 
 describe('session table', () => {
   test.prop([fc.array(step, { maxLength: 80 })], { numRuns: 300 })(
-    'equals the obvious one in every answer, and a frozen copy restores to the same future and digest',
+    'matches the reference model, and a frozen copy restores to the same behaviour and digest',
     (steps) => {
       const sessions = new Sessions();
       const reference = new ReferenceSessions();

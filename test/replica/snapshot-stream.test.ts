@@ -21,7 +21,7 @@ const piece = fc.record({
 });
 
 test.prop([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1, max: 200 })])(
-  'cut into chunks of any size and put together again, the pieces and the checksum agree',
+  'a snapshot split into chunks of any size reassembles to the same pieces and checksum',
   (pieces, chunkBytes) => {
     let pulled = 0;
     function* encoded(): Generator<Uint8Array, undefined> {

@@ -30,7 +30,7 @@ function withFollowerBehind(raft: Partial<RaftConfig> = {}) {
 }
 
 describe('taking a snapshot', () => {
-  test('by policy, after so many entries; the log before it goes, but for what is kept', () => {
+  test('happens after the configured number of entries, and compacts all but the retained log', () => {
     const cluster = new TestCluster({
       members: 1,
       snapshot: { everyEntries: 10, everyBytes: 1e9, keep: 3 },
@@ -44,7 +44,7 @@ describe('taking a snapshot', () => {
     expect(disk.snapshotIds).toEqual([disk.base!.id]);
   });
 
-  test('what is kept of the log is no more than so many bytes', () => {
+  test('retains no more of the log than the byte limit', () => {
     const bytesKept = (keepBytes: number): number => {
       const snapshot = { everyEntries: 20, everyBytes: 1e9, keep: 10, keepBytes };
       const cluster = new TestCluster({ members: 1, snapshot });
@@ -65,7 +65,7 @@ describe('taking a snapshot', () => {
     expect(bytesKept(1e9)).toBeGreaterThan(200);
   });
 
-  test('by policy, after so many bytes', () => {
+  test('happens after the configured number of bytes', () => {
     const snapshot = { everyEntries: 1e9, everyBytes: 300, keep: 0 };
     const cluster = new TestCluster({ members: 1, snapshot });
     fill(cluster, 25);
@@ -105,7 +105,7 @@ describe('taking a snapshot', () => {
     expect(cluster.ledger(1).totals.get('key number 3')).toBe(13);
   });
 
-  test('a chunk a turn, no larger than configured, each after the one before was stored', () => {
+  test('writes one chunk per turn, within the configured size, each after the previous one is stored', () => {
     const cluster = new TestCluster({ members: 1 });
     fill(cluster);
     const { disk } = cluster.member(1);
@@ -137,7 +137,7 @@ describe('taking a snapshot', () => {
     expect((cluster.member(1).machine as Ledger).totals).toEqual(before);
   });
 
-  test('asked for twice, it is taken once; with nothing new, the last one is the answer', () => {
+  test('happens once for two requests, and returns the last snapshot if nothing changed', () => {
     const cluster = new TestCluster({ members: 1 });
     fill(cluster);
     const first = cluster.ask(1, SNAPSHOT);
@@ -176,7 +176,7 @@ describe('taking a snapshot', () => {
   });
 
   test.each(['write', 'seal'] as const)(
-    'a %s that fails gives it up, says so, and the next one works',
+    'is abandoned and reported when a %s fails, and the next one succeeds',
     (what) => {
       const cluster = new TestCluster({ members: 1 });
       fill(cluster);
@@ -189,7 +189,7 @@ describe('taking a snapshot', () => {
 });
 
 describe('starting from a snapshot', () => {
-  test('sessions, machine and time come back, and duplicates still get their results', () => {
+  test('restores sessions, machine and time, and duplicates still get their results', () => {
     const cluster = new TestCluster({ members: 1 });
     const session = cluster.openSession();
     const command = (sequence: number) =>
@@ -221,7 +221,7 @@ describe('starting from a snapshot', () => {
     expect(cluster.ledger(1).totals.get('x')).toBe(10);
   });
 
-  test('until it is read, stale reads are refused and commands wait', () => {
+  test('refuses stale reads and holds commands until the snapshot is loaded', () => {
     const cluster = new TestCluster({ members: 1 });
     fill(cluster);
     cluster.call(1, SNAPSHOT);
@@ -234,7 +234,7 @@ describe('starting from a snapshot', () => {
     expect(cluster.add(1, 'key number 7', 1)).toMatchObject({ type: 'Ok', value: 8 });
   });
 
-  test('what is committed before it is read waits, and is then applied on top of it', () => {
+  test('applies entries committed during the load on top of the snapshot', () => {
     const cluster = new TestCluster({ snapshot: { ...NEVER, keep: 5 } });
     const follower = cluster.follower();
     fill(cluster);
@@ -311,14 +311,14 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(cluster.replica(leader).digest());
   });
 
-  test('it gets another snapshot if more was written than may stay on the disk', () => {
+  test('a follower gets another snapshot if more was written than the disk may retain', () => {
     const { cluster, behind, leader, sent } = catchUpUnderLoad(50);
     expect(sent.length).toBeGreaterThan(1);
     cluster.settle();
     expect(cluster.replica(behind).digest()).toEqual(cluster.replica(leader).digest());
   });
 
-  test('it catches up although the disk fails to read the log once', () => {
+  test('a follower catches up although one read of the log fails', () => {
     const { cluster, behind, leader, isLevel } = catchUpUnderLoad(1e6, (disk) => {
       disk.failNext = { what: 'entries', code: 'EIO' };
     });
@@ -409,7 +409,7 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(leader.digest());
   });
 
-  test('a follower without room for a chunk goes on, and takes the snapshot once there is some', () => {
+  test('a follower without space for a chunk keeps running, and installs the snapshot once there is space', () => {
     const { cluster, behind } = withFollowerBehind();
     cluster.member(behind).disk.failNext = { what: 'write', code: 'NO_SPACE' };
     cluster.start(behind);
@@ -419,7 +419,7 @@ describe('between members', () => {
     expect(cluster.replica(behind).digest()).toEqual(leader.digest());
   });
 
-  test('a leader that cannot read its own takes another and goes on', () => {
+  test('a leader that cannot read its snapshot takes a new one and continues', () => {
     const { cluster, behind } = withFollowerBehind();
     const leader = cluster.member(cluster.leader());
     const lost = leader.disk.base!.id;

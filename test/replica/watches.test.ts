@@ -35,7 +35,7 @@ test('a watch that begins in the middle of an entry gets none of it, and reports
   expect(late).toMatchObject({ index: 1, heard: ['2 c'] });
 });
 
-test('a lost watch hears no more, even if the state machine has kept it', () => {
+test('a lost watch gets no more events, even if the state machine has kept it', () => {
   const { watches, write, begin } = member();
   let again;
   const lost = begin(() => {

@@ -1,5 +1,5 @@
 /**
- * Proves: whoever interrupts a backup of a state on disk does no harm to the member that sends it.
+ * Proves: interrupting a backup of a state on disk does not affect the member that sends it.
  */
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';

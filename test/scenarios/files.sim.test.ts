@@ -59,14 +59,14 @@ describe('shipped scenarios', () => {
     }
   });
 
-  test.each(FILES)('%s is valid and tells a story', (file) => {
+  test.each(FILES)('%s is valid and has a description', (file) => {
     const scenario = load(file);
     expect(textOf(file).startsWith('# ')).toBe(true);
     expect(scenario.story?.length ?? 0).toBeGreaterThan(30);
     expect(() => scenarioToPlan(scenario, '1')).not.toThrow();
   });
 
-  test('no two bear one name', () => {
+  test('have unique names', () => {
     const names = FILES.map((file) => load(file).name);
     expect(new Set(names).size).toBe(names.length);
   });

@@ -35,14 +35,14 @@ const SOURCES: readonly (readonly [name: string, ask: () => unknown])[] = [
 ];
 
 describe.each(SOURCES)('%s: %s', (name, ask) => {
-  test('is refused during a run only', () => {
+  test('ambient state is refused only during a run', () => {
     const { reason } = during(ask);
     expect(reason).toContain(`${name} was called during a simulated run`);
     expect(ask()).toBeDefined();
   });
 });
 
-test('a date that is made from a time of the run is allowed', () => {
+test('a date built from simulated time is allowed', () => {
   let date: unknown;
   during(() => {
     date = new Date(0) instanceof Date && new Date(0);
@@ -50,7 +50,7 @@ test('a date that is made from a time of the run is allowed', () => {
   expect(date).toEqual(new Date(0));
 });
 
-test('what a dependency keeps for itself when it is loaded is trapped, too', () => {
+test('references that a dependency saves at load time are trapped too', () => {
   // Not always the host's own: traps stay set in a thread that has loaded a config.
   const before = Date;
   const remove = setTraps();

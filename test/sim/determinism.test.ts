@@ -30,7 +30,7 @@ const plans: Plan[] = [
 ];
 
 describe('a plan determines its run', () => {
-  it('hash, counts and checkpoints are equal twice, and after other seeds', () => {
+  it('hash, counts and checkpoints are the same on a second run, also after other seeds', () => {
     const first = plans.map((plan) => run(plan));
     run(plainPlan('another', { duration: 1_000_000 }));
     plans.toReversed().forEach((plan, n) => {
@@ -39,7 +39,7 @@ describe('a plan determines its run', () => {
     expect(first.map(({ verdict }) => verdict)).toEqual(['pass', 'pass']);
   });
 
-  it('runTwice finds nothing to say', () => {
+  it('runTwice reports no difference', () => {
     const { result, divergence } = runTwice(plans[0]!, () => run(plans[1]!));
     expect(result.verdict).toBe('pass');
     expect(divergence).toBeNull();
@@ -84,7 +84,7 @@ describe('a run that is not deterministic', () => {
   };
   const honest = (plan: Plan) => cheating(plan, 0, () => {});
 
-  it('is found inside a member, at the event that did it', () => {
+  it('is detected inside a member, at the event that caused it', () => {
     const plan = plainPlan('cheat', { duration: 2_000_000 });
     const extra = (machine: KvMachine) =>
       void machine.apply(['put', 'smuggled', 'key', 1], { index: 1, time: 0, sessionId: 0 });
@@ -110,7 +110,7 @@ describe('a run that is not deterministic', () => {
     expect(divergence?.sentence).toContain('Inject');
   });
 
-  it('says nothing when there is nothing', () => {
+  it('is not reported when the runs are identical', () => {
     const plan = plainPlan('same', { duration: 300_000 });
     const runner = (options: RunOptions) => run(plan, options);
     expect(firstDivergence(runner, runner)).toBeNull();

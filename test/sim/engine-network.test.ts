@@ -63,7 +63,7 @@ const terms = (arrivals: readonly Arrival[]): number[] => arrivals.map(({ term }
 
 describe('links', () => {
   property.prop([fc.array(fc.nat(3_000), { maxLength: 60 })])(
-    'are FIFO and lose nothing while calm',
+    'are FIFO and lossless without faults',
     (gaps) => {
       const { arrivals, runTo, send } = bench({ capacity: 1000 });
       let time = 0;
@@ -77,7 +77,7 @@ describe('links', () => {
     },
   );
 
-  it('overtake when told to, lose and repeat in about the asked share', () => {
+  it('reorder when configured to, and lose and duplicate at about the requested rate', () => {
     const { network, arrivals, runTo, send } = bench({
       drop: 100_000,
       duplicate: 200_000,
@@ -100,7 +100,7 @@ describe('links', () => {
     expect(overtaken.length).toBeGreaterThan(500);
   });
 
-  it('draws of one link do not depend on what others carry, nor on other faults', () => {
+  it('draw random numbers independently of other links and other faults', () => {
     const alone = bench({ drop: 200_000 });
     const busy = bench({ drop: 200_000 });
     for (let n = 0; n < 200; n += 1) {
@@ -149,7 +149,7 @@ describe('links', () => {
 });
 
 describe('faults on links', () => {
-  it('a block is one-way, stacks, may be for one type, and takes what would arrive meanwhile', () => {
+  it('a block is one-way, stacks, can apply to one message type, and drops what arrives meanwhile', () => {
     const { network, arrivals, runTo, send } = bench({});
     send(1, 2, 0);
     const first = network.block(1, 2, undefined);
@@ -196,7 +196,7 @@ describe('faults on links', () => {
     expect(terms(arrivals)).toEqual([0, 3]);
   });
 
-  it('healing overrides blocks, clogs and knobs for good, among those named only', () => {
+  it('healing permanently overrides blocks, clogs and knobs, only among the named members', () => {
     const { network, arrivals, runTo, send } = bench({ drop: 1_000_000 });
     network.block(1, 2, undefined);
     network.clog(2, 1);
@@ -215,7 +215,7 @@ describe('faults on links', () => {
 });
 
 describe('damage', () => {
-  it('is found by the production decoder, and only damage is refused', () => {
+  it('is detected by the production decoder, which refuses only damaged frames', () => {
     const { network, arrivals, runTo, send } = bench(
       { corrupt: 300_000, truncate: 200_000, capacity: 10_000 },
       true,
@@ -228,7 +228,7 @@ describe('damage', () => {
     expect(network.counts.refused).toBeGreaterThan(700);
   });
 
-  it('without bytes is a loss', () => {
+  it('acts as message loss when messages are not encoded', () => {
     const { network, arrivals, runTo, send } = bench({ corrupt: 1_000_000 }, false);
     send(1, 2, 0);
     runTo(END);

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 
 describe('the event queue', () => {
   property.prop([fc.array(fc.option(fc.nat(50), { nil: null }), { maxLength: 400 })])(
-    'gives events by time, then by order of scheduling, like a sorted list',
+    'returns events by time, then by order of scheduling, like a sorted list',
     (script) => {
       const queue = new EventQueue();
       const list: { time: number; n: number }[] = [];
@@ -37,7 +37,7 @@ describe('the event queue', () => {
     fc.array(fc.tuple(fc.nat(50), fc.nat(1), fc.nat(1)), { maxLength: 60 }),
     fc.nat(50),
   ])(
-    'hastens events of one kind and owner, keeps their order, and leaves the others alone',
+    'moves events of one kind and owner forward in order, and leaves the others unchanged',
     (events, latest) => {
       const queue = new EventQueue();
       for (const [n, [time, kind, a]] of events.entries()) queue.push(time, kind, a, 0, n);
@@ -102,7 +102,7 @@ describe('a clock', () => {
     fc.record({ kind: fc.constant('unfreeze' as const), by: fc.constant(0) }),
   );
   property.prop([fc.array(fc.tuple(fc.nat(1_000_000), action), { maxLength: 30 })])(
-    'never goes back, whatever is done to it; frozen it stands still',
+    'is monotonic under any fault, and does not advance while frozen',
     (script) => {
       const clock = new Clock(0, 100);
       let now = 0;
@@ -123,7 +123,7 @@ describe('a clock', () => {
     },
   );
 
-  it('never reaches anything while frozen', () => {
+  it('reaches no deadline while frozen', () => {
     const clock = new Clock(0, 0);
     clock.freeze(1000);
     expect(clock.reaches(2000, 5)).toBe(Infinity);
@@ -133,7 +133,7 @@ describe('a clock', () => {
 });
 
 describe('the choice log', () => {
-  it('gives back what was put in, and the hash feels every field', () => {
+  it('returns what was recorded, and its hash depends on every field', () => {
     const hashes = new Set<string>();
     const events: [number, number, number, number, number][] = [
       [1, 10, 2, 3, 4],
@@ -157,7 +157,7 @@ describe('the choice log', () => {
     expect(hashes.size).toBe(events.length);
   });
 
-  it('says where two runs part', () => {
+  it('reports where two runs diverge', () => {
     const log = (ordinals: number[]): Int32Array => {
       const one = new ChoiceLog(true);
       for (const ordinal of ordinals) one.add(1, ordinal, 1, 2, ordinal);

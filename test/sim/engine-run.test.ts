@@ -32,7 +32,7 @@ describe('a calm run', () => {
     expect(result.simulatedMicros).toBeGreaterThan(5 * SECOND);
   });
 
-  it('goes through real frames and real disks alike', () => {
+  it('works with real frames and real disks too', () => {
     const result = passes(
       plainPlan('bytes', { bytes: true, network: { corrupt: 20_000, truncate: 20_000 } }),
     );
@@ -80,7 +80,7 @@ describe('faults', () => {
     expect(result.operations.acknowledged).toBeGreaterThan(400);
   });
 
-  it('a paused member wakes to everything at once', () => {
+  it('a paused member receives all pending input when it resumes', () => {
     withFaults([fault(1, 2 * SECOND, 'pause', { target: 'leader' }, SECOND)]);
   });
 
@@ -96,7 +96,7 @@ describe('faults', () => {
     expect(result.notes['operator:ChangeMembership ok']).toBeGreaterThan(0);
   });
 
-  it('clocks may jump, stray and stand still', () => {
+  it('clocks may jump, drift and freeze', () => {
     withFaults(
       [
         fault(1, 2 * SECOND, 'clock-step', { target: 'leader', by: '400ms' }),
@@ -124,7 +124,7 @@ describe('verdicts', () => {
     expect(result.events).toBeLessThan(1000);
   });
 
-  it('a violation that the plan expects passes; one that does not come fails', () => {
+  it('an expected violation passes the run, and its absence fails it', () => {
     const observers = () => [
       {
         onEnd: () => {
@@ -155,7 +155,7 @@ describe('verdicts', () => {
     });
   });
 
-  it("what breaks in the simulator's own code is an error, never a finding", () => {
+  it('an exception in the simulator itself is an error, never a finding', () => {
     const result = run(plainPlan('broken'), {
       observers: () => [
         {
@@ -199,7 +199,7 @@ describe('verdicts', () => {
 });
 
 describe('what a run records', () => {
-  it('choices, history and a trace on request; nothing changes by asking', () => {
+  it('choices, history and a trace are recorded on request, without changing the run', () => {
     const plan = plainPlan('record', { duration: 2 * SECOND });
     const bare = run(plan);
     const full = run(plan, { record: { choices: true, history: true, trace: true } });
@@ -213,7 +213,7 @@ describe('what a run records', () => {
     expect(full.trace?.some((line) => append.test(line))).toBe(true);
   });
 
-  it('a trace of a range is that part of the whole', () => {
+  it('the trace of a range equals that part of the full trace', () => {
     const plan = plainPlan('record', { duration: 2 * SECOND });
     const whole = run(plan, { record: { trace: true } }).trace ?? [];
     const part = run(plan, { record: { trace: { from: 100, to: 120 } }, stopAt: 121 }).trace ?? [];

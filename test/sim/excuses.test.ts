@@ -1,4 +1,4 @@
-/** Proves: an excuse for a disk or a clock begins and ends with its reason. */
+/** Proves: a rule exemption for a disk or clock fault lasts exactly as long as its cause. */
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { leasesHold } from '../../sim/src/plan/drift.ts';
@@ -55,7 +55,7 @@ describe('lease reads are checked', () => {
     expect(judgedAt({ faults })).toEqual(times);
   });
 
-  test('never, if a clock is always beyond the bound', () => {
+  test('never, if a clock always exceeds the drift bound', () => {
     expect(judgedAt({ clocks: { n1: { drift: '50%' } } })).toEqual([]);
   });
 });

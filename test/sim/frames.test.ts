@@ -19,7 +19,7 @@ describe('between members', () => {
   });
 
   property.prop([peerMessage, fc.nat(2 ** 30)], { numRuns: 2_000 })(
-    'what no correct member sends is refused',
+    'a message that no correct member sends is refused',
     (message, word) => {
       expect(wire.decode(wire.misspoken!(wire.encode(message), word)).ok).toBe(false);
     },

@@ -66,7 +66,7 @@ describe('a correct machine', () => {
     }
   });
 
-  it('with clients outside sessions: writes that nobody heard of are found in the log', () => {
+  it('passes with clients without sessions, whose unacknowledged writes are found in the log', () => {
     const workload = { sessionless: 1_000_000, timeout: 15_000 };
     const cut = plannedFault(1, 600_000, 'crash', { target: 'leader', restart: '500ms' });
     const result = runOwn({}, ownPlan('lost', { workload, faults: [cut] }));
@@ -75,7 +75,7 @@ describe('a correct machine', () => {
   });
 });
 
-it('a machine that settles is asked what it holds in the end, and fails with what it says', () => {
+it('has its final state checked if it settles, and fails with its own message', () => {
   const held: StateMachine[] = [];
   const settled = (machine: StateMachine): void => void held.push(machine);
   const result = runOwn({ settles: 500, settled });
@@ -226,7 +226,7 @@ describe('a machine that breaks its contract is found and named', () => {
     expect(result.sentence).toMatch(sentence);
   });
 
-  it('an order of iteration that a restore changes', () => {
+  it('a restore that changes the iteration order is detected', () => {
     // Newest first after a restore, oldest first before: what it keeps of the first key differs.
     const system = broken((machine) => ({
       *snapshot() {
@@ -238,7 +238,7 @@ describe('a machine that breaks its contract is found and named', () => {
     expect(['S19', 'S20']).toContain(result.rule);
   });
 
-  it('a snapshot that leaves something out', () => {
+  it('an incomplete snapshot is detected', () => {
     const system = broken((machine) => ({
       *snapshot() {
         yield [...machine.counts].slice(0, 2);
@@ -294,7 +294,7 @@ describe('an error in the workload or model is not a finding about the cluster',
     expect(result.reason).toMatch(reason);
   });
 
-  it('no machine was given at all', () => {
+  it('a missing machine is an error', () => {
     const result = run(ownPlan('none'));
     expect(result.verdict).toBe('mistake');
     expect(result.reason).toMatch(/user-defined state machine .* but none was given/);

@@ -94,7 +94,7 @@ describe('a run', () => {
     expect(firstDivergence(runner, runner)?.sentence).toMatch(/leaves members that differ/);
   });
 
-  test('draws the members, only faults that make sense, and nothing of Raft', () => {
+  test('draws members and only applicable faults, with no Raft settings', () => {
     const sizes = new Set<number>();
     const faults = new Set<string>();
     const sensible = expectedOf(echo()).faults;
@@ -141,7 +141,7 @@ describe('a run', () => {
 });
 
 describe('a bug', () => {
-  test('is found by its rule, and shrinks to a small story', () => {
+  test('is found by its rule, and shrinks to a small scenario', () => {
     const own = hasty();
     let failed: Plan | null = null;
     const scenario: ScenarioInput = {
@@ -168,7 +168,7 @@ describe('a bug', () => {
     expect(result.definition).toBe('No number is given twice.');
   });
 
-  test('may be what a scenario expects, by its name', () => {
+  test('can be expected by name in a scenario', () => {
     const scenario = {
       name: 'known',
       expect: 'violation distinct',
@@ -217,7 +217,7 @@ describe('a bug', () => {
     expect(runOf(silent, { name: 'calm', liveness: false }).verdict).toBe('pass');
   });
 
-  test('that ticks for ever at one instant is one too', () => {
+  test('that ticks for ever at one instant is a violation too', () => {
     const result = runOf(withMember(({ at }) => ({ deadline: at })));
     expect(result).toMatchObject({ rule: 'S22', sentence: expect.stringMatching(/^livelock/) });
   });
@@ -269,7 +269,7 @@ describe('a protocol that settles', () => {
   const verdicts = (own: Protocol, scenario: ScenarioInput = { name: 'swarm', swarm: 'all' }) =>
     new Set(seeds.map((seed) => runOf(own, scenario, seed).rule));
 
-  test('is asked about its end once clients are quiet and every fault is healed', () => {
+  test('has its final state checked once clients are quiet and every fault is healed', () => {
     expect(verdicts(gossip(false, 2_000))).toEqual(new Set([null]));
     expect(verdicts(gossip(false))).toContain('agreement');
     const hasty = seeds.map((seed) => runOf(gossip(false), { name: 'calm' }, seed));
@@ -279,16 +279,16 @@ describe('a protocol that settles', () => {
     expect(runOf(gossip(false, 2_000)).rules).toEqual({ agreement: 1 });
   });
 
-  test('fails when it never does', () => {
+  test('fails if it never settles', () => {
     expect(verdicts(gossip(true, 2_000))).toContain('agreement');
   });
 
-  test('is not asked where the plan heals nothing', () => {
+  test('is not checked if the plan heals nothing', () => {
     const unhealed = { name: 'calm', liveness: false };
     expect(verdicts(gossip(true, 2_000), unhealed)).toEqual(new Set([null]));
   });
 
-  test('says for how long in milliseconds', () => {
+  test('states its settling time in milliseconds', () => {
     const strange = { ...gossip(false), settles: '2s' as unknown as number };
     expect(run(planOf(strange), { own: strange }).reason).toMatch(
       /settles of gossip must be a num/,
@@ -333,7 +333,7 @@ describe('a custom fault', () => {
     });
   const told = { name: 'told', faults: [{ at: '1s', own: 'mail-fails', for: '1s' }] };
 
-  test('strikes when a scenario says so, and members tolerate it or fail', () => {
+  test('is injected when a scenario asks for it, and members tolerate it or fail', () => {
     expect(runOf(outbox(false), told)).toMatchObject({
       rule: null,
       faults: { 'own:mail-fails': 1 },
@@ -342,7 +342,7 @@ describe('a custom fault', () => {
     expect(runOf(outbox(true)).rule).toBeNull();
   });
 
-  test('is drawn by seeds, and is what shrinking leaves', () => {
+  test('is drawn by seeds, and survives shrinking', () => {
     const careless = outbox(true);
     const seeds = Array.from({ length: 20 }, (_, n) => String(n + 1));
     const plans = seeds.map((seed) => planOf(careless, { name: 'swarm', swarm: 'all' }, seed));
@@ -352,7 +352,7 @@ describe('a custom fault', () => {
     expect(plan.faults.map(({ parameters }) => parameters.name)).toEqual(['mail-fails']);
   });
 
-  test('must be declared, and only protocols have some', () => {
+  test('must be declared, and is available only to protocols', () => {
     const unknown = { name: 'told', faults: [{ at: '1s', own: 'mail-fail', for: '1s' }] };
     expect(runOf(outbox(false), unknown).reason).toContain('declares mail-fails');
     const raft = scenarioToPlan(defineScenario({ ...told, workload: { for: '2s' } }), '1');
@@ -360,7 +360,7 @@ describe('a custom fault', () => {
   });
 });
 
-test('messages of one type may be lost, and only those that there are', () => {
+test('can drop messages of one type, which must exist', () => {
   const cut = (type: string): ScenarioInput =>
     ({
       name: 'deaf',
@@ -424,7 +424,7 @@ describe('the contract of a member', () => {
       },
       /it threw RangeError: no such row \(at .*protocol\.test\.ts:\d+:\d+\)/,
     ],
-  ])('%s is a finding, with its place', (_, step, sentence) => {
+  ])('%s is a finding, with its location', (_, step, sentence) => {
     const result = runOf(withMember(step));
     expect([result.verdict, result.rule, result.reason]).toEqual(['violation', 'S22', null]);
     expect(result.sentence).toMatch(/^n1 broke the contract of a member: /);
@@ -518,7 +518,7 @@ describe('a disk', () => {
     { at, crash: { target: 'n1', disk, restart: '100ms' } },
   ];
 
-  test('keeps what it called durable, whatever the crash', () => {
+  test('keeps durable records through any crash', () => {
     for (const disk of ['kept', 'dropped', 'torn']) {
       const { boots, heard } = booting(crash(disk, '1s'));
       expect(boots[1]?.records).toEqual({ a: 1, b: [2], c: { d: 3 } });
@@ -526,7 +526,7 @@ describe('a disk', () => {
     }
   });
 
-  test('keeps, drops or tears what is under way', () => {
+  test('keeps, drops or tears writes in flight', () => {
     const left = (disk: string) => booting(crash(disk, '50us')).boots[1]?.records;
     expect(left('kept')).toEqual({ a: 1, b: [2], c: { d: 3 } });
     expect(left('dropped')).toEqual({});

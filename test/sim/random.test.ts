@@ -7,7 +7,7 @@ import { expandSeed, Randomness, Stream, scale } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
 
 describe('the stream is pinned', () => {
-  it('expands a seed by seedrandom to four words, the same for ever', () => {
+  it('expands a seed by seedrandom to four known words', () => {
     expect(expandSeed('1')).toEqual([2259355072, 526750310, 2051790815, 2669053944]);
     expect(expandSeed('a scenario/42')).toEqual([3771245464, 2035868918, 2450333936, 2991020103]);
   });

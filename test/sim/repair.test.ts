@@ -14,10 +14,10 @@ const FILE = new URL('../../scenarios/disks/repair-in-silence.yaml', import.meta
  */
 const SEEDS = 40;
 const REPAIRS = 3;
-/** In microseconds of the run: nobody asks for anything from the first to the last. */
+/** In microseconds of the run: no client sends a request between these two times. */
 const SILENCE = [4_000_000, 8_000_000] as const;
 
-it('ends without a single new command', () => {
+it('a repair ends without any new command', () => {
   const loaded = parseScenario(readFileSync(FILE, 'utf8'));
   if (!loaded.ok) throw new Error(loaded.problems[0]?.message);
   const took: number[] = [];

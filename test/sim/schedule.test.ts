@@ -78,7 +78,7 @@ test.prop([step])('a step is read as it is written', (one) => {
   expect(parseStep(formatStep(one))).toEqual(one);
 });
 
-test.prop([fc.string()])('anything else is refused as a step', (text) => {
+test.prop([fc.string()])('a malformed step is refused', (text) => {
   const read = parseStep(text);
   if (read !== null) expect(formatStep(read)).toBe(text);
 });
@@ -127,7 +127,7 @@ describe('a played schedule', () => {
     expect(run(planOf(dropped)).events).toBeLessThan(events);
   });
 
-  test('a crash loses what was under way, a restart brings back what was durable', () => {
+  test('a crash loses writes in flight, and a restart recovers the durable ones', () => {
     const crash = ['tick n1', 'crash n1', 'persisted n1', 'restart n1'];
     const lines = run(planOf(crash, { voters: 1 }), { record: { trace: true } }).trace ?? [];
     expect(lines.filter((line) => /n1 boots term=0 vote=nobody/.test(line))).toHaveLength(2);
@@ -237,7 +237,7 @@ describe('a played schedule', () => {
     'c1#1 lease-get k0 at n1',
   ];
 
-  test('a stale read under a lease is no finding where no clocks can have run so far apart', () => {
+  test('a stale lease read is not a finding if it needs more clock drift than is possible', () => {
     const plan = planOf(elected, { voters: 3, raft: { leaseReads: true } });
     const result = run(plan);
     expect(result).toMatchObject({ verdict: 'inconclusive', rule: null });
@@ -245,7 +245,7 @@ describe('a played schedule', () => {
   });
 });
 
-describe('clocks that leases count on', () => {
+describe('clocks that leases rely on', () => {
   const read = (readings: readonly (readonly [member: number, at: number])[], bound: number) => {
     const witness = new ClockReadings();
     for (const [id, at] of readings) {
@@ -257,7 +257,7 @@ describe('clocks that leases count on', () => {
   test.prop([
     fc.array(fc.tuple(fc.nat(2), fc.nat(400_000)), { maxLength: 40 }),
     fc.tuple(...[0, 1, 2].map(() => fc.integer({ min: -1_000, max: 1_000 }))),
-  ])('are possible when they kept to the bound', (steps, drifts) => {
+  ])('are possible if they stayed within the drift bound', (steps, drifts) => {
     let now = 0;
     const readings = steps.map(([member, pause]) => {
       now += pause;
@@ -267,7 +267,7 @@ describe('clocks that leases count on', () => {
     expect(read(readings, 0.001)).toBe(true);
   });
 
-  test('are not where one ran twice as fast, or stood still', () => {
+  test('are impossible if one ran twice as fast or was frozen', () => {
     const pace = (factor: number) =>
       Array.from({ length: 40 }, (_, n) => [n % 2, n % 2 === 0 ? n * 5 : n * 5 * factor] as const);
     expect(read(pace(1), 0.001)).toBe(true);
@@ -315,7 +315,7 @@ test('removing a step removes the messages that it sent, and renumbers later one
   expect(onlySteps(steps, [...steps.keys()], sends)).toEqual(steps);
 });
 
-test('a run without faults breaks nothing when its time is taken away', () => {
+test('a run without faults violates no rule when it is replayed without time', () => {
   const read = readScenario({
     name: 'calm',
     cluster: { voters: 3 },
@@ -337,7 +337,7 @@ test.each([
   [['tick n4'], 'there is no member n4'],
   [['tock n1'], 'expected a step such as'],
   [['deliver n1->n2 ClientRequest#0'], 'expected a step such as'],
-])('%j is refused in its place', (schedule, message) => {
+])('%j is refused with its location', (schedule, message) => {
   const read = readScenario({ name: 'wrong', cluster: { voters: 3 }, schedule });
   expect(read.ok ? [] : read.problems).toMatchObject([
     { path: ['schedule', 0], message: expect.stringContaining(message) },

@@ -93,7 +93,7 @@ it('keys do expire, and reads see them before and after', () => {
 });
 
 describe('planted bugs are caught', () => {
-  it('expiry by a clock of its own: states differ', () => {
+  it('expiry by a local clock makes states diverge', () => {
     let made = 0;
     const result = planted('expiry', 'g', () => {
       made += 1;
@@ -102,7 +102,7 @@ describe('planted bugs are caught', () => {
     expect(result).toMatchObject({ verdict: 'violation', rule: 'S20' });
   });
 
-  it('reads that hide what has expired by a clock of their own: nobody differs, and no order explains it', () => {
+  it('reads that hide expired keys by a local clock keep states equal, but are not linearizable', () => {
     let made = 0;
     const result = planted('expiry', 'e', () => {
       made += 1;
@@ -130,14 +130,14 @@ describe('planted bugs are caught', () => {
     expect(result).toMatchObject({ verdict: 'violation', rule: 'LIN' });
   });
 
-  it('a lock that is kept although another client has taken it meanwhile: no order explains it', () => {
+  it('a lock that is kept after another client has taken it is not linearizable', () => {
     expect(planted('locks', 'i', () => new Lenient())).toMatchObject({
       verdict: 'violation',
       rule: 'LIN',
     });
   });
 
-  it('the same systems over the machine as it is pass', () => {
+  it('the same systems pass with the unmodified machine', () => {
     for (const kind of ['ring', 'expiry', 'sketches', 'locks'] as const) {
       expect(found(planted(kind, 'g', () => new KvMachine()))).toEqual(PASS);
     }

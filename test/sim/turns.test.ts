@@ -51,7 +51,7 @@ const RANKS: Partial<Record<Message['type'], number>> = {
 };
 
 describe('members that work in turns', () => {
-  it('propose what came together as one, and answer each request', () => {
+  it('propose concurrent requests together, and answer each one', () => {
     const { result, together, proposed } = watch(BUSY);
     expect(together.filter((count) => count > 1).length).toBeGreaterThan(50);
     expect(Math.max(...proposed)).toBeGreaterThan(3);
@@ -73,7 +73,7 @@ describe('members that work in turns', () => {
     expect(ranks.filter((turn) => new Set(turn).size > 2).length).toBeGreaterThan(20);
   });
 
-  it('lose with a crash what they had gathered, and nothing that they had promised', () => {
+  it('lose their pending input in a crash, but nothing that they acknowledged', () => {
     const crash = (id: number) =>
       plannedFault(id, 500_000 * id, 'crash', { target: `n${id}`, disk: 'torn', restart: '100ms' });
     const { result } = watch({ ...BUSY, voters: 5, faults: [crash(1), crash(2), crash(3)] });
@@ -86,7 +86,7 @@ describe('members that work in turns', () => {
     expect(divergence).toBeNull();
   });
 
-  it('at length 0 take each input alone, the moment it comes', () => {
+  it('handle each input at once when the turn length is 0', () => {
     const { together, proposed } = watch({ ...BUSY, turn: 0 });
     expect(together).toEqual([]);
     expect(Math.max(...proposed)).toBe(1);

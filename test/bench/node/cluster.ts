@@ -115,7 +115,7 @@ export class Cluster {
     return { ...result, ownMegabytes };
   }
 
-  /** `toLeader`: the load generator is told of the leader only, not of all members. */
+  /** `toLeader`: the load generator gets only the address of the leader. */
   async measure(
     operation: Operation,
     clients: number,

@@ -26,15 +26,15 @@ import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMutation } from './trial.ts'
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
 
-  IDs             these mistakes, harmless ones too; none: a sample
-  --sample N      number of mistakes to draw (default 60)
-  --draw TEXT     the seed of the draw (default 1)
-  --rooms NAMES   of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: all)
-  --seeds N       seeds of the swarm that look for each (default 240: at most a minute of one core)
+  IDs             mutants to test, even harmless ones (default: a sample)
+  --sample N      number of mutants to sample (default 60)
+  --draw TEXT     the seed of the sample (default 1)
+  --rooms NAMES   packages to mutate, out of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: all)
+  --seeds N       swarm seeds to run per mutant (default 240: at most a minute of one core)
   --seconds N     in place of --seeds: as many as one core runs in this time (default with --race: 30)
-  --workers N     mistakes at a time (default 2)
+  --workers N     mutants to test in parallel (default 2)
   --shard I/N     the i-th of n parts of the sample, for several machines
-  --results FILE  appends a JSON object a line for each mistake, and skips those that FILE has; put files together with cat
+  --results FILE  appends one JSON line per mutant, and skips those already in FILE; merge files with cat
   --steer FILE    the swarm is steered by the seeds that \`seedraft fuzz swarm --learn FILE\` has kept
   --race FILE     compares the CPU times of the plain swarm and of one steered by FILE; repeat it for medians over several ranges.
                   For the IDs, planted bugs too, or else for the quarter of the sample that was found last according to --results
@@ -64,7 +64,7 @@ const MAX_PER_SECOND = 50;
 function positive(name: string, text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value > 0) return value;
-  throw new UsageError(`--${name} takes a whole number from 1 on, not ${text}`);
+  throw new UsageError(`--${name} takes a positive integer, not ${text}`);
 }
 
 function packagesOf(text: string): PackageName[] {
@@ -91,7 +91,7 @@ async function chosen(ids: readonly string[]): Promise<Mutation[]> {
   return ids.map((id) => {
     const mutation = all.find((known) => known.id === id);
     if (mutation !== undefined) return mutation;
-    throw new UsageError(`no mistake ${id}: its line has changed, or it is in another room`);
+    throw new UsageError(`unknown mutant ${id}: its line has changed, or its package is not in --rooms`);
   });
 }
 
@@ -101,17 +101,17 @@ function known(file: string | undefined): Map<string, Fate> {
   return new Map(lines.map((line) => JSON.parse(line) as Fate).map((fate) => [fate.id, fate]));
 }
 
-function storyOf(fate: Fate): string {
+function describeFate(fate: Fate): string {
   const { rule, seed, occasions } = fate;
   if (rule === NOT_COMPILED) return rule;
   if (rule !== null) return `${rule} in seed ${seed}`;
   if (isHarmless(fate)) return 'harmless';
-  return occasions === 0 ? 'ALIVE, no seed meets it' : `ALIVE, met in ${occasions} seeds`;
+  return occasions === 0 ? 'ALIVE, no seed reaches it' : `ALIVE, reached in ${occasions} seeds`;
 }
 
 function lineOf(fate: Fate): string {
   const { id, file, line, title, seconds } = fate;
-  return `${id}  ${storyOf(fate).padEnd(24)} ${seconds} s  ${file}:${line}  ${title}`;
+  return `${id}  ${describeFate(fate).padEnd(24)} ${seconds} s  ${file}:${line}  ${title}`;
 }
 
 function scoreOf(fates: readonly Fate[]): string[] {
@@ -181,7 +181,7 @@ async function main(): Promise<void> {
   const seeds =
     secondsEach === undefined ? positive('seeds', values.seeds) : secondsEach * MAX_PER_SECOND;
   const workers = positive('workers', values.workers);
-  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mistakes-'));
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mutants-'));
   try {
     const options = { seeds, workers, folder };
     const lines = isRace

@@ -14,7 +14,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'members serve again soon',
     test: {
       file: 'test/node/silent-links.system.test.ts',
-      name: 'members follow again when a failed network is back, on new connections',
+      name: 'members reconnect and follow the leader after a network outage',
     },
   },
   {
@@ -66,7 +66,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (this.#address !== logged && !this.#failed.has(logged) && this.#isStopped) {',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'a member that returns once more while it is being dialled at its new address is recorded there',
+      name: 'a member that reconnects while its new address is being dialled still has that address recorded',
     },
   },
   {
@@ -178,7 +178,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "return problem === null || code !== '' ? null :",
     test: {
       file: 'test/client/lasting-failures.system.test.ts',
-      name: 'a member without TLS, another CA, another name',
+      name: 'a member without TLS, an untrusted CA and a wrong host name are reported',
     },
   },
   {
@@ -211,7 +211,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'this.#timeoutFactor = MAX_TIMEOUT_FACTOR;',
     test: {
       file: 'test/node/silence.test.ts',
-      name: 'an answer resets the timeout that earlier silences had increased',
+      name: 'a response resets the timeout that earlier timeouts had increased',
     },
   },
   {
@@ -223,7 +223,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a newcomer that hangs up is dialled ever more rarely',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'a peer that ends each connection at once is dialled after longer and longer pauses',
+      name: 'a peer that closes each connection at once is redialled with increasing backoff',
     },
   },
   {
@@ -270,7 +270,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'void abort;',
     test: {
       file: 'test/seedraft/server/s3-backups.system.test.ts',
-      name: 'a store that refuses a part: no object, no half-made upload, and the state is let go',
+      name: 'a refused part leaves no object and no partial upload, and releases the state',
     },
   },
   {
@@ -293,7 +293,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       },
     ],
     rule: 'ALIVE',
-    test: { file: 'test/seedraft/server/signals.system.test.ts', name: 'signals at every moment' },
+    test: { file: 'test/seedraft/server/signals.system.test.ts', name: 'signals are handled at every stage of a member process' },
   },
   {
     id: 'SCAN-WITHOUT-TYPE',
@@ -316,7 +316,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/tls.system.test.ts',
-      name: 'ioredis and node-redis over sentinels, with TLS and a token',
+      name: 'ioredis and node-redis connect through sentinels, with TLS and a token',
     },
   },
   {
@@ -359,7 +359,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'the list of members leads to each of them',
     test: {
       file: 'test/seedraft/server/moves.system.test.ts',
-      name: 'moved one by one, and all at once',
+      name: 'members can move to new addresses one by one, and all at once',
     },
   },
   {
@@ -370,7 +370,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (!hasAnswered) {',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'two processes of one member: the later one is refused if the earlier one lives',
+      name: 'a second process of the same member is refused while the first is alive',
     },
   },
   {
@@ -418,7 +418,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'what an operator changes in the list of members stays',
     test: {
       file: 'test/seedraft/server/recipes.system.test.ts',
-      name: 'all members get other addresses',
+      name: 'moves all members to new addresses',
     },
   },
   {
@@ -449,7 +449,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a client that expects TLS is told at once that there is none',
     test: {
       file: 'test/client/lasting-failures.system.test.ts',
-      name: 'a member without TLS, another CA, another name',
+      name: 'a member without TLS, an untrusted CA and a wrong host name are reported',
     },
   },
 ];

@@ -117,7 +117,7 @@ describe('a proxy', () => {
     expect(hears('from one')).toBe(false);
   });
 
-  test('what is held arrives whole and in order when it is released', async () => {
+  test('delivers held data complete and in order when it is released', async () => {
     const release = rules.add(null, 9, { held: true });
     const socket = await dial(1);
     const other = await dial(2);
@@ -185,7 +185,7 @@ describe('a proxy', () => {
 });
 
 describe('the schedule', () => {
-  test('is the same for the same seed, another for another, and has every class', () => {
+  test('is determined by its seed, and has every fault class', () => {
     const drawn = (seed: string) => drawSchedule(seed, CHAOS_CLASS_NAMES, 60_000_000, 2_000_000);
     expect(drawn('a')).toEqual(drawn('a'));
     expect(drawn('a')).not.toEqual(drawn('b'));

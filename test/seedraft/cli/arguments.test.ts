@@ -18,7 +18,7 @@ test.each([
   ['250ms', 250],
   ['1.5d', 129_600_000],
   ['250us', 1],
-])('--for %s', (text, milliseconds) => {
+])('--for %s is parsed', (text, milliseconds) => {
   expect(parseTime('--for', text)).toBe(milliseconds);
 });
 
@@ -60,7 +60,7 @@ test.each([
   ['figure-8', 'paper/figure-8'],
   ['deaf', 'elections/deaf-leader'],
   ['elections/def-leader', 'elections/deaf-leader'],
-])('%s is near %s', (written, meant) => {
+])('%s is recognised as a misspelling of %s', (written, meant) => {
   const known = ['calm', 'paper/figure-7', 'paper/figure-8', 'elections/deaf-leader'];
   expect(nearestNames(written, known)[0]).toBe(meant);
   expect(nearestNames('xyz', known)).toEqual([]);

@@ -17,7 +17,7 @@ async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...a
 }
 
 // Not even root makes folders there.
-test.skipIf(!existsSync('/sys/kernel'))('cluster up where nobody may write', async () => {
+test.skipIf(!existsSync('/sys/kernel'))('cluster up reports a directory that is not writable', async () => {
   const { code, said: output } = await seedraft('/sys', {}, 'cluster', 'up');
   expect(code).toBe(EXIT.usage);
   expect(output).toMatch(

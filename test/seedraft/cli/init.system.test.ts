@@ -47,7 +47,7 @@ describe('a package of a larger repository', () => {
     return (name: string) => readFileSync(path.join(top, name), 'utf8');
   };
 
-  test("has its workflow at the top, with the project's package manager and Node", () => {
+  test('gets its workflow at the repository root, with the package manager and Node of the project', () => {
     const read = inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
     const { jobs } = parse(read('.github/workflows/seedraft-apps-shop.yml'));
     expect(jobs.fuzz.defaults.run).toEqual({ 'working-directory': 'apps/shop' });
@@ -67,7 +67,7 @@ describe('a package of a larger repository', () => {
     expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
   });
 
-  test('has a job of GitLab where the repository is there', () => {
+  test('gets a GitLab job if the repository is hosted there', () => {
     const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
     const own = inRepository({ '.git/config': config, 'yarn.lock': '' });
     expect(parse(own('.gitlab-ci.yml')).seedraft.script).toEqual([
@@ -139,7 +139,7 @@ describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
 });
 
 test.skipIf(process.platform !== 'linux')(
-  'what fails on the way leaves nothing behind, and what was there stays',
+  'a failed init leaves no new files, and keeps existing ones',
   () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     mkdirSync(path.join(folder, 'scenarios'));

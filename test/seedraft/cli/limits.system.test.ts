@@ -71,7 +71,7 @@ async function page(listeners: Doors, name: string): Promise<string> {
   return await (await fetch(`${listeners.figures}/${name}`)).text();
 }
 
-test('a small heap: writes are refused before it is full, deletions are not, and it starts again', async () => {
+test('with a small heap, writes are refused before it is full, deletions work, and the member restarts', async () => {
   const heap = { NODE_OPTIONS: '--max-old-space-size=96 --max-semi-space-size=4' };
   let listeners = await serve('', heap);
   let client = await connect({ endpoints: [listeners.clients] });

@@ -42,7 +42,7 @@ test('the command runs under the lock, and its exit code is passed on', async ()
   expect(Number(out)).toBeGreaterThan(Number(holder.said.out));
 });
 
-test('the value of who is elected is shown, until its command has ended', async () => {
+test('the value of the elected candidate is shown until its command ends', async () => {
   const elected = start('elect', 'boss', 'a:80', '--', 'cat');
   await expect.poll(async () => (await start('elect', 'boss').ended).out).toBe('a:80\n');
   elected.child.kill('SIGTERM');

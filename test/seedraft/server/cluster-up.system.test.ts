@@ -123,7 +123,7 @@ test('an id is reserved once per address, and is invalid after its removal', asy
   expect([gone.code, gone.stderr]).toEqual([69, expect.stringMatching(/NO_TICKET/)]);
 });
 
-test('an id that nobody has is refused at once, and start lines of one machine share no port', async () => {
+test('an unknown id is refused at once, and start commands for one machine share no port', async () => {
   const unknown = await command('member', 'join', '77', '--timeout', '55s');
   expect(unknown).toMatchObject({
     code: 69,

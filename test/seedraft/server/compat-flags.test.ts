@@ -18,7 +18,7 @@ import { uringLaunch } from '../../../packages/seedraft/src/server/compat/uring.
 const raftnode = (flags: RaftnodeFlags, environment: Record<string, string> = {}) =>
   raftnodeLaunch(flags, environment);
 
-test('raftnode: every member numbers all of them alike, whether it lists itself or not', () => {
+test('raftnode: all members assign the same ids, whether or not they list themselves', () => {
   const [a, b, c] = ['10.0.0.2:5000', '10.0.0.1:5000', '10.0.0.3:5000'];
   const plans = [
     raftnode({ ip: a, peers: `${b},${c}` }),
@@ -33,7 +33,7 @@ test('raftnode: every member numbers all of them alike, whether it lists itself 
   expect(plans[0]!.others).toEqual([b, c]);
 });
 
-test('raftnode: where the data goes, and its environment', () => {
+test('raftnode: the data directory and environment variables are mapped', () => {
   const ip = '127.0.0.1:5000';
   const directory = (flags: Partial<RaftnodeFlags>) => raftnode({ ip, ...flags }).directory;
   expect(directory({})).toBe('.seedraft/raftnode/127.0.0.1-5000');
@@ -57,7 +57,7 @@ test('raftnode: where the data goes, and its environment', () => {
   expect(() => raftnode({ ip, peers: 'x' })).toThrow(/--peers x/);
 });
 
-test('distraft: names, addresses and seconds', () => {
+test('distraft: names, addresses and durations are mapped', () => {
   const DISTRAFT_CLUSTER = 'b=h2:9002:h2:5002,a=h1:9001:c1:5001';
   const plan = distraftLaunch({
     DISTRAFT_CLUSTER,
@@ -83,7 +83,7 @@ test('distraft: names, addresses and seconds', () => {
   expect(() => distraftLaunch({ DISTRAFT_CLUSTER: 'a=h1:9001' })).toThrow(/is not name=/);
 });
 
-test('uring and raftify: who begins, who waits, who joins', () => {
+test('uring and raftify: flags decide which members bootstrap, wait or join', () => {
   const peers = ['127.0.0.1:8082', '127.0.0.1:8083'];
   const first = uringLaunch({ id: '1', bootstrap: true, endpoint: '127.0.0.1:8081', peers });
   expect(first).toMatchObject({ name: 'n1', directory: 'raft-rocks-1', answers: 'head' });

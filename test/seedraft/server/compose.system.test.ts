@@ -1,6 +1,6 @@
 /**
  * The members of deploy/compose.yaml, as processes with the file's own settings: clients on the
- * host reach whoever leads. Only names and ports of containers are replaced by ports of this
+ * host reach any leader. Only names and ports of containers are replaced by ports of this
  * machine.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('clients on the host reach whoever leads', async () => {
+test('clients on the host reach any leader', async () => {
   const base = await freePorts(30);
   const at = (member: number | string, kind: number) =>
     `127.0.0.1:${base + 10 * (Number(member) - 1) + kind}`;

@@ -23,7 +23,7 @@ function read(options) {
   return { options: readNodeOptions(options, (one) => warnings.push(one)), warnings };
 }
 
-test('texts mean what they mean to serve', () => {
+test('string options have the same meaning as for serve', () => {
   expect(
     read({
       id: '2',
@@ -68,7 +68,7 @@ test.each([
   expect(read(options).warnings).toEqual([expect.stringMatching(warning)]);
 });
 
-test('a member with a wrong option starts and warns, and its limit in words holds', async () => {
+test('a member with an invalid option starts with a warning, and honours a limit given as a string', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const node = await createNode({ ...(await member('a')), stat: 'disk', maxStateBytes: '1KiB' });

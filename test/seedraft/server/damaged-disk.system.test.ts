@@ -63,7 +63,7 @@ function flip(directory: string, text: string): void {
   expect(flipped).toBeGreaterThan(0);
 }
 
-test('a bit under a snapshot costs nothing; one after it costs its record, by the line that is printed', async () => {
+test('a flipped bit before a snapshot loses nothing; after it, the printed command loses only its record', async () => {
   const [peer, clients, http] = await Promise.all([0, 1, 2].map(() => freePort()));
   const at = `127.0.0.1:${clients}`;
   const data = path.join(root, 'd');

@@ -89,7 +89,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
 const eventually = (what: string, holds: () => Promise<boolean>) =>
   until(what, () => holds().catch(() => false));
 
-test('a backup of a running cluster, checked; then a new cluster with that very state', async () => {
+test('a backup of a running cluster is verified, and restores a new cluster with the same state', async () => {
   const old = await threeMembers('old');
   await filled(clientsOf(old), 300);
   const asked = ['--endpoints', clientsOf(old).join(',')];

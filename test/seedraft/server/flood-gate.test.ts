@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { LogThrottle } from '../../../packages/seedraft/src/server/serve/log-throttle.ts';
 
-test('ten of a kind in ten seconds; the next one says how many were withheld', () => {
+test('ten messages of a kind are logged in ten seconds; the next reports how many were suppressed', () => {
   const gate = new LogThrottle();
   const first = Array.from({ length: 1000 }, (_, at) => gate.admit('BadFrame', at));
   expect(first.filter((one) => one === 0)).toHaveLength(10);

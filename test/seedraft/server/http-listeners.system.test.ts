@@ -100,7 +100,7 @@ test('every listener answers every request line in HTTP', async () => {
 });
 
 test.each(['//', '/\\', '//a:b', '/%', '/%ff%', '/metrics/', '//metrics', `/${'x'.repeat(8000)}`])(
-  'the port for figures: %j is not there',
+  'the metrics port does not serve %j',
   async (path) => {
     expect(await ask(listener.address, `GET ${path} HTTP/1.1`)).toBe(404);
   },

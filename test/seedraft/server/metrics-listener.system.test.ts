@@ -60,7 +60,7 @@ async function get(url: string): Promise<readonly [number, string]> {
   return [response.status, await response.text()];
 }
 
-test('a member that nobody lets in is alive, not ready, and says what it waits for', async () => {
+test('a member that cannot join is alive but not ready, and reports what it waits for', async () => {
   const at = await serve('--join', '127.0.0.1:1', '--data', 'joiner');
   expect(await get(`${at}/healthz`)).toEqual([200, 'alive\n']);
   await expect
@@ -73,7 +73,7 @@ test('a member that nobody lets in is alive, not ready, and says what it waits f
   expect(JSON.parse(status).starting).toMatch(/joining/);
 });
 
-test('a member that is told to stop while it starts ends, though nobody ever lets it in', async () => {
+test('a member that cannot join can still be stopped during startup', async () => {
   await serve('--join', '127.0.0.1:1', '--data', 'early-leaver');
   const child = children.at(-1)!;
   const gone = once(child, 'exit');

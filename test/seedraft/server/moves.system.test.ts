@@ -48,7 +48,7 @@ function load(client: Client) {
   return { seen, goesOn, end };
 }
 
-test('moved one by one, and all at once', async () => {
+test('members can move to new addresses one by one, and all at once', async () => {
   const base = await freePorts(90);
   /** Returns a member's peer, client and metrics addresses at its `home`th location. */
   const at = (id: number, home: number, kind: number) =>
@@ -122,7 +122,7 @@ test('moved one by one, and all at once', async () => {
   await until('3 goes on', () => isReady(at(3, 2, 2)));
 });
 
-test('all at once, with names: members and a client find the new addresses', async () => {
+test('members and clients find the new addresses by host name when all members move at once', async () => {
   const base = await freePorts(30);
   const hosts = path.join(folder, 'hosts.json');
   vi.stubEnv('TEST_HOSTS', hosts);

@@ -27,7 +27,7 @@ function serve(...flags: string[]): ServedMember {
   return member;
 }
 
-test('a survivor that goes on alone, elsewhere: its cluster knows where it is', async () => {
+test('a lone survivor that continues at a new address has that address recorded', async () => {
   const base = await freePorts(20);
   const at = (home: number, kind: number) => `127.0.0.1:${base + 10 * home + kind}`;
   const [peer, client, metrics] = [at(1, 0), at(1, 1), at(1, 2)];

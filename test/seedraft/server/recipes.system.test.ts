@@ -119,13 +119,13 @@ async function greetingAt(endpoints: string): Promise<void> {
 describe('a cluster of three', () => {
   beforeEach(begin);
 
-  test('a disk is gone: an empty directory at the same address', async () => {
+  test('replaces a lost disk with an empty directory at the same address', async () => {
     await lose('c');
     for (const line of recipe('--join a:7401,b:7401 --data new-c')) await run(line);
     await members.get('c')!.said(/this member is a voter/);
   });
 
-  test('a disk is gone: a member on another host takes the place', async () => {
+  test('replaces a lost disk with a member on another host', async () => {
     await lose('c');
     const [join, list, replace] = recipe('member replace') as [string, string, string];
     await run(join);
@@ -135,7 +135,7 @@ describe('a cluster of three', () => {
     await expect.poll(() => run(list)).not.toMatch(/^3 /m);
   });
 
-  test('all members get other addresses', async () => {
+  test('moves all members to new addresses', async () => {
     await lose('a', 'b', 'c');
     const [moved, update] = recipe('--peers') as [string, string];
     await run(moved);
@@ -145,14 +145,14 @@ describe('a cluster of three', () => {
     const list = (): Promise<string> => run('seedraft member list --endpoints 10.1.0.1:7401');
     await expect.poll(list).toContain(await here('10.1.0.3:7401'));
     expect(await run(update)).toContain('member 3 is changed');
-    // Whoever leads goes on looking for what members say of themselves.
+    // Any leader keeps checking what members announce about themselves.
     const later = performance.now() + 1500;
     while (performance.now() < later) {
       expect(await list()).toContain(await here('clients.example.org:7401'));
     }
   });
 
-  test('two of three disks are gone for good', async () => {
+  test('recovers from the permanent loss of two disks', async () => {
     await lose('b', 'c');
     const [backup, ...rest] = recipe('force-configuration') as [string, ...string[]];
     await run(backup);
@@ -162,7 +162,7 @@ describe('a cluster of three', () => {
     await greetingAt('b:7401');
   });
 
-  test('all are gone: a new cluster from a backup', async () => {
+  test('recovers from the loss of all disks by restoring a backup', async () => {
     for (const line of recipe('backup monday.backup')) await run(line);
     await lose('a', 'b', 'c');
     const lines = recipe('seedraft restore');
@@ -172,7 +172,7 @@ describe('a cluster of three', () => {
     await greetingAt('a:7401,b:7401,c:7401');
   });
 
-  test('around an upgrade; three members become five', async () => {
+  test('is upgraded, and grows to five members', async () => {
     // The leader may not have heard of all versions yet.
     for (const line of recipe('level raise')) await until(line, () => run(line).catch(() => null));
     for (const line of recipe('member ticket')) {
@@ -187,7 +187,7 @@ describe('a cluster of three', () => {
   });
 });
 
-test.skipIf(isMissing('redis-cli'))('the settings of docs/security.md', async () => {
+test.skipIf(isMissing('redis-cli'))('runs with the settings of docs/security.md', async () => {
   const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
   const [yaml, line] = ['yaml', 'sh'].map(
     (kind) => new RegExp(`^\`\`\`${kind}\\n([\\s\\S]*?)^\`\`\``, 'm').exec(page)![1]!,

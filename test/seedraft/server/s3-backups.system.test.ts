@@ -94,7 +94,7 @@ test.each([
   ['a small state, in one request', 1000, 0],
   ['9 MiB, in parts', 9 << 20, 2],
 ])(
-  '%s: written, read back, listed, and the same file as ever when it is fetched',
+  '%s is written, read back and listed, and is unchanged when downloaded',
   async (_, bytes, parts) => {
     const of = about(7);
     const written = await backups.write(of, state(bytes), {
@@ -148,7 +148,7 @@ test('an upload that the store corrupted is not counted, and is deleted', async 
   expect(server.keys('backups')).toEqual([]);
 });
 
-test('a store that refuses a part: no object, no half-made upload, and the state is let go', async () => {
+test('a refused part leaves no object and no partial upload, and releases the state', async () => {
   server.meanwhile = ({ query }) => (query.get('partNumber') === '1' ? 'AccessDenied' : undefined);
   let isOver = false;
   const large = state(17 << 20, () => {
@@ -163,7 +163,7 @@ test('a store that refuses a part: no object, no half-made upload, and the state
 
 test('an upload stops at once when it is aborted', async () => {
   const aborted = new AbortController();
-  // Never answered: whoever waited for it would wait for ever.
+  // Never answered: a caller that waited for it would hang.
   server.meanwhile = ({ query }) => {
     if (query.get('partNumber') !== '1') return undefined;
     aborted.abort();
@@ -230,7 +230,7 @@ test('an unreadable backup is not counted either, and nothing is deleted', async
   expect(server.keys('backups')).toEqual([one, two, three]);
 });
 
-test('a backup is read once for all that come after it, until it is written again', async () => {
+test('a backup is verified once, and again only if it is rewritten', async () => {
   const keys = [await stored(1), await stored(2), await stored(3)];
   const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('aa')), keep: 2 };
   const reads = () =>
@@ -276,7 +276,7 @@ test('selects the named backup or the newest of one cluster, and otherwise fails
   );
 });
 
-test('messages for a missing bucket, wrong credentials and an unreachable store', async () => {
+test('a missing bucket, wrong credentials and an unreachable store each have their own message', async () => {
   const nowhere = new S3Backups(await S3Bucket.open('nope', ''), '');
   await expect(nowhere.list()).rejects.toMatchObject({ code: 'S3_NO_BUCKET' });
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'wrong-secret');

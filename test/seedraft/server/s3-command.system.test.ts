@@ -61,7 +61,7 @@ async function scheduledOne({ httpAddress }: ReadyMessage): Promise<void> {
 
 const leftovers = () => readdirSync(root).filter((name) => name.startsWith('seedraft-restore-'));
 
-test('into a bucket, checked there, and a new cluster from the newest; what was altered is refused and nothing is written', async () => {
+test('a backup to a bucket is verified and restored; an altered one is refused and nothing is written', async () => {
   const [peer, client, newPeer, newClient] = await Promise.all(
     Array.from({ length: 4 }, async () => `127.0.0.1:${await freePort()}`),
   );
@@ -109,7 +109,7 @@ test('into a bucket, checked there, and a new cluster from the newest; what was 
   expect(leftovers()).toEqual([]);
 });
 
-test("a launcher of another system's quick start is backed up too, by what its environment says", async () => {
+test("a member started by another system's launcher is backed up as its environment specifies", async () => {
   const launchers = new Launchers();
   const words = ['raftnode', '--ip', `127.0.0.1:${await freePort()}`, '--peers', ''];
   launchers.start(words, { ...server.environment, SEEDRAFT_BACKUP: 's3://launched/' });
@@ -121,7 +121,7 @@ test("a launcher of another system's quick start is backed up too, by what its e
   }
 });
 
-test('without the SDK: what to install, before anything is asked', async () => {
+test('without the SDK, the command says what to install before it sends any request', async () => {
   const hook = `export const resolve = (name, context, next) => {
     if (!name.startsWith('@aws-sdk/')) return next(name, context);
     throw Object.assign(new Error('not installed'), { code: 'ERR_MODULE_NOT_FOUND' });

@@ -30,7 +30,7 @@ const start = (flags: Record<string, string>) => {
 };
 
 describe('where a setting comes from', () => {
-  test('a flag beats the environment, which beats the file, which beats the default', () => {
+  test('a flag overrides the environment, which overrides the file, which overrides the default', () => {
     const all = {
       flags: { data: 'from-flag' },
       environment: { SEEDRAFT_DATA: 'from-environment' },
@@ -138,7 +138,7 @@ describe('settings that belong together', () => {
     expect(() => start(flags as Record<string, string>)).toThrow(message);
   });
 
-  test('with --join beside it, --bootstrap begins the cluster only where none has begun, and whoever is not listed joins', () => {
+  test('with --join, --bootstrap creates the cluster only if none exists, and unlisted members join', () => {
     const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', join: 'a:2' };
     const joinRequest = { endpoints: ['a:2'], promote: true };
     expect(start({ ...flags, id: '2' }).start).toMatchObject({
@@ -216,7 +216,7 @@ describe('a file as it was typed', () => {
     expect(merge({ file: `${name}: '${value}'` }).given).toContain(name);
   });
 
-  test('every setting that the documentation shows with a value is taken', () => {
+  test('every setting that the documentation shows with a value is accepted', () => {
     const top = new URL('../../../', import.meta.url);
     const pages = readdirSync(new URL('docs', top)).filter((name) => name.endsWith('.md'));
     const text = pages.map((name) => readFileSync(new URL(`docs/${name}`, top), 'utf8')).join('');

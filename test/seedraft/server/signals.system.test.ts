@@ -41,7 +41,7 @@ const secured = [
   tokens,
 ];
 
-test('signals at every moment', async () => {
+test('signals are handled at every stage of a member process', async () => {
   const original = path.join(certificates, 'member.pem');
   copyFileSync(original, certificate);
   writeFileSync(tokens, 'admin the-first\n');

@@ -72,7 +72,7 @@ test('a dead member keeps its name and vote, even without a leader, and the advi
   expect(advice(two, nobody).at(-1)).toMatch(/^1 of 3 voters answers, no majority: .* 1 more is/);
 });
 
-test('a leader within seconds is promised only while no member says why there is none', () => {
+test('a new leader is predicted only while no member reports why there is none', () => {
   const promise = /a leader will be elected within seconds/;
   const all = three.map(({ id }) => answers(status(id, three)));
   expect(advice(combineAnswers(all), nobody).join()).toMatch(promise);
@@ -157,7 +157,7 @@ test('a member with several addresses is listed once, and is reached at another 
   expect(combineAnswers([answers(own), { address: 'x:1', status: own }]).rows).toHaveLength(3);
 });
 
-test('an id that nobody has taken is not started; a removed member is told from an unknown address', () => {
+test('an unclaimed id is shown as not started; a removed member is distinguished from an unknown address', () => {
   const reserved = member(4, { role: 'learner', incarnation: '', clientAddress: '' });
   const leads = status(5, [...three.slice(1), reserved, member(5)], { role: 'leader' });
   const seen = combineAnswers([answers(leads), answers(status(1, three)), refused('x:9')]);
@@ -197,7 +197,7 @@ test('problems that a member reports with its disk or with bootstrap are shown',
   );
 });
 
-test('one member alone says what keeps it from voting, and nothing of it afterwards', () => {
+test('a lone member reports what prevents it from voting, and stops reporting it afterwards', () => {
   const founding = 'waits for n3 at h:3';
   expect(statusText(status(1, three, { founding }))).toMatch(/^founding +waits for n3 at h:3$/m);
   expect(statusText(status(1, three))).not.toMatch(/founding/);

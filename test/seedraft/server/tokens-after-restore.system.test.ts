@@ -89,7 +89,7 @@ beforeAll(async () => {
 afterEach(stopAll);
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-test('three members, restored one by one and twice, then one of them forced', async () => {
+test('tokens increase when three members are restored one by one, twice, and one is then forced', async () => {
   const kinds = ['disk', 'memory', 'disk'];
   const restoreAll = async (name: string) => {
     for (const { id } of members) await restoreMember(backup, place(name + id), 'new', id, members);

@@ -112,7 +112,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
 }
 
 test.each(VERSIONS)(
-  'a cluster of %s is upgraded and taken back, one member at a time',
+  'a cluster of %s is upgraded and rolled back, one member at a time',
   async (version) => {
     const released = builds[version];
     const old = path.join(released!, BIN);

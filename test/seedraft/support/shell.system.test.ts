@@ -21,7 +21,7 @@ import { shellWord, shownPath } from '../../../packages/seedraft/src/support/she
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 
-test('a shell reads the words back', () => {
+test('a shell parses quoted arguments back unchanged', () => {
   const words = [
     'plain/a-b_1.0',
     'two words',

@@ -68,7 +68,7 @@ describe('a machine with a planted bug', () => {
     line = /^Replay it: +(.+)$/m.exec(failed.stdout)?.[1] ?? '';
   });
 
-  test('fails with a story and a line that replays it', async () => {
+  test('fails with an explanation and a command that replays it', async () => {
     expect(failed.code, failed.stdout + failed.stderr).toBe(10);
     expect(failed.stdout).toMatch(/SAFETY VIOLATION: leader crashes, seed \d/);
     expect(failed.stdout).toMatch(/^Events before it:$/m);
@@ -104,7 +104,7 @@ describe('a machine that never returns', () => {
     return folder;
   };
 
-  test('is given up and named with its line; what was counted before stays what it is', async () => {
+  test('is aborted and reported with its line, and earlier results are kept', async () => {
     const folder = hanging('sometimes', 25);
     const fuzz = (...flags: string[]): Promise<Exited> =>
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', ...flags);
@@ -253,7 +253,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
     expect(output).toEqual(Array(8).fill(['Error', 'this one was loaded']));
   });
 
-  describe('in a workspace', () => {
+  describe('a config in a workspace', () => {
     /**
      * A repository whose package `shop` has the config, and its other packages in node_modules, as
      * package managers link them.

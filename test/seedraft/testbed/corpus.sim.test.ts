@@ -71,7 +71,7 @@ describe('merging', () => {
     fc.uniqueArray(fc.integer({ min: 1, max: 400 }), { maxLength: 4 }),
     fc.array(fc.nat(), { maxLength: 12 }),
   ])(
-    'is what one machine would have found, in any order, however often',
+    'gives the result of a single machine, in any order and with repeats',
     (first, cuts, shuffle) => {
       const last = first + 400;
       const ends = [...cuts].sort((a, b) => a - b).map((cut) => first + cut - 1);
@@ -116,7 +116,7 @@ describe('merging', () => {
     expect(merged([...part, ...more]).tally.units).toBe(50);
   });
 
-  test('sums have the holes that their parts had', () => {
+  test('merged results keep the gaps of their parts', () => {
     const { sums } = merged([...recorded('low', 1, 20), ...recorded('high', 25, 30)]);
     expect(sums.map(({ first, last, tally }) => [first, last, tally.units])).toEqual([
       [1, 20, 20],
@@ -152,7 +152,7 @@ describe('merging', () => {
   });
 
   property.prop([fc.uniqueArray(fc.integer({ min: 0, max: 60 }))])(
-    'what is missing is all that is not covered',
+    'missing seeds are exactly those that no block covers',
     (seeds) => {
       const sorted = [...seeds].sort((a, b) => a - b);
       const covered = sorted.map((seed) => ({ first: seed, last: seed }));

@@ -80,7 +80,7 @@ describe('a recording of a protocol', () => {
     });
   });
 
-  test('packed, unpacked and cut is the same', () => {
+  test('is unchanged by packing, unpacking and cutting', () => {
     expect(unpackRecording(JSON.parse(JSON.stringify(packRecording(recording))))).toEqual(
       JSON.parse(JSON.stringify(recording)),
     );
@@ -91,7 +91,7 @@ describe('a recording of a protocol', () => {
   });
 });
 
-test('a write that a crash met was kept or undone, as the disk says', () => {
+test('shows whether a write in flight at a crash was kept or lost', () => {
   const fatesOf = (disk: 'kept' | 'dropped') => {
     const crash = { target: 'n2', disk, when: 'persist-pending', restart: '10ms' } as const;
     const { events } = recorded(soundProtocol, {
@@ -121,7 +121,7 @@ describe('the planted bug', () => {
     expect(reported).not.toMatch(/"tx":[013-9]/);
   });
 
-  test('as text: the rule, a paragraph and a table', () => {
+  test('is printed as the rule, a paragraph and a table', () => {
     const text = explanationText(explain(recording, false));
     expect(text).toMatch(/^.*atomicity: hasty, seed 13~39/);
     expect(text).toContain('No participant is told to commit what another is told to abort.');
@@ -145,7 +145,7 @@ describe('the planted bug', () => {
 describe('other failures', () => {
   const short = { cluster: { voters: 3 }, workload: { for: '1s' }, liveness: false } as const;
 
-  test('of the model: by the operations that it names', () => {
+  test('a model violation is explained by the operations that it names', () => {
     const model = {
       ...soundProtocol.model!,
       name: 'nobody gets anything',
@@ -157,7 +157,7 @@ describe('other failures', () => {
     expect(whys(judged).join('\n')).toMatch(/c\d+ learns from n\d of operation \d+/);
   });
 
-  test('of a member that throws: by what it was given', () => {
+  test('an exception in a member is explained by its input', () => {
     const member: Protocol['member'] = (ports) => {
       const real = soundProtocol.member(ports);
       return {
@@ -176,7 +176,7 @@ describe('other failures', () => {
     expect(whys(broken).join('\n')).toMatch(/n1 sends Commit to n2/);
   });
 
-  test("of recovery: by each member's state, and who is waiting", () => {
+  test("a recovery failure is explained by each member's state and pending requests", () => {
     const mute: Protocol['member'] = () => ({ step: () => undefined, state: () => ({ mute: 1 }) });
     const stuck = recorded({ ...soundProtocol, member: mute }, { ...short, liveness: true });
     expect(stuck.header).toMatchObject({ verdict: 'liveness', rule: 'recovers' });
@@ -185,7 +185,7 @@ describe('other failures', () => {
     expect(text).toMatch(/c\d+ +since #\d+ +waits for operation \d+ \(\w+\), last asked of n\d/);
   });
 
-  test('whose messages name no subject: by all events', () => {
+  test('a failure whose message names no subject is explained by all events', () => {
     const rule = {
       name: 'silence',
       definition: 'Nobody asks.',
@@ -282,7 +282,7 @@ describe('gossip: members send their whole state again and again', () => {
     );
   });
 
-  test('then each member hears of them once, and all other gossip is one line with a count', () => {
+  test('each member is shown receiving them once, and other gossip is one line with a count', () => {
     for (const value of [one, other]) {
       const heard = whys(broken).filter((why) => new RegExp(`first hears of .*${value}`).test(why));
       expect(heard).toHaveLength(2);

@@ -108,7 +108,7 @@ const whysOf = (recording: Recording): readonly string[] => [
 ];
 
 describe('a planted bug', () => {
-  test('acknowledged before it was durable: word for word', async () => {
+  test('an acknowledgement before durability has exactly the expected explanation', async () => {
     const recording = await planted('M8', UNSYNCED, 3);
     expect(recording.header).toMatchObject({ rule: 'S11', isJudgedAtEnd: false });
     // Where colours are forced on (CI), they are not part of the words.
@@ -138,7 +138,7 @@ describe('a planted bug', () => {
     `);
   });
 
-  test('two votes in a term: both, and that the second is one', async () => {
+  test('a double vote is explained by both votes, with the second one marked', async () => {
     const recording = await planted('M3', TWO_VOTES, 3);
     expect(recording.header).toMatchObject({ rule: 'S10', about: { terms: [1] } });
     const whys = whysOf(recording);
@@ -150,7 +150,7 @@ describe('a planted bug', () => {
     expect(whys).toHaveLength(3);
   });
 
-  test('damage to a disk: what happened to it, in a step that no member saw', async () => {
+  test('disk damage is explained in a step that no member observed', async () => {
     const recording = await planted('M30', ROTTEN, 3, { bytes: true, seed: '5' });
     expect(recording.header).toMatchObject({ rule: 'S11' });
     expect(whysOf(recording).slice(-3)).toEqual([
@@ -162,7 +162,7 @@ describe('a planted bug', () => {
     expect(text).toMatch(/In event 9 bit-rot: a bit flips on the disk of n3\./);
   });
 
-  test('an entry of an old term: both elections, and the way of the entry', async () => {
+  test('a commit from an old term is explained by both elections and the path of the entry', async () => {
     const recording = await planted('M5', FIGURE_8, 2);
     expect(recording.header).toMatchObject({ rule: 'S7' });
     const whys = whysOf(recording).join('\n');
@@ -221,7 +221,7 @@ describe('for other tools', () => {
     expect(problemsOf(log.replace('"n1":3', '"n1":4'))).not.toEqual([]);
   });
 
-  test('one event a line, with causes among them', async () => {
+  test('a log has one event per line, with its causes', async () => {
     const explained = explain(await planted('M8', UNSYNCED, 3), true);
     const lines = explanationNdjson(explained)
       .split('\n')
@@ -239,7 +239,7 @@ describe('the command', () => {
     'name: short\nworkload: { for: 300ms }\nliveness: false\n',
   );
 
-  test('says what it needs', async () => {
+  test('reports missing arguments', async () => {
     const [unknown, seedless, dull] = await Promise.all([
       seedraft('explain', 'short.yaml', '--seed', '1', '--format', 'html'),
       seedraft('explain', 'short.yaml'),

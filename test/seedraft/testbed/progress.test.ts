@@ -43,7 +43,7 @@ test('a terminal has one line, which is replaced, removed at the end, and stays 
   );
 });
 
-test('quiet progress still says what must be known', () => {
+test('quiet mode still prints essential messages', () => {
   expect(shown(false, true)).toBe('found\n');
 });
 

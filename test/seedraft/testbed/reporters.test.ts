@@ -101,7 +101,7 @@ describe('JUnit XML', () => {
     expect(campaign).toMatchObject({ name: 'campaign', tests: '1', failures: '0' });
   });
 
-  test('holds any text', () => {
+  test('escapes any text', () => {
     const failure = suitesOf(mixed)[1]!.testcase[2]!.failure!;
     expect(failure.type).toBe('S5');
     expect(failure.message).toContain('n1 said </failure> ]]> & "so"');
@@ -124,7 +124,7 @@ describe('text of a run', () => {
   const isOrder = (line: string): boolean =>
     /^\s*::|##\[|[\p{Cc}\p{Bidi_Control}\u2028\u2029]/u.test(line);
 
-  property.prop([anything])('gives no orders, wrapped between any words neither', (parts) => {
+  property.prop([anything])('cannot inject CI commands, even when it is wrapped', (parts) => {
     const text = parts.join('');
     expect(sanitize(text).split(/[\n ]/).filter(isOrder)).toEqual([]);
     expect(isOrder(sanitizeLine(text))).toBe(false);
@@ -133,14 +133,14 @@ describe('text of a run', () => {
     expect(JSON.parse(sanitizeJson({ text }))).toEqual({ text });
   });
 
-  test('that gives none stays as it is', () => {
+  test('is unchanged if it has no CI commands', () => {
     const text = 'n1 says "ä", a::b, c: 7@3 (1-2)\nand more';
     expect(sanitize(text)).toBe(text);
     expect(sanitizeBlock(text)).toBe(text.replace('\n', '\n  '));
     expect(sanitizeLine('\u0007\r\n\t\u001b[31m')).toBe('\\u0007\\r\\n\\t\\u001b[31m');
   });
 
-  test('a campaign prints none of it', () => {
+  test('is escaped in the output of a campaign', () => {
     const shown = stripVTControlCharacters(campaignText(mixed)).split('\n');
     expect(shown.filter(isOrder)).toEqual([]);
     expect(shown).toContain(
@@ -159,7 +159,7 @@ describe('GitHub', () => {
     expect(lines[0]).toContain('Replay it: r');
   });
 
-  test('nothing when all is well, and the campaign when it failed as a whole', () => {
+  test('annotations are empty on success, and name the campaign if it failed as a whole', () => {
     expect(annotations(reportOf([unitResult(0)]))).toEqual([]);
     const whole = annotations(reportOf([unitResult(0)], ['x']));
     expect(whole).toEqual([expect.stringContaining('::error title=seedraft::1 thing')]);

@@ -82,7 +82,7 @@ function forgePart(file: string, contents: string): void {
   });
 }
 
-test('what is written is read back', () => {
+test('a run folder reads back as it was written', () => {
   const read = readRunFolder(whole);
   expect(read.plan).toEqual(plan);
   expect(read.record).toMatchObject({ hash: result.hash, verdict: 'pass', source: 'short.yaml' });
@@ -119,7 +119,7 @@ test.prop([text, text])(
   },
 );
 
-describe('nowhere to write', () => {
+describe('an unwritable output folder', () => {
   test('is reported before anything runs, and creates nothing', () => {
     const file = path.join(place, 'file');
     writeFileSync(file, '');
@@ -132,7 +132,7 @@ describe('nowhere to write', () => {
 });
 
 describe('refused', () => {
-  test('what is not a folder', () => {
+  test('a path that is not a folder', () => {
     expect(refusalOf(path.join(place, 'nowhere'))).toContain('does not exist');
     expect(refusalOf(path.join(whole, 'run.json'))).toContain('is a file');
     mkdirSync(path.join(place, 'empty'), { recursive: true });
@@ -258,7 +258,7 @@ describe('a plan.json that is JSON, but no plan', () => {
     expect(read.ok ? '' : read.problem).toMatch(problem);
   });
 
-  test('while a plan is one', () => {
+  test('a valid plan is accepted', () => {
     expect(readPlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
   });
 });

@@ -64,7 +64,7 @@ describe('running twice', () => {
     }
   });
 
-  test('agrees, and says so', () => {
+  test('reports that both runs agree', () => {
     const results = new UnitRunner(work).runAll(2, 4);
     expect(results.map(({ unit, twice, verdict }) => [unit, twice, verdict])).toEqual([
       [3, false, 'pass'],
@@ -72,7 +72,7 @@ describe('running twice', () => {
     ]);
   });
 
-  test('finds what leaks from one run into the next, and the first event that differs', () => {
+  test('detects state that leaks between runs, and the first event that differs', () => {
     let runs = 0;
     // As if members had drawn from something that outlives a run: every other run is of another
     // seed.
@@ -88,7 +88,7 @@ describe('running twice', () => {
     expect(first).not.toEqual(second);
   });
 
-  test('a rule that both runs broke comes before their difference', () => {
+  test('reports a rule that both runs violated before their difference', () => {
     let runs = 0;
     const broken = (plan: Plan, options?: RunOptions): RunResult => {
       runs += 1;
@@ -102,7 +102,7 @@ describe('running twice', () => {
     );
   });
 
-  test('finds a difference that does not come again', () => {
+  test('detects a difference that does not recur', () => {
     let runs = 0;
     const once = (plan: Plan, options?: RunOptions): RunResult => {
       runs += 1;

@@ -24,7 +24,7 @@ function file(name: string, text: string | Uint8Array): string {
 const namesOf = (...names: string[]): string[] => findScenarios(names).map((source) => source.file);
 
 describe('found', () => {
-  test('shipped ones: all, a theme, one, each once', () => {
+  test('shipped scenarios are selected all, by theme or by name, without duplicates', () => {
     const all = namesOf();
     expect(all).toContain('paper/figure-8');
     expect(all).not.toContain('schema');
@@ -32,7 +32,7 @@ describe('found', () => {
     expect(namesOf('swarm', 'swarm', 'calm')).toEqual(['swarm', 'calm']);
   });
 
-  test('a file, and a folder without what is hidden or a dependency', () => {
+  test('a file or a folder is accepted, without hidden files and dependencies', () => {
     const one = file('tree/b.yaml', 'name: b\n');
     const two = file('tree/deep/a.json', '{"name":"a"}');
     file('tree/node_modules/c.yaml', 'no scenario');
@@ -53,17 +53,17 @@ describe('refused', () => {
     throw new Error('it was accepted');
   };
 
-  test('no such scenario, with what may have been meant', () => {
+  test('an unknown scenario, with suggestions', () => {
     expect(refusal('paper/figre-8')).toContain('Did you mean: paper/figure-8');
     expect(refusal('qqq')).toContain('Shipped scenarios: calm, clocks/, disks/, ');
   });
 
-  test('a folder without any', () => {
+  test('a folder without scenarios', () => {
     mkdirSync(path.join(place, 'nothing'), { recursive: true });
     expect(refusal(path.join(place, 'nothing'))).toContain('No scenario files');
   });
 
-  test('what is endless or too large', () => {
+  test('endless or oversized input', () => {
     expect(refusal('/dev/zero')).toBe('/dev/zero is larger than 1 MiB.');
   });
 
@@ -111,7 +111,7 @@ describe('refused', () => {
 });
 
 test.prop([fc.uint8Array({ maxLength: 200 })])(
-  'any bytes are an answer, not an accident',
+  'arbitrary bytes give an error message, not a crash',
   (bytes) => {
     expect(parseScenario(new TextDecoder().decode(bytes)).ok).toBe(false);
   },

@@ -49,7 +49,7 @@ describe('a seed range', () => {
 });
 
 test.prop([fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 1, max: 300 }), fc.nat(40)])(
-  'shards lie side by side, and differ by one seed at most',
+  'shards are adjacent, and differ in size by at most one seed',
   (first, count, spare) => {
     const range = { first, last: first + count - 1 + spare };
     const shards = Array.from({ length: count }, (_, n) => shardOf(range, n + 1, count));

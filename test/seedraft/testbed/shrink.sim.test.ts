@@ -126,7 +126,7 @@ describe('the budget', () => {
     expect(whole.plan.faults).toHaveLength(1);
   });
 
-  test('may be time: then it stops when told', () => {
+  test('can be a time limit, at which shrinking stops', () => {
     expect(shrinkPlan(plan, few, { runs: 99, stop: () => true })).toMatchObject({
       runs: 1,
       finished: false,
@@ -196,7 +196,7 @@ test('whichever knob is reset, the plan can still be written as a scenario', () 
   expect(tried).toBeGreaterThan(150);
 });
 
-test('the brief scenario of a plan draws that plan again and says nothing it need not', () => {
+test('the brief scenario of a plan reproduces that plan, and has no redundant settings', () => {
   const drawn = swarm('3');
   const plan = { ...drawn, swarm: [], faults: drawn.faults.slice(0, 4) };
   const read = readScenario(planToBriefScenario(plan, 'a story'));

@@ -29,7 +29,7 @@ const order = (runs: ReturnType<typeof calling>[]): string[] =>
   ranked(runs, runs.length).map(({ seed }) => seed);
 
 describe('ranking', () => {
-  test('a run that reaches something else comes before a repetition, and a short run before a long one', () => {
+  test('a run with new coverage ranks before a repetition, and a short run before a long one', () => {
     const runs = [
       calling('long', 'abcd', 1000),
       calling('first', 'abcd'),

@@ -50,13 +50,13 @@ test.prop([units, fc.nat()])('the hashes of two shards add up to that of both', 
   expect(sum(tallyOf(all.slice(0, at)).hash, tallyOf(all.slice(at)).hash)).toBe(whole.hash);
 });
 
-test.prop([units, fc.nat()])('one other run is another hash', (all, place) => {
+test.prop([units, fc.nat()])('one different run changes the hash', (all, place) => {
   const at = place % all.length;
   const other = all.map((unit, n) => (n === at ? { ...unit, hash: 'changed' } : unit));
   expect(tallyOf(other).hash).not.toBe(tallyOf(all).hash);
 });
 
-test('what a campaign reports', () => {
+test('a tally has the totals that a campaign reports', () => {
   const tally = tallyOf([
     unitResult(0),
     unitResult(1, { verdict: 'violation', rule: 'S1' }),
@@ -73,7 +73,7 @@ test('what a campaign reports', () => {
   expect(tally.medianOperations).toBe(2);
 });
 
-test('medians of an even number, and of nothing', () => {
+test('medians are defined for an even count and for no values', () => {
   expect(tallyOf([unitResult(0), unitResult(3)]).medianSimulatedSeconds).toBe(2.5);
   expect(new CampaignTally().medianOperations).toBe(0);
 });

@@ -109,7 +109,7 @@ describe('vacuity', () => {
     expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
   });
 
-  test("demands a cluster's faults only of so many runs that chance misses none", () => {
+  test('requires cluster faults only after enough runs that none is missed by chance', () => {
     const gapsOf = (units: number) =>
       checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
     expect(gapsOf(RARE_RUNS - 1).join()).not.toContain('the fault');
@@ -117,7 +117,7 @@ describe('vacuity', () => {
     expect(gapsOf(RARE_RUNS)).not.toContain('the fault crash never occurred');
   });
 
-  test('demands of a machine of your own only what seeds draw for it', () => {
+  test('requires of a custom machine only the faults that seeds draw for it', () => {
     const drawn = new Set<string>();
     for (let seed = 1; seed <= 200; seed += 1) {
       const plan = scenarioToPlan(swarm, `${seed}`, { own: true });

@@ -25,7 +25,7 @@ function watched(unitMilliseconds: number, isOver = () => false) {
 const pass = (seconds: number): unknown => vi.advanceTimersByTime(1000 * seconds);
 
 describe('a unit', () => {
-  test('is named once after a minute, and given up after its time', () => {
+  test('is reported once after a minute, and aborted at its timeout', () => {
     const { under, named, mark } = watched(100_000);
     mark(8);
     mark(8);
@@ -39,7 +39,7 @@ describe('a unit', () => {
     expect(under).toMatchObject({ overdue: 10, ended: [8], signal: { aborted: true } });
   });
 
-  test('has its time for each of its runs, and none passes between them', () => {
+  test('has a separate timeout for each run, which does not advance between runs', () => {
     const { under, named, mark } = watched(50_000);
     pass(200);
     for (const unit of [9, 9, 9, 9, 8]) {
@@ -50,14 +50,14 @@ describe('a unit', () => {
     expect(under.ended).toEqual([9]);
   });
 
-  test('is never given up when there is no such time', () => {
+  test('is never aborted without a timeout', () => {
     const { under, mark } = watched(Infinity);
     mark(8);
     pass(86_400);
     expect(under.signal.aborted).toBe(false);
   });
 
-  test('is named soon when the campaign is over, and at an interruption, which ends it', () => {
+  test('is reported promptly when the campaign ends or is interrupted', () => {
     let isOver = false;
     const { under, named, mark, watch } = watched(300_000, () => isOver);
     mark(9);

@@ -77,8 +77,8 @@ function tally(): { note(outcome: string): void; of: Map<string, number> } {
   return { of, note: (outcome) => of.set(outcome, (of.get(outcome) ?? 0) + 1) };
 }
 
-describe('every place of a small directory', () => {
-  it('each byte flipped: never a silent loss, and the rest of the directory is enough in many places', () => {
+describe('damage at every position of a small directory', () => {
+  it('a flipped byte never causes silent loss, and is often recovered from the rest of the directory', () => {
     const { disk } = liveALittle(2);
     const seen = tally();
     expectNoSilentLoss(verdictOf(disk), 'untouched');
@@ -97,7 +97,7 @@ describe('every place of a small directory', () => {
     expect(seen.of.get('repairable')).toBeGreaterThan(100);
   });
 
-  it('each file lost: never a silent loss', () => {
+  it('a lost file never causes silent loss', () => {
     const outcomes = new Map<string, string>();
     for (const lost of liveALittle(1).disk.files.list()) {
       const { disk } = liveALittle(1);
@@ -112,7 +112,7 @@ describe('every place of a small directory', () => {
     expect(outcomes.get(TAIL_MARKER_FILE)).toBe('damaged');
   });
 
-  it('each log cut at each byte: never a silent loss', () => {
+  it('a log truncated at any byte never causes silent loss', () => {
     const logs = liveALittle(1)
       .disk.files.list()
       .filter((name) => name.endsWith('.log'));
@@ -129,7 +129,7 @@ describe('every place of a small directory', () => {
     }
   });
 
-  it('an older log lost while a newer one is there', () => {
+  it('the loss of an older log is detected while a newer one exists', () => {
     const { disk, host } = liveALittle(1);
     disk.recover();
     let next = 18;
@@ -148,7 +148,7 @@ describe('every place of a small directory', () => {
     throw new Error('no switch of logs was seen');
   });
 
-  it('a sector that cannot be read, anywhere', () => {
+  it('an unreadable sector is handled at any position', () => {
     for (let seed = 1; seed <= 30; seed += 1) {
       const { disk } = liveALittle(seed);
       expect(disk.inject({ kind: 'read-error' })).toBe(true);
@@ -197,7 +197,7 @@ describe('every crash point of a fixed history', () => {
   }
 
   for (const how of ['kept', 'dropped', 'torn'] as const) {
-    it(`${how}: intact, at or after what was acknowledged, and it goes on from there`, () => {
+    it(`${how}: recovery is intact, includes all acknowledged writes, and can continue`, () => {
       let points = 0;
       for (let seed = 1; seed <= (how === 'torn' ? 6 : 1); seed += 1) {
         for (let steps = 0, isLast = false; !isLast; steps += 1) {
@@ -216,7 +216,7 @@ describe('every crash point of a fixed history', () => {
   }
 });
 
-describe('what recovery hands on', () => {
+describe('the result of recovery', () => {
   it('a torn tail is cut, so that the next recovery sees none', () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const host = new TestHost(seed);
@@ -236,7 +236,7 @@ describe('what recovery hands on', () => {
     throw new Error('no tear was drawn');
   });
 
-  it('names file, offset and what is missing', () => {
+  it('a damage report names the file, the offset and the missing data', () => {
     const { disk } = liveALittle(1);
     const log = disk.files.list().find((name) => name.endsWith('.log'))!;
     disk.files.truncate(log, 0);

@@ -378,7 +378,7 @@ function live(seed: number, actions: readonly Action[]): Life {
 const RUNS = 150;
 
 describe('byte disk, random histories', () => {
-  it('without damage: always intact, at or after what was acknowledged', () => {
+  it('without damage, recovery is always intact and includes all acknowledged writes', () => {
     const life = fc.array(fc.oneof(...peaceful), { minLength: 5, maxLength: 80 });
     const property = fc.property(fc.integer(), life, (seed, actions) => {
       expect(new Set(live(seed, actions).outcomes)).toEqual(new Set(['intact']));
@@ -386,7 +386,7 @@ describe('byte disk, random histories', () => {
     fc.assert(property, { numRuns: RUNS, seed: 20261120 });
   });
 
-  it('with damage: never silently short, never an older vote; and every verdict occurs', () => {
+  it('with damage, recovery never loses data silently or returns an older vote, and every verdict occurs', () => {
     const outcomes = new Set<string>();
     const life = fc.array(fc.oneof(...peaceful, damage), { minLength: 10, maxLength: 80 });
     const property = fc.property(fc.integer(), life, (seed, actions) => {

@@ -75,7 +75,7 @@ describe('byte disk', () => {
     expect([...found].sort()).toEqual([1, 9]);
   });
 
-  it('a stall and slowness delay, nothing more', () => {
+  it('stalls and slowness only delay operations', () => {
     const { disk, host } = create(4);
     disk.inject({ kind: 'slow', factor: 10 });
     disk.persist(write(1, 1, entries(1, 1, 1)));

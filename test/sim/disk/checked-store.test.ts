@@ -30,8 +30,8 @@ function watched() {
   return { store, take };
 }
 
-describe('a watched store', () => {
-  it('catches a write that is durable and comes again, and accepts one that was refused', () => {
+describe('a checked store', () => {
+  it('catches a repeated write that is already durable, and accepts the retry of a refused one', () => {
     const { store } = watched();
     store.persist({ seq: 1, snapshot: null });
     store.persist({ seq: 2, snapshot: null });
@@ -42,7 +42,7 @@ describe('a watched store', () => {
     );
   });
 
-  it('catches a full disk that is asked without a pause', () => {
+  it('catches retries on a full disk without backoff', () => {
     const refuse = (pause) => {
       const { store } = watched();
       for (let at = 1; at < 20; at += 1) store.refused('NO_SPACE', at * pause);
@@ -51,7 +51,7 @@ describe('a watched store', () => {
     refuse(RAFT.heartbeatInterval * 1000);
   });
 
-  it('catches snapshots that stay after they were replaced, but for those that followers still ask for', () => {
+  it('catches replaced snapshots that are kept, unless followers still request them', () => {
     const { take } = watched();
     for (const [place, id] of ['a', 'b', 'c'].entries()) take(id, place * 2500);
     expectViolation('S22', 'n1 keeps old snapshots: a, b', () => {

@@ -15,7 +15,7 @@ const DRAWS = 1 << 16;
 
 describe('sampleLatency', () => {
   for (const distribution of ['uniform', 'exponential', 'bimodal'] as const) {
-    it(`${distribution}: whole microseconds, never below the minimum, of the mean asked for`, () => {
+    it(`${distribution}: gives whole microseconds, never below the minimum, with the requested mean`, () => {
       let sum = 0;
       let wrong = 0;
       for (let i = 0; i < DRAWS; i += 1) {
@@ -29,7 +29,7 @@ describe('sampleLatency', () => {
     });
   }
 
-  it('keeps its bounds at the ends of the draw', () => {
+  it('stays within its bounds at the extremes of the random draw', () => {
     expect(sampleLatency(knobs('uniform'), 0)).toBe(1000);
     expect(sampleLatency(knobs('uniform'), 0xffffffff)).toBe(9000);
     expect(sampleLatency(knobs('exponential'), 0)).toBe(1000);

@@ -20,7 +20,7 @@ function join(parts: readonly Uint8Array[]): Uint8Array {
 const hash = (bytes: Uint8Array): string => JSON.stringify([bytes.length, hash64(bytes)]);
 
 describe('log framing', () => {
-  it('reads back records of every length around a block, each where it begins', () => {
+  it('reads back records of every length near the block size, with their offsets', () => {
     const lengths = [0, 1, 100, 32_761, 32_762, 5, 32_754, 1, 70_000, 3];
     let log = new Uint8Array(0);
     for (const [i, length] of lengths.entries()) {
@@ -32,7 +32,7 @@ describe('log framing', () => {
     expect([damages, tail]).toEqual([[], null]);
   });
 
-  it('tells a bad tail from a bad record that an intact one follows, at every byte', () => {
+  it('distinguishes a torn tail from a corrupt record before an intact one, at every byte', () => {
     const first = frameRecord(filled(60, 1), 0);
     const second = frameRecord(filled(60, 2), first.length);
     const log = join([first, second]);
@@ -45,7 +45,7 @@ describe('log framing', () => {
     }
   });
 
-  it('finds a log cut anywhere to end in a torn record, or between records', () => {
+  it('reads a log truncated at any byte as ending in a torn record or between records', () => {
     const first = frameRecord(filled(60, 1), 0);
     const log = join([first, frameRecord(filled(60, 2), first.length)]);
     for (let size = 0; size < log.length; size += 1) {
@@ -63,13 +63,13 @@ describe('sorted tables', () => {
     value: i % 7 === 0 ? null : filled(i, i),
   }));
 
-  it('gives back every row, over many blocks', () => {
+  it('return every row, across many blocks', () => {
     const { changes, defects } = readTable(buildTable(5, 0, rows).bytes);
     expect(defects).toEqual([]);
     expect(changes.map(({ key, sequence, value }) => ({ key, sequence, value }))).toEqual(rows);
   });
 
-  it('notices any flipped byte, but for the padding of the footer', () => {
+  it('detect any flipped byte, except in the padding of the footer', () => {
     const { bytes } = buildTable(5, 0, rows.slice(0, 20));
     const missed: number[] = [];
     for (let i = 0; i < bytes.length; i += 1) {
@@ -145,7 +145,7 @@ describe('simulated LevelDB', () => {
     expect(surviving((_, level) => level.syncLog())).toEqual([]);
   });
 
-  it('rewrites rot under a fresh checksum when it merges (as the real one does)', () => {
+  it('rewrites corrupt data under a fresh checksum when it merges (as the real one does)', () => {
     const files = new SimulatedFiles(draws());
     const level = SimulatedLevel.create(files, 4096, []);
     const value = filled(200, 9);

@@ -26,7 +26,7 @@ function recovered(disk: Disk) {
 }
 
 describe('object disk', () => {
-  it('a new one recovers the bootstrap state', () => {
+  it('recovers the bootstrap state when it is new', () => {
     expect(recovered(make().disk)).toEqual(bootstrap.core);
   });
 

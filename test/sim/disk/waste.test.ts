@@ -27,7 +27,7 @@ describe('a store', () => {
     };
   }
 
-  it('syncs no empty batch, and its witness only with a reason', () => {
+  it('syncs no empty batch, and syncs its tail marker only when needed', () => {
     const { rules } = store();
     const witness = (term) =>
       encodeTailMarker({
@@ -60,7 +60,7 @@ describe('a store', () => {
     );
   });
 
-  it('gives up the groups that a snapshot has replaced within ten writes', () => {
+  it('deletes the groups that a snapshot has replaced within ten writes', () => {
     const { rules, chain } = store();
     rules.onSeal('s', 40);
     chain.snapshot = { id: 's' };
@@ -92,7 +92,7 @@ describe('rows', () => {
     return new CheckedRows(rows, 'n1', true);
   }
 
-  it('are frozen only for somebody, and released with their snapshot', () => {
+  it('are frozen only for a reader, and released with their snapshot', () => {
     const rows = watched();
     expectViolation('S25.scan', 'nobody needs', () => rows.freeze());
     rows.wanted('follower');
@@ -107,7 +107,7 @@ describe('rows', () => {
     expectViolation('S22', 'keeps the frozen view', () => take('c'));
   });
 
-  it('that were dropped are looked for within ten writes', () => {
+  it('that were dropped are cleaned up within ten writes', () => {
     const write = (rows) => rows.write(1, { saved: { dropped: ['p'] } });
     const [idle, sweeping] = [watched(), watched()];
     for (let count = 0; count < 10; count += 1) [idle, sweeping].forEach(write);

@@ -41,7 +41,7 @@ describe('the atlas', () => {
     expect(damaged).toBe(most);
   });
 
-  test('what is damaged already may be damaged again', () => {
+  test('an already damaged member may be damaged again', () => {
     const atlas = new Atlas(worldOf(membersUpTo(3), [1, 2, 3]));
     atlas.impair(2);
     expect(atlas.permits(2)).toBe(true);
@@ -70,7 +70,7 @@ describe('the atlas', () => {
     expect(atlas.permits(2)).toBe(true);
   });
 
-  test('a lost member counts until nobody has a configuration with it', () => {
+  test('a lost member counts until no configuration contains it', () => {
     const members = membersUpTo(4);
     const atlas = new Atlas(worldOf(members, [1, 2, 3]));
     atlas.impair(3);
@@ -83,7 +83,7 @@ describe('the atlas', () => {
     expect(atlas.permits(1)).toBe(true);
   });
 
-  test('while joint both halves must keep a quorum', () => {
+  test('both halves of a joint configuration must keep a quorum', () => {
     const members = membersUpTo(5).map((member) => ({
       ...member,
       configuration: configurationOf([1, 4, 5], [1, 2, 3]),

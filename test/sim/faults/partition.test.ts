@@ -33,7 +33,7 @@ function hears(size: number, blocked: readonly string[]): number[][] {
 }
 
 describe('partitions', () => {
-  test('isolate the leader: it hears nobody, the others all', () => {
+  test('an isolated leader receives nothing, and the others stay connected', () => {
     const { blocked } = cut(5, { shape: 'isolate-leader' });
     expect(hears(5, blocked())).toEqual([
       [1],
@@ -44,17 +44,17 @@ describe('partitions', () => {
     ]);
   });
 
-  test('into: only what flows to the target is lost', () => {
+  test('into: only messages to the target are lost', () => {
     const { blocked } = cut(3, { into: 'leader' });
     expect(blocked().sort()).toEqual(['2->1', '3->1']);
   });
 
-  test('from: only what flows from the target is lost, to clients too if said so', () => {
+  test('from: only messages from the target are lost, optionally also those to clients', () => {
     const { blocked } = cut(3, { from: 'n2', clients: true });
     expect(blocked().sort()).toEqual(['2->0', '2->1', '2->3']);
   });
 
-  test('groups hear only themselves; who is in none hears everybody', () => {
+  test('groups are connected only internally; a member in no group reaches all', () => {
     const { blocked } = cut(5, {
       groups: [
         ['n1', 'n2'],
@@ -70,17 +70,17 @@ describe('partitions', () => {
     ]);
   });
 
-  test('clients cut off: every member, and no link between members', () => {
+  test('cutting off clients affects every member, and no link between members', () => {
     const { blocked } = cut(3, { shape: 'clients-cut-off' });
     expect(blocked().sort()).toEqual(['0->1', '0->2', '0->3', '1->0', '2->0', '3->0']);
   });
 
-  test('a ring of three would cut nothing, so there is none', () => {
+  test('a ring of three is not created, since it would cut no link', () => {
     expect(cut(3, { shape: 'majorities-ring' }).injected).toBeNull();
   });
 
   test.prop([fc.integer({ min: 4, max: 9 }), fc.nat(1000)])(
-    'ring: everybody hears a majority, and no two the same',
+    'ring: each member reaches a different majority',
     (size, draw) => {
       const seen = hears(size, cut(size, { shape: 'majorities-ring' }, draw).blocked());
       for (const heard of seen) expect(heard.length * 2).toBeGreaterThan(size);
@@ -90,7 +90,7 @@ describe('partitions', () => {
   );
 
   test.prop([fc.integer({ min: 3, max: 9 }), fc.nat(1000)])(
-    'bridge: one hears all, the others all but the other half',
+    'bridge: one member reaches all, and the two halves do not reach each other',
     (size, draw) => {
       const seen = hears(size, cut(size, { shape: 'bridge' }, draw).blocked());
       const bridges = seen.filter((heard) => heard.length === size);
@@ -103,7 +103,7 @@ describe('partitions', () => {
     fc.integer({ min: 1, max: 7 }),
     fc.constantFrom(...(partition.variants ?? [])),
     fc.nat(1000),
-  ])('healing takes all of it away, however it was drawn', (size, variant, draw) => {
+  ])('healing removes every kind of partition', (size, variant, draw) => {
     const drawn = partition.draw(drawOf(draw), variant);
     const world = fakeWorld(
       Array.from({ length: size }, (_, index) => ({

@@ -18,7 +18,7 @@ function ids(members: FakeMember[], word: string, draw = 0): number[] {
 }
 
 describe('targets', () => {
-  test('name roles that only the run decides', () => {
+  test('can name roles that are resolved during the run', () => {
     expect(ids(FIVE(), 'leader')).toEqual([2]);
     expect(ids(FIVE(), 'lagging follower')).toEqual([3]);
     expect(ids(FIVE(), 'learner')).toEqual([6]);
@@ -42,14 +42,14 @@ describe('targets', () => {
     expect(seen.size).toBeGreaterThan(5);
   });
 
-  test('nobody leads: there is no leader to hit, and voters are known all the same', () => {
+  test('without a leader, the leader target is empty and voters are still resolved', () => {
     const members = FIVE();
     delete members[1]!.role;
     expect(ids(members, 'leader')).toEqual([]);
     expect(ids(members, 'majority')).toHaveLength(3);
   });
 
-  test('the same draw resolves the same', () => {
+  test('the same draw resolves to the same target', () => {
     for (const word of ['random', 'majority', 'follower']) {
       expect(ids(FIVE(), word, 7)).toEqual(ids(FIVE(), word, 7));
     }

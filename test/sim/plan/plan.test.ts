@@ -53,7 +53,7 @@ describe('a drawn plan', () => {
     }
   });
 
-  test('holds integers only, but for the drift bound the core wants as a ratio', () => {
+  test('holds only integers, except for the drift bound, which is a ratio', () => {
     const fractions = new Set<string>();
     const walk = (value: unknown, path: string): void => {
       if (typeof value === 'number' && !Number.isSafeInteger(value)) fractions.add(path);
@@ -64,7 +64,7 @@ describe('a drawn plan', () => {
     expect([...fractions]).toEqual(['plan.raft.clockDriftBound']);
   });
 
-  test('is calm for about one seed in ten, has everything for one in twenty', () => {
+  test('has no faults for about one seed in ten, and all faults for one in twenty', () => {
     const calm = share((plan) => plan.swarm.length === 0 && plan.faults.length === 0);
     expect(calm).toBeGreaterThan(0.06);
     expect(calm).toBeLessThan(0.14);
@@ -82,7 +82,7 @@ describe('a drawn plan', () => {
     }
   });
 
-  test('only strikes with what is on, inside the run, in windows that end with it', () => {
+  test('injects only enabled faults, in windows that end within the run', () => {
     for (const plan of PLANS) {
       for (const planned of plan.faults) {
         const fault = faultNamed(planned.fault);
@@ -104,7 +104,7 @@ describe('a drawn plan', () => {
     expect(long.some(({ duration, workload }) => workload.sessionTimeout < duration)).toBe(true);
   });
 
-  test('goes through bytes whenever a disk is touched, and for a tenth of the others', () => {
+  test('uses byte-level disks whenever it has disk faults, and in a tenth of the other plans', () => {
     const disk = new Set(FAULTS.filter(({ group }) => group === 'disk').map(({ name }) => name));
     const touched = (plan: Plan) => plan.faults.some(({ fault }) => disk.has(fault));
     expect(PLANS.filter(touched).every(({ bytes }) => bytes)).toBe(true);
@@ -114,7 +114,7 @@ describe('a drawn plan', () => {
     expect(inBytes).toBeLessThan(0.18);
   });
 
-  test('is tagged exactly when a clock may stray beyond what leases assume', () => {
+  test('is tagged exactly when a clock may drift beyond what leases assume', () => {
     for (const plan of PLANS) {
       const bound = plan.raft.clockDriftBound * 1_000_000;
       const strays = plan.faults.some(
@@ -128,7 +128,7 @@ describe('a drawn plan', () => {
     expect(share((plan) => plan.raft.leaseReads && !plan.beyondDriftBound)).toBeGreaterThan(0.2);
   });
 
-  test('leaves Raft a chance: heartbeats are shorter than any election timeout', () => {
+  test('has heartbeats shorter than any election timeout, so that Raft can make progress', () => {
     for (const { raft } of PLANS) {
       expect(raft.heartbeatInterval).toBeLessThan(raft.electionTimeoutMin);
       expect(raft.electionTimeoutMin).toBeLessThanOrEqual(raft.electionTimeoutMax);
@@ -136,7 +136,7 @@ describe('a drawn plan', () => {
     }
   });
 
-  test('over 128 seeds strikes with every class, and has every knob on', () => {
+  test('injects every fault class and enables every knob within 128 seeds', () => {
     for (const name of FAULT_CLASSES) {
       const [fault] = name.split(':');
       const seen = PLANS.slice(0, 128).some(
@@ -166,7 +166,7 @@ describe('a drawn plan', () => {
 });
 
 describe('a scenario and a seed', () => {
-  test('what the file fixes, no seed changes', () => {
+  test('no seed changes what the scenario file fixes', () => {
     const scenario = defineScenario({
       name: 'fixed',
       cluster: {

@@ -24,7 +24,7 @@ function partingOf(one: Plan, other: Plan): number {
   return Math.min(...alone.map((text) => JSON.parse(text).at));
 }
 
-test('has the settings of its seed, its early faults, and other late ones', () => {
+test('a variation keeps the settings and early faults of its seed, and changes the late faults', () => {
   const settings = ({ seed, faults, bytes, beyondDriftBound, ...rest }: Plan) => rest;
   for (const [plan, varied] of PAIRS) {
     expect(settings(varied)).toEqual(settings(plan));
@@ -35,7 +35,7 @@ test('has the settings of its seed, its early faults, and other late ones', () =
   expect(partings.filter((share) => share > 0.5 && share < 1).length).toBeGreaterThan(15);
 });
 
-test('has the events of its seed until their faults part', () => {
+test('a variation has the events of its seed until their faults diverge', () => {
   const [plan, varied] = PAIRS.find(([one, other]) => {
     const parting = partingOf(one, other);
     const isLate = parting < one.duration && one.faults.filter(({ at }) => at < parting).length > 3;
@@ -54,7 +54,7 @@ test('has the events of its seed until their faults part', () => {
   expect(second).not.toEqual(first);
 });
 
-test('written as a scenario, is the same plan: the faults of a scenario are never varied', () => {
+test('a variation written as a scenario gives the same plan, since scenario faults are never varied', () => {
   for (const [, varied] of PAIRS.slice(0, 10)) {
     const again = scenarioToPlan(defineScenario(planToScenario(varied)), varied.seed);
     expect([again.root, again.faults]).toEqual([varied.root, varied.faults]);

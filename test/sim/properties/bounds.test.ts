@@ -29,7 +29,7 @@ describe('S22 bounds', () => {
     return cluster;
   };
 
-  it('catches too many entries, or bytes, in one message, and lets one big entry travel', () => {
+  it('catches too many entries or bytes in one message, and accepts a single large entry', () => {
     expectViolation('S22', '5 entries, above 4', () => send(leading(), 2, 6));
     const big = 'x'.repeat(CONFIG.maxAppendBytes - 1);
     expectViolation('S22', 'bytes of entries, above 1000', () => send(leading(), 2, 3, big));
@@ -50,7 +50,7 @@ describe('S22 bounds', () => {
     for (let index = 4; index <= 7; index += 1) send(patient, index, index);
   });
 
-  it('demands entries at the end of a snapshot, and counts those from the disk', () => {
+  it('requires entries after the end of a snapshot, and counts those read from the disk', () => {
     const answer = (fromDisk: boolean): void => {
       const cluster = leading();
       const leader = cluster.member(1);
@@ -65,14 +65,14 @@ describe('S22 bounds', () => {
     answer(true);
   });
 
-  it('makes a finding of an error that escaped', () => {
+  it('reports an uncaught error as a finding', () => {
     const violation = unhandledError('n2', new TypeError('x is not a function'));
     expect(violation.rule).toBe('S22');
     expect(violation.message).toContain('n2 stopped with an unhandled error: TypeError');
   });
 });
 
-describe('S24 what has expired goes', () => {
+describe('S24 expired items are removed', () => {
   /**
    * n1 leads and has applied the start of a session of 1 s; `quiet` ms pass, with a tick of its
    * clock each 50 ms.
@@ -91,18 +91,18 @@ describe('S24 what has expired goes', () => {
     leader.step();
   };
 
-  it('catches a leader that leaves a session there which has expired, and accepts one that still may end it', () => {
+  it('catches a leader that keeps an expired session, and accepts one that still has time to end it', () => {
     silent(1000 + CONFIG.electionTimeoutMax);
     expectViolation('S24', 'although session 2 expired 350 ms ago', () => silent(2000));
   });
 
-  it('demands nothing of a leader with a bad disk', () => silent(2000, { diskFaults: 'hindered' }));
+  it('does not apply to a leader with a faulty disk', () => silent(2000, { diskFaults: 'hindered' }));
 
   it('gives a leader time after its clock has jumped', () => silent(500, {}, 60_000));
 });
 
 describe('S25 work makes progress', () => {
-  it('catches a snapshot that is begun again at each answer, and accepts one after each election timeout', () => {
+  it('catches a snapshot transfer that restarts at each response, and accepts one restart per election timeout', () => {
     const begin = (pause: number): void => {
       const cluster = new FakeCluster({ only: ['S25'] });
       const snapshot = snapshotAt(3, 1, cluster.bootstrap);
@@ -115,7 +115,7 @@ describe('S25 work makes progress', () => {
     begin(CONFIG.electionTimeoutMax);
   });
 
-  it('catches parts of a snapshot that are sent again at each answer, and accepts all parts in order', () => {
+  it('catches snapshot chunks that are resent at each response, and accepts all chunks in order', () => {
     const send = (window: number): void => {
       const cluster = new FakeCluster({ only: ['S25'] });
       const snapshot = { ...snapshotAt(3, 1, cluster.bootstrap), size: 2000 };
@@ -130,7 +130,7 @@ describe('S25 work makes progress', () => {
     send(1);
   });
 
-  it('catches entries that are sent again at each answer, and accepts them after each heartbeat', () => {
+  it('catches entries that are resent at each response, and accepts a resend after each heartbeat', () => {
     const send = (pause: number): void => {
       const cluster = new FakeCluster({ only: ['S25'] });
       const message = append({ from: 1, to: 2, term: 1, prevLogIndex: 4, entries: [entry(5, 1)] });
@@ -145,7 +145,7 @@ describe('S25 work makes progress', () => {
 });
 
 describe('sometimes', () => {
-  it('notes what happened, and only that', () => {
+  it('records exactly the events that occurred', () => {
     const cluster = new FakeCluster();
     cluster.elect(1, 1);
     cluster.settle(1);
@@ -195,7 +195,7 @@ describe('the vacuity guard', () => {
     ]);
   });
 
-  it('expects every rule there is', () => {
+  it('expects every rule to be exercised', () => {
     const ids = RULES.map(({ definition }) => definition.id);
     expect(ids).toEqual(Array.from({ length: 29 }, (_, n) => `S${n + 1}`));
     expect(EVERYTHING.rules).toEqual([...ids, 'LIN', 'L1', 'L2', 'L3', 'L4', 'L5', 'L6', 'L7']);
@@ -203,7 +203,7 @@ describe('the vacuity guard', () => {
 });
 
 describe('the rulebook', () => {
-  it('keeps to the rules it is asked for', () => {
+  it('checks only the requested rules', () => {
     const { world } = new FakeCluster();
     const rulebook = new Rulebook(world, { only: ['S1', 'S21'] });
     expect(Object.keys(rulebook.checks())).toEqual(['S1', 'S21']);

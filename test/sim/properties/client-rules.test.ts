@@ -23,15 +23,15 @@ describe('a watch', () => {
     expect(() => watching(3, 4)).not.toThrow();
   });
 
-  it('misses no change', () => {
+  it('must not miss a change', () => {
     expect(() => watching(3, 5)).toThrow('at index 4 receives [], but must receive [{"kind":"put"');
   });
 
-  it('hears no change twice', () => {
+  it('must not receive a change twice', () => {
     expect(() => watching(3, 3, 4)).toThrow('begins after index 2, and at index 3 receives');
   });
 
-  it('hears nothing old', () => {
+  it('must not receive an old change', () => {
     expect(() => watching(2)).toThrow('receives index 2 after index 2');
     expect(() => watching(4, 3)).toThrow('receives index 3 after index 4');
   });
@@ -62,14 +62,14 @@ describe('a client', () => {
     expect(() => rules.onTurnStart(101)).toThrow('has asked nobody for 101 ms');
   });
 
-  it('asks a silent member for a sign of life', () => {
+  it('probes a silent member', () => {
     const rules = connected(1);
     rules.onSend(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
     rules.onTurnStart(500);
     expect(() => rules.onTurnStart(501)).toThrow('does not probe it');
   });
 
-  it('tries the members that it was told of', () => {
+  it('tries all members that it knows', () => {
     const rules = connected();
     rules.onMembers(['n1:1', 'n2:1']);
     const dialsForEver = () => {

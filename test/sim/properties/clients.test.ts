@@ -120,7 +120,7 @@ describe('S16 linearizable reads in true time', () => {
     cluster.rulebook.onRead(cluster.member(1).view, operation, 'linearizable', 3, 3);
   });
 
-  it('counts what an earlier read was told', () => {
+  it('takes the result of an earlier read into account', () => {
     const cluster = serving(['S16']);
     cluster.complete(cluster.invoke({ readOnly: true, mode: 'linearizable' }), 4);
     expectViolation('S16', 'index 4', () => read(cluster, 'linearizable', 3));
@@ -171,7 +171,7 @@ describe('S18 sessions execute exactly once', () => {
     expect(cluster.rulebook.checks().S18).toBe(6);
   });
 
-  it('catches a second execution, and a duplicate of nothing', () => {
+  it('catches a second execution, and a duplicate without an original', () => {
     const cluster = serving(['S18']);
     const { view } = cluster.member(1);
     cluster.rulebook.onSession(view, 7, 1, 'executed', 2);
@@ -183,7 +183,7 @@ describe('S18 sessions execute exactly once', () => {
     });
   });
 
-  it('catches a member that takes an entry otherwise than another did, or lets a session live longer', () => {
+  it('catches members that handle an entry differently, or expire a session at different points', () => {
     const cluster = serving(['S18']);
     const [one, other] = [cluster.member(1).view, cluster.member(2).view];
     cluster.rulebook.onSession(one, 7, 1, 'executed', 2);
@@ -231,7 +231,7 @@ describe('S18 sessions execute exactly once', () => {
 });
 
 describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
-  it('catches a restore into another state, and accepts one into the same', () => {
+  it('catches a restore that changes the state, and accepts one that preserves it', () => {
     const cluster = serving();
     const { entries } = cluster.member(1).raft.log;
     for (const one of entries.slice(0, 3)) cluster.member(1).apply(one);
@@ -260,7 +260,7 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
     });
   });
 
-  it('catches a snapshot that says something else of its configuration', () => {
+  it('catches a snapshot whose configuration has different contents', () => {
     const cluster = serving(['S19']);
     const other = snapshotAt(3, 1, configuration([1, 2]));
     const what =
@@ -304,7 +304,7 @@ describe('S21 acknowledged writes stay', () => {
     );
   });
 
-  it('catches that it is gone at the end, and accepts that it is there', () => {
+  it('catches an acknowledged write that is missing at the end, and accepts one that is present', () => {
     serving().rulebook.onEnd();
     const cluster = serving(['S21']);
     for (const id of [2, 3])
@@ -312,7 +312,7 @@ describe('S21 acknowledged writes stay', () => {
     expectViolation('S21', 'at the end 3@1 is durable on n1 only', () => cluster.rulebook.onEnd());
   });
 
-  it('does not take disks that are lost for disks that hold it', () => {
+  it('does not count lost disks as holding the write', () => {
     const cluster = serving(['S21']);
     for (const id of [1, 2]) cluster.rulebook.onWipe(cluster.member(id).view);
     cluster.rulebook.onEnd();
@@ -322,7 +322,7 @@ describe('S21 acknowledged writes stay', () => {
     );
   });
 
-  it('catches a quorum that could go on without it, but not one that must repair first', () => {
+  it('catches a quorum that could proceed without the write, unless it must repair first', () => {
     for (const repairUntil of [4, 0]) {
       const cluster = serving(['S21']);
       for (const id of [2, 3]) {
@@ -368,7 +368,7 @@ describe('LIN', () => {
     expectViolation('LIN', 'not linearizable', () => assertHistory(silent, { blackBox: false }));
   });
 
-  it('accepts a legal one, and says when it cannot tell', () => {
+  it('accepts a linearizable history, and reports when it cannot decide', () => {
     const history = [write('a', 0, 1), write('b', 2, 2), read('b', 4, 2)];
     const verdict = assertHistory(history, { blackBox: true });
     expect(verdict).toMatchObject({ outcome: 'linearizable', operations: 3 });

@@ -16,7 +16,7 @@ import {
 import { expectViolation } from './violates.ts';
 
 describe('S1 election safety', () => {
-  it('accepts one leader a term, again and again, and counts from the second', () => {
+  it('accepts one leader per term, seen repeatedly, and counts from the second', () => {
     const cluster = new FakeCluster();
     cluster.elect(1, 1);
     cluster.elect(2, 2, [2, 3]);
@@ -46,7 +46,7 @@ describe('S1 election safety', () => {
 });
 
 describe('S4 leader completeness', () => {
-  it('catches a leader without a committed entry', () => {
+  it('catches a leader that lacks a committed entry', () => {
     const cluster = new FakeCluster({ only: ['S4'] });
     cluster.elect(1, 1);
     cluster.settle(1, [1, 2]);
@@ -55,7 +55,7 @@ describe('S4 leader completeness', () => {
     });
   });
 
-  it('asks nothing of a late leader of a term before the commit', () => {
+  it('does not apply to a late leader of a term before the commit', () => {
     const cluster = new FakeCluster();
     cluster.elect(1, 1);
     const late = cluster.member(3);
@@ -71,7 +71,7 @@ describe('S4 leader completeness', () => {
 });
 
 describe('S10 one durable vote', () => {
-  it('accepts a vote told once it is durable', () => {
+  it('accepts a vote that is sent once it is durable', () => {
     const cluster = new FakeCluster();
     const voter = cluster.member(2);
     voter.step({ term: 1, vote: 1 });
@@ -80,7 +80,7 @@ describe('S10 one durable vote', () => {
     expect(cluster.rulebook.checks().S10).toBe(1);
   });
 
-  it('catches a vote told before it is durable, also in the step that writes it', () => {
+  it('catches a vote that is sent before it is durable, also in the step that writes it', () => {
     const cluster = new FakeCluster({ only: ['S10'] });
     expectViolation('S10', 'only term 0 is durable', () => {
       cluster.member(2).step({ term: 1, vote: 1, send: [voted({ from: 2, to: 1, term: 1 })] });
@@ -117,7 +117,7 @@ describe('S10 one durable vote', () => {
     });
   });
 
-  it('does not take a write under way for durable when a damaged log is to be repaired', () => {
+  it('does not treat a write in flight as durable when a damaged log must be repaired', () => {
     const { member, entries } = repairing();
     member.step({ term: 5, vote: 3 });
     member.crash();
@@ -134,7 +134,7 @@ describe('S10 one durable vote', () => {
     });
   });
 
-  it('lets damage take a durable write only if its member never heard of it', () => {
+  it('accepts the loss of a durable write to damage only if its member never saw it complete', () => {
     for (const [metDamage, heard] of [
       [true, false],
       [true, true],
@@ -161,14 +161,14 @@ describe('S10 one durable vote', () => {
     }
   });
 
-  it('catches a leader that speaks in a term that is not durable', () => {
+  it('catches a leader that sends messages in a term that is not durable', () => {
     const cluster = new FakeCluster({ only: ['S10'] });
     expectViolation('S10', 'sends AppendEntries in term 1 to n2', () => {
       cluster.member(1).step({ term: 1, send: [append({ from: 1, to: 2, term: 1 })] });
     });
   });
 
-  it('catches a term that goes back', () => {
+  it('catches a term that decreases', () => {
     const cluster = new FakeCluster({ only: ['S10'] });
     cluster.member(1).stepDurably({ term: 2 });
     expectViolation('S10', 'went back from term 2 to 1', () => cluster.member(1).step({ term: 1 }));
@@ -201,7 +201,7 @@ describe('S12 votes only for an up-to-date log', () => {
     }
   });
 
-  it('accepts equal, longer and later ones, a refusal, and a vote given before the log grew', () => {
+  it('accepts equal, longer and newer logs, a refusal, and a vote granted before the log grew', () => {
     for (const rpc of [ask(2, 2), ask(3, 2), ask(1, 3)]) {
       voter().member(3).receive(rpc, { term: 3, vote: 1 });
     }
@@ -214,7 +214,7 @@ describe('S12 votes only for an up-to-date log', () => {
     grown.receive(ask(2, 2));
   });
 
-  it('catches a candidate that flatters its log', () => {
+  it('catches a candidate that overstates its log', () => {
     expectViolation('S12', 'n3 asks for votes in term 3', () => {
       voter()
         .member(3)
@@ -269,7 +269,7 @@ describe('S13 PreVote and CheckQuorum', () => {
 
   const bound = 2 * CONFIG.electionTimeoutMax + CONFIG.heartbeatInterval;
 
-  it('catches a deaf leader that goes on leading beyond the bound', () => {
+  it('catches a leader that receives nothing and keeps leading beyond the bound', () => {
     const cluster = new FakeCluster({ only: ['S13'] });
     cluster.elect(1, 1);
     const leader = cluster.member(1);
@@ -280,7 +280,7 @@ describe('S13 PreVote and CheckQuorum', () => {
     expectViolation('S13', 'it heard from n1 only', () => leader.step());
   });
 
-  it('accepts a leader that hears a quorum, one that steps down, and plans without CheckQuorum', () => {
+  it('accepts a leader in contact with a quorum, one that steps down, and plans without CheckQuorum', () => {
     const hearing = new FakeCluster();
     hearing.elect(1, 1);
     for (let at = 0; at < 4 * bound; at += 50) {

@@ -108,7 +108,7 @@ function follow(cluster: FakeCluster, leader: MemberId): void {
 }
 
 describe('the core', () => {
-  it('is a quorum of the latest committed configuration, and everything demanded is met', () => {
+  it('is a quorum of the latest committed configuration, and meets every requirement', () => {
     const verdict = phase(settled(), { tick: (cluster) => follow(cluster, 1) });
     expect(verdict).toMatchObject({ outcome: 'live', core: [1, 2] });
     expect(verdict.outcome === 'live' && verdict.checks).toMatchObject({ L1: 1, L6: 0 });
@@ -144,7 +144,7 @@ describe('the core', () => {
     expect(coreWith(2)).toMatchObject({ outcome: 'live', core: [1, 2, 3] });
   });
 
-  it('leaves out who cannot come back, and says so when too few can', () => {
+  it('excludes members that cannot return, and reports when too few can', () => {
     const tick = (cluster: FakeCluster): void => follow(cluster, 2);
     const lost = (...ids: MemberId[]): Script => ({ tick, dead: ids, impaired: ids });
     expect(phase(settled(), lost(1))).toMatchObject({ core: [2, 3] });
@@ -157,7 +157,7 @@ describe('the core', () => {
     expect(phase(wiped, { tick, impaired: [2, 3] })).toMatchObject({ outcome: 'inconclusive' });
   });
 
-  it('is our own error when members stay away whose disks nobody touched', () => {
+  it('reports a simulator error when members with undamaged disks stay down', () => {
     const tick = (cluster: FakeCluster): void => follow(cluster, 2);
     const away = () => phase(settled(), { tick, dead: [1, 2], impaired: [1] });
     expect(away).toThrow('n2, n3 are undamaged and were not revived');
@@ -183,8 +183,8 @@ describe('the core', () => {
   });
 });
 
-describe('what is demanded', () => {
-  it('L1: a leader that all follow', () => {
+describe('liveness requirements', () => {
+  it('L1: all members follow one leader', () => {
     expectViolation('L1', 'the healed core {n1, n2} has no leader after', () =>
       phase(settled(), {}),
     );
@@ -203,7 +203,7 @@ describe('what is demanded', () => {
     });
   });
 
-  it('L2: what was written before can be read', () => {
+  it('L2: earlier writes can be read', () => {
     expectViolation('L2', 'has left 1 of 2 reads unanswered after', () => {
       phase(settled(), { tick: (cluster) => follow(cluster, 1), unread: ['k2'] });
     });
@@ -217,7 +217,7 @@ describe('what is demanded', () => {
     expect(outsider.outcome === 'live' && outsider.checks.L7).toBe(2);
   });
 
-  it('L3: the leader stays', () => {
+  it('L3: the leader is stable', () => {
     let ticks = 0;
     const tick = (cluster: FakeCluster): void => {
       follow(cluster, 1);
@@ -236,7 +236,7 @@ describe('what is demanded', () => {
     });
   });
 
-  it('L4: the operator ends an explicit one, also if it comes into force late', () => {
+  it('L4: the operator ends an explicit joint configuration, even if it takes effect late', () => {
     for (const begins of [1, 5]) {
       const cluster = settled();
       const { raft } = cluster.member(1);
@@ -271,7 +271,7 @@ describe('what is demanded', () => {
     });
   });
 
-  it('L6: a member outside that is connected in one direction only is blamed if the core does once it is cut off', () => {
+  it('L6: an outside member with a one-way link is blamed if the core recovers once it is disconnected', () => {
     const tick = (cluster: FakeCluster, cut: ReadonlySet<MemberId>): void => {
       if (cut.has(3)) follow(cluster, 1);
     };
@@ -285,7 +285,7 @@ describe('what is demanded', () => {
     expect(harmless.outcome === 'live' && harmless.checks.L6).toBe(1);
   });
 
-  it('does without a member whose damage comes to light only now, and not without another', () => {
+  it('excuses a member whose damage is detected late, but no other member', () => {
     const falls = (id: MemberId) => {
       const tick = (cluster: FakeCluster): void => {
         follow(cluster, 2);

@@ -52,7 +52,7 @@ describe('S3 log matching', () => {
     });
   });
 
-  it('catches an equal entry after another predecessor', () => {
+  it('catches an equal entry with a different predecessor', () => {
     const cluster = new FakeCluster({ only: ['S3'] });
     cluster.replicate([entry(1, 1), entry(2, 3)], [1]);
     expectViolation('S3', '2@3 after an entry of term 2', () => {
@@ -60,7 +60,7 @@ describe('S3 log matching', () => {
     });
   });
 
-  it('catches a disk that gives back another entry than was written', () => {
+  it('catches a disk that returns a different entry than was written', () => {
     const member = settled(['S3']).member(2);
     member.crash();
     const entries = member.raft.log.entries.with(1, entry(2, 1, 'rotten'));
@@ -77,7 +77,7 @@ describe('S3 log matching', () => {
 });
 
 describe('S5 state machine safety', () => {
-  it('accepts equal applies and counts the second ones', () => {
+  it('accepts equal applied entries and counts the repeats', () => {
     const cluster = settled();
     for (const id of [1, 2, 3]) {
       for (const one of cluster.member(1).raft.log.entries) cluster.member(id).apply(one);
@@ -85,7 +85,7 @@ describe('S5 state machine safety', () => {
     expect(cluster.rulebook.checks().S5).toBe(6);
   });
 
-  it('catches a follower that commits what nobody committed', () => {
+  it('catches a follower that commits an entry that no leader committed', () => {
     const cluster = settled(['S5']);
     cluster.replicate(cluster.append(1, 1), [2]);
     expectViolation('S5', 'n2 takes index 4 as committed, but no leader', () => {
@@ -144,7 +144,7 @@ describe('S6 a commit is durable on a quorum', () => {
     expectViolation('S6', 'durable on n2 only', () => cluster.member(1).step({ commit: 3 }));
   });
 
-  it('needs three of four', () => {
+  it('requires three of four voters', () => {
     const cluster = leading(4);
     cluster.replicate(cluster.member(1).raft.log.entries, [2]);
     expectViolation('S6', 'no quorum of {n1, n2, n3, n4}', () =>
@@ -152,7 +152,7 @@ describe('S6 a commit is durable on a quorum', () => {
     );
   });
 
-  it('counts what a member had before its disk was lost: the commit is honest', () => {
+  it('accepts a commit that counted a member before its disk was lost', () => {
     const cluster = leading();
     const follower = cluster.member(2);
     cluster.replicate(cluster.member(1).raft.log.entries, [2]);
@@ -162,8 +162,8 @@ describe('S6 a commit is durable on a quorum', () => {
   });
 });
 
-describe('S7 commit by counting in the own term', () => {
-  it('catches Figure 8 and accepts an old entry committed by one of the own term', () => {
+describe('S7 commit by counting in the current term', () => {
+  it('catches Figure 8, and accepts an old entry committed through one of the current term', () => {
     const figure8 = (): FakeCluster => {
       const cluster = new FakeCluster({ only: ['S7'] });
       cluster.elect(1, 2);
@@ -181,7 +181,7 @@ describe('S7 commit by counting in the own term', () => {
 });
 
 describe('S8 indexes in order', () => {
-  it('catches a commitIndex that goes back, and one beyond the log', () => {
+  it('catches a commitIndex that decreases, and one beyond the log', () => {
     expectViolation('S8', 'commitIndex from 3 back to 2', () => {
       settled(['S8']).member(2).step({ commit: 2 });
     });
@@ -231,20 +231,20 @@ describe('S8 and a snapshot that cannot be read back (swarm seed 52652)', () => 
     return member;
   };
 
-  it('lets a member give it up whose disk is bad, until it has another one', () => {
+  it('lets a member with a faulty disk discard the snapshot, until it has another one', () => {
     const member = withSnapshotUpTo2();
     member.diskFaults = 'hindered';
     member.raft.snapshot = null;
     member.step();
   });
 
-  it('catches a member that gives it up over a good disk', () => {
+  it('catches a member with a healthy disk that discards the snapshot', () => {
     const member = withSnapshotUpTo2();
     member.raft.snapshot = null;
     expectViolation('S8', 'purged up to 2, but its snapshot ends at 0', () => member.step());
   });
 
-  it('catches one that purges more meanwhile', () => {
+  it('catches a member that purges more of its log meanwhile', () => {
     const member = withSnapshotUpTo2();
     member.diskFaults = 'damaged';
     member.raft.snapshot = null;
@@ -255,7 +255,7 @@ describe('S8 and a snapshot that cannot be read back (swarm seed 52652)', () => 
 });
 
 describe('S8 and entries that only the disk has', () => {
-  it('catches a member that lets more go after its disk failed to give them back', () => {
+  it('catches a member that evicts more entries after its disk failed to read them back', () => {
     const member = settled(['S8']).member(1);
     const { log } = member.raft;
     Object.assign(log, { firstIndex: 3, storedFrom: 1 });
@@ -365,7 +365,7 @@ describe('S11 acknowledged appends are durable', () => {
     });
   });
 
-  it('catches that what was acknowledged is dropped in the same term, and accepts it in a later one', () => {
+  it('catches acknowledged entries that are dropped in the same term, and accepts it in a later one', () => {
     for (const term of [1, 2]) {
       const cluster = follower();
       const member = cluster.member(2);
@@ -377,7 +377,7 @@ describe('S11 acknowledged appends are durable', () => {
     }
   });
 
-  it('catches a member that lost entries at a restart without saying so', () => {
+  it('catches a member that loses entries at a restart without reporting it', () => {
     const cluster = follower();
     const member = cluster.member(2);
     cluster.replicate(cluster.member(1).raft.log.entries, [2]);
@@ -430,7 +430,7 @@ describe('S11 acknowledged appends are durable', () => {
     }
   });
 
-  it('lets a member that reported damage acknowledge only once everything is back', () => {
+  it('lets a member that reported damage acknowledge only after a complete repair', () => {
     const cluster = follower();
     const member = cluster.member(2);
     const { entries } = cluster.member(1).raft.log;

@@ -9,7 +9,7 @@ import { appended, change, configuration, entry, FakeCluster, voted } from './fa
 import { expectViolation } from './violates.ts';
 
 describe('quorums', () => {
-  it('of neighbours in single-server changes always intersect, of configurations two apart they need not', () => {
+  it('of configurations one single-server change apart always intersect; two changes apart they need not', () => {
     const three = configuration([1, 2, 3]);
     expect(quorumsIntersect(three, configuration([1, 2, 3, 4]))).toBe(true);
     expect(quorumsIntersect(three, configuration([1, 2]))).toBe(true);
@@ -43,7 +43,7 @@ describe('quorums', () => {
     );
   });
 
-  it('agree with counting by hand, for every joint configuration and set of members', () => {
+  it('agree with brute-force counting, for every joint configuration and set of members', () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1 });
     fc.assert(
       fc.property(ids, fc.option(ids), ids, (voters, outgoing, set) => {
@@ -96,7 +96,7 @@ describe('S14 configuration safety', () => {
     });
   });
 
-  it('catches the 2015 bug: a single-server change before a commit in the own term', () => {
+  it('catches the 2015 bug: a single-server change before a commit in the current term', () => {
     const cluster = leading(['S14']);
     cluster.elect(2, 2);
     const add = { write: { entries: [change(3, 2, configuration([1, 2, 3, 4]))] } };
@@ -109,7 +109,7 @@ describe('S14 configuration safety', () => {
     patient.member(2).step(add);
   });
 
-  it('lets a leader bind an incarnation before that: nobody gets a vote by it', () => {
+  it('lets a leader bind an incarnation before its first commit, since that adds no voter', () => {
     const cluster = leading(['S14']);
     cluster.elect(2, 2);
     cluster.member(2).step({ write: { entries: [change(3, 2, configuration([1, 2, 3]))] } });
@@ -129,7 +129,7 @@ describe('S14 configuration safety', () => {
   });
 });
 
-describe('S14 compares what configurations say', () => {
+describe('S14 compares the contents of configurations', () => {
   const joint = configuration([1, 4, 5], { outgoing: [1, 2, 3] });
   const half = configuration([1, 4, 5]);
 
@@ -149,7 +149,7 @@ describe('S14 compares what configurations say', () => {
 });
 
 describe('S15 only voters count', () => {
-  it('catches a commit that counts a learner, and leaves it to this rule', () => {
+  it('catches a commit that counts a learner, and attributes it to this rule', () => {
     const cluster = leading(undefined, 3, 1);
     cluster.append(1, 1);
     cluster.replicate(cluster.member(1).raft.log.entries, [4]);
@@ -162,7 +162,7 @@ describe('S15 only voters count', () => {
     );
   });
 
-  it('leaves a commit to S6 that counts an untrue acknowledgement of a voter, though a learner has the entry', () => {
+  it('attributes a commit on a false acknowledgement of a voter to S6, though a learner has the entry', () => {
     const cluster = leading(undefined, 3, 1);
     cluster.append(1, 1);
     cluster.replicate(cluster.member(1).raft.log.entries, [4]);
@@ -193,7 +193,7 @@ describe('S15 only voters count', () => {
     expect(cluster.rulebook.checks().S15).toBe(1);
   });
 
-  it('catches a leader that hears late answers of a removed member', () => {
+  it('catches a leader that accepts late responses from a removed member', () => {
     const cluster = leading(['S15']);
     cluster.member(1).stepDurably({ write: { entries: [change(2, 1, configuration([1, 2]))] } });
     const late = (from: number) => appended({ from, to: 1, term: 5, success: false });
@@ -207,7 +207,7 @@ describe('S15 only voters count', () => {
     cluster.member(1).receive(late(2), { term: 6, role: 'follower' });
   });
 
-  it('catches a peer that listens to a member with a lost disk, and accepts one that does not', () => {
+  it('catches a peer that accepts messages from a member with a lost disk, but not one that ignores them', () => {
     const cluster = leading(['S15']);
     const wiped = cluster.member(3);
     wiped.crash();
@@ -226,7 +226,7 @@ describe('S15 only voters count', () => {
     );
   });
 
-  it('accepts a vote on its way since before the disk was lost', () => {
+  it('accepts a vote that was sent before the disk was lost', () => {
     const cluster = new FakeCluster({ only: ['S15'] });
     const voter = cluster.member(3);
     const vote = voted({ from: 3, to: 2, term: 9 });
@@ -239,7 +239,7 @@ describe('S15 only voters count', () => {
     cluster.member(2).receive(vote);
   });
 
-  it('lets nothing else judge a member with a lost disk', () => {
+  it('exempts a member with a lost disk from all other rules', () => {
     const cluster = leading();
     const wiped = cluster.member(3);
     wiped.crash();

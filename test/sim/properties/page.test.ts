@@ -15,7 +15,7 @@ const words = (text: string): string => text.replace(/\s+/g, ' ').replace(/-{3,}
 
 const MARKED = /(?<=<!-- rules:.*-->\n)[\s\S]*(?=<!-- \/rules -->)/;
 
-it('lists every rule and every sub-id with its definition', () => {
+it('the documentation lists every rule and every sub-id with its definition', () => {
   const definitions = [...RULES.map((rule) => rule.definition), LINEARIZABILITY, ...LIVENESS_RULES];
   const table = [
     '| id | name | definition |',
@@ -35,7 +35,7 @@ it('lists every rule and every sub-id with its definition', () => {
 });
 
 it.each(FAULTS.map((fault) => [fault.name, fault] as const))(
-  'has a row with every parameter of %s',
+  'the documentation has a row with every parameter of %s',
   (name, { schema, subject }) => {
     const row = text
       .match(/^\| `.*$/gm)!

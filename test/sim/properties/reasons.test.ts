@@ -4,7 +4,7 @@ import { describe, it } from 'vitest';
 import { append, FakeCluster, type FakeMember, requestVote, voted } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';
 
-describe('S26 elections are neither forced nor held up', () => {
+describe('S26 elections are neither forced nor delayed', () => {
   const member = (options = {}): FakeMember =>
     new FakeCluster({ voters: 5, only: ['S26'], ...options }).member(1);
   const becomes = (role: 'pre-candidate' | 'candidate', term: number) => ({
@@ -29,7 +29,7 @@ describe('S26 elections are neither forced nor held up', () => {
     return n1;
   }
 
-  it('wants a follower to wait for an election timeout', () => {
+  it('requires a follower to wait for an election timeout', () => {
     hearing(150);
     hearing(300);
     expectViolation('S26', 'will wait 149 ms for it, not 150 to 300', () => hearing(149));
@@ -41,7 +41,7 @@ describe('S26 elections are neither forced nor held up', () => {
     expectViolation('S26.delay', 'will wait 3001 ms', () => hearing(3001, true));
   });
 
-  it('wants no vote while the leader is heard, and every vote after that', () => {
+  it('forbids votes while the leader is in contact, and requires them after that', () => {
     const ask = (at: number, doing: object): void => {
       const n1 = hearing(200);
       n1.at = at;
@@ -53,7 +53,7 @@ describe('S26 elections are neither forced nor held up', () => {
     expectViolation('S26', 'refuses n3 its vote for term 2', () => ask(1150, { term: 2 }));
   });
 
-  it('wants a campaign exactly when a quorum of pre-votes is there', () => {
+  it('requires a campaign exactly when a quorum has granted pre-votes', () => {
     const campaign = { ...becomes('candidate', 1), term: 1, vote: 1 };
     const asking = (): FakeMember => {
       const n1 = member();
@@ -70,7 +70,7 @@ describe('S26 elections are neither forced nor held up', () => {
     expectViolation('S26', 'without the pre-votes', () => asking().receive(preVoted(2), campaign));
   });
 
-  it('wants a quorum of votes to make a leader', () => {
+  it('requires a quorum of votes to elect a leader', () => {
     const n1 = member({ raft: { preVote: false } });
     n1.step({ ...becomes('candidate', 1), term: 1, vote: 1 });
     n1.receive(voted({ from: 2, term: 1, voteGranted: true }));
@@ -79,7 +79,7 @@ describe('S26 elections are neither forced nor held up', () => {
     );
   });
 
-  it('lets no learner campaign, and nobody before its promises have run out', () => {
+  it('forbids campaigns by learners, and by members whose promises have not expired', () => {
     const learner = new FakeCluster({ learners: 1, only: ['S26'] }).member(4);
     expectViolation('S26', 'it is not a voter', () => learner.step(becomes('pre-candidate', 0)));
     const restarted = (at: number): void => {
@@ -94,7 +94,7 @@ describe('S26 elections are neither forced nor held up', () => {
   });
 });
 
-describe('S27 reasons hold', () => {
+describe('S27 reported reasons are true', () => {
   const member = (): FakeMember => new FakeCluster({ only: ['S27'] }).member(1);
 
   function refuse(code: RefusalCode, leader: number): void {
@@ -104,7 +104,7 @@ describe('S27 reasons hold', () => {
     n1.step({ replies: [{ type: 'ProposalReply', id: 7, result }] });
   }
 
-  it('tells a missing leader from another one, and believes in no full disk without a fault', () => {
+  it('distinguishes no leader from a different leader, and rejects a full disk without a fault', () => {
     refuse('NO_LEADER', 0);
     refuse('NOT_LEADER', 2);
     expectViolation('S27', 'with NO_LEADER, which does not hold', () => refuse('NO_LEADER', 2));
@@ -112,7 +112,7 @@ describe('S27 reasons hold', () => {
     expectViolation('S27', 'with NO_SPACE', () => refuse('NO_SPACE', 2));
   });
 
-  it('wants high and low water in turn, and the low one below the high one', () => {
+  it('requires high and low water marks to alternate, with the low one below the high one', () => {
     const high = (uncommittedBytes: number): Event => ({ type: 'HighWater', uncommittedBytes });
     const low = (uncommittedBytes: number): Event => ({ type: 'LowWater', uncommittedBytes });
     const report = (...events: Event[]) => member().step({ events });
@@ -122,7 +122,7 @@ describe('S27 reasons hold', () => {
     expectViolation('S27', 'LowWater with 7500', () => report(high(7500), low(7500)));
   });
 
-  it('wants a change of role to be reported', () => {
+  it('requires a change of role to be reported', () => {
     expectViolation('S27', 'does not report it', () => member().step({ role: 'pre-candidate' }));
   });
 });

@@ -29,7 +29,7 @@ function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Heale
 }
 
 describe('the slack between heartbeat and election timeout', () => {
-  it('is never overdrawn: with clocks apart, the slowest messages and turns, and clocks read in whole milliseconds', () => {
+  it('is never exceeded, even with clock drift, the slowest messages and turns, and millisecond clocks', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20_000 }),
@@ -45,11 +45,11 @@ describe('the slack between heartbeat and election timeout', () => {
     );
   });
 
-  it('leaves clocks their whole bound and messages a share of the timeouts where it is wide', () => {
+  it('allows the full clock drift and a share of the timeouts for messages when it is wide', () => {
     expect(healedLimits(timeouts(200, 800, 1_000))).toEqual({ drift: 50_000, latency: 50_000 });
   });
 
-  it('is what swarm seed 13602 lacked', () => {
+  it('is sufficient for swarm seed 13602 (regression)', () => {
     expect(healedLimits(timeouts(1_379, 2, 1_174))).toEqual({ drift: 181, latency: 125 });
   });
 

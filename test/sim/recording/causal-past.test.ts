@@ -49,7 +49,7 @@ describe('the causal past', () => {
     }
   });
 
-  test('holds the fault that a restart follows from, and not what came after', () => {
+  test('includes the fault that caused a restart, and no later events', () => {
     const boot = recording.events.find(({ kind, time }) => kind === 'Boot' && time > 0);
     const past = causalPast(recording, boot?.number ?? -1);
     const kinds = past.map((number) => recording.events[number]?.kind);
@@ -57,7 +57,7 @@ describe('the causal past', () => {
     expect(Math.max(...past)).toBe(boot?.number);
   });
 
-  test('thinned, has the same order among what is left', () => {
+  test('keeps the order of the remaining events when it is thinned', () => {
     const isKept = (event: number): boolean => event % 7 === 0;
     const whole = ancestors(recording);
     const few = ancestors({ events: thinned(recording.events, isKept) });
@@ -69,7 +69,7 @@ describe('the causal past', () => {
 });
 
 describe('a cut recording', () => {
-  test('holds its range, says what it left out, and has the same states', () => {
+  test('holds its range, reports what it omitted, and has the same states', () => {
     const cut = cutRecording(recording, { last: 100 });
     expect(cut.events).toHaveLength(100);
     expect(cut.header.leftOut).toMatchObject({ from: end - 99, to: end + 1, kept: 0 });
@@ -82,7 +82,7 @@ describe('a cut recording', () => {
     expect(cutRecording(recording, { from: 0, to: Infinity })).toBe(recording);
   });
 
-  test('keeps what a violation follows from, wherever it is', () => {
+  test('keeps the causes of a violation, even outside its range', () => {
     const isLeading = ({ did }: Recording['events'][number]) =>
       did.some((deed) => deed.type === 'role' && deed.role === 'leader');
     const elected = recording.events.find(isLeading)?.number ?? -1;
@@ -96,6 +96,6 @@ describe('a cut recording', () => {
   });
 });
 
-test('a run that broke nothing has nothing that mattered', () => {
+test('has no relevant events if the run has no violation', () => {
   expect(relevantPast(recording)).toEqual({ steps: [], leftOut: 0 });
 });

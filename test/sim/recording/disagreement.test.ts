@@ -90,7 +90,7 @@ function headerOf(
 
 const LOSSY = 'Likely cause: `snapshot()` and `restore()` do not keep the whole state.';
 
-test('a snapshot that loses state: both answers, and the snapshot between them', () => {
+test('a snapshot that loses state is explained by both answers and the snapshot between them', () => {
   class Forgetful extends Counters {
     override snapshot(): Iterator<unknown> {
       return [].values();
@@ -138,7 +138,7 @@ describe('a snapshot that loses what it does not compare, as the reference shows
   });
 });
 
-test('a snapshot that restores another state: the difference of the two', () => {
+test('a snapshot that restores a different state is explained by the difference', () => {
   class Skewed extends Counters {
     override restore(chunks: Iterable<unknown>): void {
       super.restore(chunks);
@@ -151,7 +151,7 @@ test('a snapshot that restores another state: the difference of the two', () => 
   expect(cause).toContain(LOSSY);
 });
 
-test('a member that replays its log and answers otherwise', () => {
+test('a member that answers differently after replaying its log is explained', () => {
   let started = 0;
   class Dated extends Counters {
     readonly #start = Math.floor((started - 1) / 3);
@@ -171,7 +171,7 @@ test('a member that replays its log and answers otherwise', () => {
   expect(cause).toMatch(/Likely cause: `apply\(\)` depends on more than the command and the state/);
 });
 
-test('members that differ from the start: S20 with the difference', () => {
+test('members that differ from the start violate S20, and the difference is shown', () => {
   let last = 0;
   class Shared extends Counters {
     override apply(command: unknown): unknown {
@@ -185,7 +185,7 @@ test('members that differ from the start: S20 with the difference', () => {
   expect(cause).toMatch(/: last is \d+ on n\d and \d+ on n\d\. /);
 });
 
-test('a command that is changed while it is applied harms nobody: each member decodes its own', () => {
+test('mutating a command during apply affects no other member, since each decodes its own copy', () => {
   class Rude extends Counters {
     override apply(command: unknown): unknown {
       const answer = super.apply(command);

@@ -28,12 +28,12 @@ test.each([
   ['a whole one', recording],
   ['a cut one', cutRecording(recording, { last: 100 })],
   ['an empty one', { ...recording, events: [], messages: [], states: [] }],
-] as const)('%s comes back', (_, given: Recording) => {
+] as const)('%s survives a round trip', (_, given: Recording) => {
   const packed = plain(packRecording(given)) as ReturnType<typeof packRecording>;
   expect(plain(unpackRecording(packed))).toEqual(plain(given));
 });
 
-test('it is two thirds as long at most, before anything compresses it', () => {
+test('a packed recording is at most two thirds of the size, before compression', () => {
   const length = (value: unknown): number => JSON.stringify(value).length;
   expect(length(packRecording(recording))).toBeLessThan((2 / 3) * length(recording));
 });

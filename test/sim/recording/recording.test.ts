@@ -157,14 +157,14 @@ describe.each(PLANS)('%s', (_, plan) => {
   const plain = run(plan);
   const { result, recording } = record(plan);
 
-  test('recording changes nothing', () => {
+  test('recording does not change the run', () => {
     expect(result.hash).toBe(plain.hash);
     expect(recording.header).toMatchObject({ hash: plain.hash, eventCount: plain.events });
     expect(recording.events).toHaveLength(plain.events);
     expect(JSON.parse(JSON.stringify(recording))).toEqual(recording);
   });
 
-  test('states are those of the members', () => {
+  test('recorded states match those of the members', () => {
     const count = recording.events.length;
     const samples = [0, 1, 2, 0.1, 0.3, 0.5, 0.7, 0.9].map((at) =>
       at < 1 ? Math.floor(at * (count - 1)) : at,

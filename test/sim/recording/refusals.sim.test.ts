@@ -17,7 +17,7 @@ import { echo } from '../counter-protocol.ts';
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-refusals-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-test('a vote that is refused in every election, with the ends of both logs', async () => {
+test('a vote that is refused in every election is explained with the ends of both logs', async () => {
   const built = path.join(place, 'sim.mjs');
   const planted = MUTANTS.filter(({ id }) => id === 'IN-THE-WAY');
   await buildWith(planted, 'sim/src/index.ts', built);
@@ -32,7 +32,7 @@ test('a vote that is refused in every election, with the ends of both logs', asy
   );
 });
 
-test('entries that are refused again and again, with what they follow', () => {
+test('repeatedly refused entries are explained with their predecessor', () => {
   const messages = Array.from({ length: 12 }, (_, event) => {
     const [from, to] = event % 2 === 0 ? ['n1', 'n2'] : ['n2', 'n1'];
     const type = event % 2 === 0 ? 'AppendEntries' : 'AppendEntriesReply';
@@ -51,7 +51,7 @@ test('entries that are refused again and again, with what they follow', () => {
   );
 });
 
-test("requests that a protocol's member keeps refusing, with its own words", () => {
+test("requests that a protocol's member keeps refusing are explained with its own message", () => {
   const own = echo({
     member: () => ({
       step: (input) =>
