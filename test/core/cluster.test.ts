@@ -5,7 +5,7 @@
  */
 import { firstConfiguration, type MemberChange, Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
-import { absurd } from './absurd.ts';
+import { absurd } from './invalid-rpcs.ts';
 import { cluster, storm } from './storm.ts';
 import { member, type Node, World } from './world.ts';
 

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { type Draw, drawFrom } from './draw.ts';
 import type { Trial } from './flip-main.ts';
 import type { Acknowledged, LifeOptions } from './life.ts';
-import type { Inspection } from './look.ts';
+import type { Inspection } from './inspect.ts';
 import { type DatabaseName, placesIn } from './places.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));

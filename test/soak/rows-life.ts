@@ -5,7 +5,7 @@
 import { KvMachine } from 'seedraft/kv';
 import { type RunningNode, type Starting, startNode } from 'seedraft/node';
 import type { Acknowledged } from './life.ts';
-import type { Inspection } from './look.ts';
+import type { Inspection } from './inspect.ts';
 
 const KEYS = 90;
 /** Writes before each of the first restarts, at which LevelDB turns its log into a table. */

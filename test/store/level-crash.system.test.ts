@@ -32,7 +32,7 @@ import {
 } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
 import { type Acknowledged, type LifeOptions, live } from '../soak/life.ts';
-import { inspect } from '../soak/look.ts';
+import { inspect } from '../soak/inspect.ts';
 import { createMember, IDENTITY, openMember, Scratch } from './real-member.ts';
 
 const scratch = new Scratch();
