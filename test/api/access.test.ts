@@ -43,14 +43,17 @@ test.each([
   ['distraft', 'GET', '/k', 'POST', '/k', new URLSearchParams({ value: 'v' }), 200],
   ['uring', 'GET', '/kv/k', 'POST', '/kv/k', '{"value":"v"}', 201],
   ['raftify', 'GET', '/store/k', 'PUT', '/store/k/v', undefined, 200],
-] as const)('%s accepts a bearer token in the Authorization header', async (name, get, path, write, to, body, done) => {
-  const base = at[name];
-  expect(await ask(base, write, to, body, bearer('writer'))).toMatchObject({ status: done });
-  expect(await ask(base, get, path, undefined, bearer('reader'))).toMatchObject({ status: 200 });
-  expect(await ask(base, get, path)).toMatchObject({ status: 401 });
-  expect(await ask(base, write, to, body, bearer('reader'))).toMatchObject({ status: 401 });
-  expect(await ask(base, write, to, body, bearer('nobody'))).toMatchObject({ status: 401 });
-});
+] as const)(
+  '%s accepts a bearer token in the Authorization header',
+  async (name, get, path, write, to, body, done) => {
+    const base = at[name];
+    expect(await ask(base, write, to, body, bearer('writer'))).toMatchObject({ status: done });
+    expect(await ask(base, get, path, undefined, bearer('reader'))).toMatchObject({ status: 200 });
+    expect(await ask(base, get, path)).toMatchObject({ status: 401 });
+    expect(await ask(base, write, to, body, bearer('reader'))).toMatchObject({ status: 401 });
+    expect(await ask(base, write, to, body, bearer('nobody'))).toMatchObject({ status: 401 });
+  },
+);
 
 test('uring: membership routes need the admin role; a socket keeps the role it was opened with', async () => {
   expect(await ask(at.uring, 'POST', '/uring/1', undefined, bearer('writer'))).toMatchObject({

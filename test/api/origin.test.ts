@@ -93,17 +93,14 @@ test('clients without an origin and same-origin pages are not affected', async (
 });
 
 describe('a page of an allowed origin', () => {
-  test.each([[[PAGE]], [['*']]])(
-    'by %j is served, with CORS headers',
-    async (origins) => {
-      await open(origins);
-      const answered = await post(PAGE);
-      expect(answered).toMatch(/^HTTP\/1.1 201/);
-      expect(answered).toContain(`access-control-allow-origin: ${PAGE}\r\n`);
-      expect(answered).toContain('vary: Origin\r\n');
-      expect(await handshake(PAGE)).toBe(101);
-    },
-  );
+  test.each([[[PAGE]], [['*']]])('by %j is served, with CORS headers', async (origins) => {
+    await open(origins);
+    const answered = await post(PAGE);
+    expect(answered).toMatch(/^HTTP\/1.1 201/);
+    expect(answered).toContain(`access-control-allow-origin: ${PAGE}\r\n`);
+    expect(answered).toContain('vary: Origin\r\n');
+    expect(await handshake(PAGE)).toBe(101);
+  });
 
   test('has its preflight answered without executing it as a request', async () => {
     await open([PAGE]);

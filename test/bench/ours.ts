@@ -1,7 +1,7 @@
 /**
- * Three cores in memory, driven as a synchronous driver would: a persist is copied into an array
- * that stands for the disk and answered at once, messages go through one queue, commits are
- * counted. Nothing is skipped that a driver must do.
+ * Three cores in memory under a synchronous driver. A persist is copied into an array that acts as
+ * the disk and completes at once, messages go through one queue, and commits are counted. No work
+ * of a real driver is skipped.
  */
 import {
   defaultConfig,

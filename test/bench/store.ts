@@ -1,10 +1,10 @@
 /**
- * The store over real files beside plain classic-level, on the same disk in the same run: so many
- * persists of one 256-byte entry in flight, each answered by the next, against so many puts of 256
- * bytes in one synced chained batch after the other. Snapshots are sealed on the way, so that old
- * groups are deleted and LevelDB merges. A closed loop fills two groups in turn (one is synced
- * while the other gathers), so of n in flight a group holds half: half of plain's entries a sync is
- * the most to be had where the disk decides.
+ * Compares the store on real files with plain classic-level, on the same disk in the same run. The
+ * store keeps n persists of one 256-byte entry in flight; classic-level writes consecutive synced
+ * batches of n 256-byte puts. Snapshots are sealed meanwhile, so that old groups are deleted and
+ * LevelDB merges. A closed loop fills one group while the other is synced, so each holds n/2
+ * entries: when the disk is the bottleneck, the store reaches at most half of the baseline's
+ * entries per sync.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

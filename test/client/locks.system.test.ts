@@ -1,6 +1,6 @@
 /**
- * Locks and elections at three real members: one holder at a time, tokens that grow, and nothing
- * written by a holder that lost its lock.
+ * Proves for locks and elections on three real members: there is one holder at a time, fencing
+ * tokens increase, and a holder that lost its lock cannot write.
  */
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';

@@ -1,7 +1,7 @@
 /**
- * Exploration finds planted bugs, and by the shortest way: each is built into the simulator,
- * explored within small bounds, and must break the rule named here after exactly so many steps. The
- * same bounds without the bug must break none.
+ * Proves that exploration finds planted bugs by the shortest path. Each is built into the simulator
+ * and explored within small bounds, and must violate the named rule after exactly the given number
+ * of steps. Without the bug, the same bounds violate no rule.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Known answers: the random stream, drawn plans and whole runs, pinned apart from each other so
- * that a difference says which of the three moved.
+ * Known answers for the random stream, drawn plans and whole runs. They are pinned separately, so
+ * that a difference shows which of the three changed.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -46,7 +46,7 @@ export async function tryChecker(id: string, folder: string): Promise<Outcome> {
   const began = performance.now();
   const blinding = BLINDINGS.find((known) => known.id === id);
   const bug = blinding ?? CHECKERS.find((known) => known.id === id);
-  if (bug === undefined) throw new Error(`no bug of a checker is called ${id}`);
+  if (bug === undefined) throw new Error(`unknown checker bug: ${id}`);
   const by = blinding
     ? await missedBy(blinding, folder)
     : contradicted(await buildChecker([bug], folder));
@@ -119,7 +119,7 @@ const SEEDS = seedRange(1, 20);
 async function missedBy(blinding: Blinding, folder: string): Promise<string[]> {
   const { mutant: id, rule, scenario } = blinding.golden;
   const mutant = MUTANTS.find((known) => known.id === id);
-  if (mutant === undefined) throw new Error(`${blinding.id} is about ${id}, which is no mutant`);
+  if (mutant === undefined) throw new Error(`${blinding.id} refers to the unknown mutant ${id}`);
 
   const find = async (planted: readonly Planted[], seeds: readonly string[]) => {
     const hunter = await HuntProcess.plant(planted, folder);

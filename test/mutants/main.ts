@@ -22,15 +22,15 @@ import { type Row, type TrialOptions, tryMutant } from './trials.ts';
 const USAGE = `npm run mutants -- [ID...] [options]
 
   IDs               mutants (M1, LEASE-RESTART, ...), bugs of checkers (CHECK-S10, ...) and of programs (DEAD-LINK, ...); none: all of them
-  --smoke           the few that CI plants on every run, in the swarm only
+  --smoke           the subset that CI runs every time, in the swarm only
   --only COLUMNS    of swarm,scenarios,outside (default: all three; outside: only S1, S5, S16, S21, linearizability, liveness)
-  --programs        the bugs of programs alone, each hunted by its test
+  --programs        only the program bugs, each checked by its test
   --only members    those that \`seedraft fuzz members\` can find, hunted there by --seeds N (default 10)
   --seeds N         seeds of the swarm within which a mutant must die (default: its own budget)
-  --roots N         that many disjoint ranges of seeds; results are medians (default 1)
+  --roots N         number of disjoint seed ranges; results are medians (default 1)
   --shrink S        shrink each failure for up to S seconds (default 0: not at all)
-  --workers N       hunts at a time (default 2)
-  --json            one object on standard output
+  --workers N       mutants to test in parallel (default 2)
+  --json            print the results as one JSON object
   --save FILE       write the tables in Markdown; if FILE has their markers (test/mutants/RESULTS.md), update those rows (repeatable)
   --generated       use generated mutants instead (--generated --help)
   --plant ID        patch the working tree instead, to fuzz it by hand (any mutant); --uproot ID takes it out again

@@ -59,7 +59,7 @@ async function trial(
 ): Promise<Outcome> {
   const began = performance.now();
   const mutant = PROGRAMS.find((known) => known.id === id);
-  if (mutant === undefined) throw new Error(`no bug of a program is called ${id}`);
+  if (mutant === undefined) throw new Error(`unknown program bug: ${id}`);
   const by = await hunt(mutant);
   const seconds = Math.round(performance.now() - began) / 1000;
   const message = by instanceof Error ? by.message : by;

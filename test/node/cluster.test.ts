@@ -1,6 +1,6 @@
 /**
- * Three members in one process over real TCP: they elect, commit, hand over, stop and come back;
- * what was acknowledged stays.
+ * Proves that three members in one process, over real TCP, elect a leader, commit, transfer
+ * leadership, stop and restart without losing acknowledged writes.
  */
 import { readFileSync } from 'node:fs';
 import { get, KvMachine, put } from 'seedraft/kv';

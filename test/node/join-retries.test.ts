@@ -1,4 +1,7 @@
-/** A joiner gives up by the code of a refusal, and a host counts as loopback by its address. */
+/**
+ * Proves that the error code of a refusal decides whether a join is retried, and that loopback
+ * hosts are recognised by address.
+ */
 import { expect, test } from 'vitest';
 import { join } from '../../packages/node/src/join/join.ts';
 import { isLoopbackHost } from '../../packages/node/src/net/address.ts';

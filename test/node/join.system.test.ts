@@ -1,6 +1,6 @@
 /**
- * Joining: an id from the cluster's log, the same one after a crash in the middle, a learner that
- * catches up and becomes a voter.
+ * Proves that a joiner gets an id from the cluster's log, keeps it after a crash during the join,
+ * catches up as a learner and becomes a voter.
  */
 
 import { startNode } from 'seedraft/node';

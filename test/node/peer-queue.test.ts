@@ -1,6 +1,6 @@
 /**
- * What waits for a peer: urgent messages overtake chunks, order is kept within each, and neither
- * bytes nor messages exceed their bounds.
+ * Proves for the send queue of a peer: urgent messages overtake snapshot chunks, each kind stays in
+ * order, and the byte and message limits hold.
  */
 
 import fc from 'fast-check';

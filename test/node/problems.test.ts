@@ -1,6 +1,6 @@
 /**
- * A member's problems: logged once when they begin and once when they are over, and listed as long
- * as they last.
+ * Proves that a member's problems are logged once when they begin and once when they end, and are
+ * listed while they last.
  */
 import { expect, test } from 'vitest';
 import { eventLog } from '../../packages/node/src/runtime/events.ts';

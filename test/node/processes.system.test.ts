@@ -1,7 +1,7 @@
 /**
- * Three real processes over real directories, killed with SIGKILL again and again under load,
- * restarted from their disks: what the clients saw is linearizable, nothing acknowledged is lost,
- * and all members end in one state.
+ * Proves with three real processes that are repeatedly killed with SIGKILL under load and
+ * restarted: the client history is linearizable, no acknowledged write is lost, and all members
+ * converge.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';

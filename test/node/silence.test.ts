@@ -1,6 +1,6 @@
 /**
- * A peer is given more time each time it stays silent; once it has answered, its next silence is
- * noticed after two seconds again.
+ * Proves that the timeout for a silent peer grows each time it expires, and returns to two seconds
+ * once the peer responds.
  */
 import type { MemberMessage } from 'seedraft/replica';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

@@ -1,4 +1,4 @@
-/** A member that cannot reach another says why in its status, for as long as it lasts. */
+/** Proves that a member's status gives the cause for as long as a peer is unreachable. */
 import { readFileSync } from 'node:fs';
 import type { TlsMaterial } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';

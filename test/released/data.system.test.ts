@@ -40,12 +40,15 @@ async function expectKeys(directory: string, state: 'memory' | 'disk' = 'memory'
   }
 }
 
-test.each(['memory', 'disk'] as const)('a data directory of a released version opens (state: %s)', async (state) => {
-  const data = path.join(place, state);
-  cpSync(here('data'), data, { recursive: true });
-  await expectKeys(data, state);
-  await expectKeys(data, state);
-});
+test.each(['memory', 'disk'] as const)(
+  'a data directory of a released version opens (state: %s)',
+  async (state) => {
+    const data = path.join(place, state);
+    cpSync(here('data'), data, { recursive: true });
+    await expectKeys(data, state);
+    await expectKeys(data, state);
+  },
+);
 
 test('a data directory whose state moves to the disk, with a kill after every step', async () => {
   let steps = 0;

@@ -1,6 +1,6 @@
 /**
- * Cluster time never goes back, keeps the pace of the leader's clock, and survives a change of
- * leader between unlike clocks.
+ * Proves that cluster time is monotonic, advances at the rate of the leader's clock, and survives a
+ * leader change between members with different clocks.
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * What a command entry carries, end to end: every damage is noticed before it is applied, and what
- * cannot be carried is refused early.
+ * Proves for command envelopes that any corruption is detected before apply, and that a command
+ * that cannot be encoded is refused on submission.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';

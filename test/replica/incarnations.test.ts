@@ -1,6 +1,6 @@
 /**
- * An id is bound to one data directory: what comes under it from another is refused and counted
- * (M32).
+ * Proves that an id is bound to one data directory: messages with that id from another directory
+ * are refused and counted (M32).
  */
 import { EMPTY_CONFIGURATION, type PeerMessage } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';

@@ -1,8 +1,8 @@
 /**
- * Proves: the cluster's feature level rises only when every member is there and can do more, on
- * request or by itself; it never falls, whatever restarts and snapshots come; a member that cannot
- * do it stops at the entry or the snapshot that needs it, and has applied nothing of it; and at
- * level 1 everything is, byte for byte, what the first release wrote.
+ * Proves that the feature level rises, on request or automatically, only when every member is
+ * present and supports it, and never falls across restarts and snapshots. A member that does not
+ * support it stops before applying the entry or snapshot that needs it. At level 1, all bytes match
+ * those of the first release.
  */
 import { crc32c } from 'seedraft/codec';
 import { HIGHEST_LEVEL } from 'seedraft/replica';

@@ -1,6 +1,6 @@
 /**
- * Reads: linearizable ones wait for the index they were promised, wherever they are asked; stale
- * ones do not wait.
+ * Proves that linearizable reads wait for their read index on any member, and that stale reads do
+ * not wait.
  */
 import { describe, expect, test } from 'vitest';
 import { TestCluster } from './cluster.ts';
@@ -52,7 +52,7 @@ describe('reads', () => {
       const leader = cluster.leader();
       const follower = cluster.follower();
       cluster.settle();
-// The follower gets a read index, but not the entries up to it; then it is isolated.
+      // The follower gets a read index, but not the entries up to it; then it is isolated.
       let isCutOff = false;
       cluster.passes = (message) => {
         if (message.to !== follower) return true;

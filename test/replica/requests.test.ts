@@ -1,6 +1,6 @@
 /**
- * Exactly one reply per request, each outcome mapped, the limits, and sessions end to end through
- * the log.
+ * Proves that each request gets exactly one reply with the right outcome, that limits hold, and
+ * that sessions work end to end through the log.
  */
 
 import { expire, type KvCommand, KvMachine, put, remove, transact } from 'seedraft/kv';
@@ -195,14 +195,17 @@ describe('commands', () => {
         },
       },
     ],
-  ])('a value that the codec cannot encode (%s) is a bad request, and creates no entry', (_, unfit) => {
-    const cluster = new TestCluster();
-    const leader = cluster.leader();
-    const before = cluster.replica(leader).raft.log.lastIndex;
-    const reply = cluster.call(leader, { ...command(0, 0, 1), command: unfit });
-    expect(reply).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
-    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
-  });
+  ])(
+    'a value that the codec cannot encode (%s) is a bad request, and creates no entry',
+    (_, unfit) => {
+      const cluster = new TestCluster();
+      const leader = cluster.leader();
+      const before = cluster.replica(leader).raft.log.lastIndex;
+      const reply = cluster.call(leader, { ...command(0, 0, 1), command: unfit });
+      expect(reply).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
+      expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
+    },
+  );
 
   test('a client that asks again from within its reply is served in turn', () => {
     const cluster = new TestCluster();

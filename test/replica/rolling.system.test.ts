@@ -1,9 +1,9 @@
 /**
- * Proves, over seeded sequences of restarts in which each member returns as the version before or
- * as this one, of commands, snapshots, cuts, changes of voters and orders to raise the feature
- * level: no member diverges; no lease read misses what was acknowledged; the level never falls and rises
- * only when all members are there and can do it; and a member of the version before never applies
- * an entry that it cannot read, but stops.
+ * Runs seeded sequences of commands, snapshots, partitions, voter changes, requests to raise the
+ * feature level, and restarts into the previous or the current version. Proves: no member diverges;
+ * no lease read misses an acknowledged write; the level never falls, and rises only when all
+ * members are present and support it; and an old member stops instead of applying an entry that it
+ * cannot read.
  */
 import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
 import { expect, test } from 'vitest';

@@ -1,5 +1,5 @@
 /**
- * The bytes of a snapshot: however they are cut, the same pieces come out, and no more is pulled
+ * Proves that a snapshot stream decodes to the same pieces however it is split, and reads no more
  * per turn than one chunk needs.
  */
 

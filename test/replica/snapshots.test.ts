@@ -1,6 +1,6 @@
 /**
- * Snapshots: taken by policy a chunk a turn over a frozen state, sent, received, verified, read
- * back; and what happens when disks refuse.
+ * Proves that snapshots are taken by policy from a frozen state, one chunk per turn, and are sent,
+ * received, verified and loaded, also when disks fail.
  */
 import type { RaftConfig } from 'seedraft/core';
 import { MemberStopped } from 'seedraft/replica';

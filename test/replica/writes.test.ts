@@ -1,5 +1,6 @@
 /**
- * On a full disk the same writes are issued again, in order, and none overtakes those that wait.
+ * Proves that writes refused by a full disk are retried in order, and that no later write overtakes
+ * them.
  */
 import type { Persist } from 'seedraft/core';
 import { expect, test } from 'vitest';

@@ -1,7 +1,6 @@
 /**
- * The shipped scenarios: every file is valid, tells its story in its first lines, and the paper's
- * own come out as the paper says. The other files are run by `seedraft fuzz`; here they would take
- * too long.
+ * Proves that every shipped scenario is valid and begins with a description, and that those from
+ * the Raft paper end as the paper says. The others take too long here; `seedraft fuzz` runs them.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

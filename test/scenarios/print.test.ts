@@ -1,6 +1,6 @@
 /**
- * A plan printed as a scenario, read again under its seed, is the same plan: what the shrinker
- * hands to people is what it ran.
+ * Proves that a plan printed as a scenario parses back to the same plan under its seed, so the
+ * shrinker's output is exactly what it ran.
  */
 import { fc, test } from '@fast-check/vitest';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';

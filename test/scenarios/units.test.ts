@@ -1,6 +1,5 @@
 /**
- * Durations and ratios: what is written is what is meant, exactly, and printing is the inverse of
- * reading.
+ * Proves that durations and ratios are parsed exactly, and that printing is the inverse of parsing.
  */
 import { fc, test } from '@fast-check/vitest';
 import { formatDuration, formatRatio, parseDuration, parseRatio } from 'seedraft/sim';

@@ -1,7 +1,7 @@
 /**
- * The same plan gives the same run: twice in a row, after other runs, whatever is recorded. And
- * when a run is not deterministic, the report names the first event that differs, or after which
- * members differ: shown on two machines that cheat.
+ * Proves that a plan gives the same run when repeated, after other runs, and with any recording.
+ * For two nondeterministic machines, the report names the first event that differs, or after which
+ * members diverge.
  */
 import { KvMachine } from 'seedraft/kv';
 import { firstDivergence, type Plan, type RunOptions, run, runTwice } from 'seedraft/sim';

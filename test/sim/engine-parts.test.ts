@@ -1,6 +1,6 @@
 /**
- * The event queue against a sorted list, clocks against exact arithmetic in BigInt, the choice log
- * against what was put in.
+ * Compares the event queue with a sorted list, clocks with exact BigInt arithmetic, and the choice
+ * log with its input.
  */
 import { fc, test as property } from '@fast-check/vitest';
 import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from 'seedraft/sim';

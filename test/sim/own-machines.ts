@@ -1,5 +1,6 @@
 /**
- * A user's system for tests: a register of counters, right, and wrong in each way that has a name.
+ * A custom state machine for tests: a register of counters, in a correct version and one per kind
+ * of bug.
  */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';

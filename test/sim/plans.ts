@@ -1,7 +1,4 @@
-/**
- * Plans for the engine's tests, written out: nothing here is drawn, so a test says all that its run
- * does.
- */
+/** Fixed plans for the engine's tests. Nothing is drawn, so a test specifies its whole run. */
 import { defaultConfig } from 'seedraft/core';
 import { expandSeed, type FaultPlan, faultNamed, type Plan } from 'seedraft/sim';
 

@@ -1,6 +1,6 @@
 /**
- * The random stream: pinned by known answers, keyed (no draw moves another), uniform enough, and
- * quick.
+ * Proves that the random stream matches known answers, is uniform, and is keyed: no draw affects
+ * another.
  */
 import { fc, test as property } from '@fast-check/vitest';
 import { expandSeed, Randomness, Stream, scale } from 'seedraft/sim';

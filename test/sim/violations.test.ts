@@ -1,4 +1,7 @@
-/** A violation carries its subject and its sub-id as fields, and nothing depends on its words. */
+/**
+ * Proves that a violation carries its subject and sub-id as fields, so that nothing depends on its
+ * message.
+ */
 import { KvMachine } from 'seedraft/kv';
 import {
   CHECKS,

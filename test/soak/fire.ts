@@ -167,7 +167,7 @@ async function welcomed({ client, clusterId, token }: Target): Promise<Line> {
   const line = new Line(client);
   line.send(encodeClient({ ...HELLO, clusterId, token }));
   const frame = await line.next();
-  if (frame?.kind !== FRAME_KIND.welcome) throw new Error('a good client was not welcome');
+  if (frame?.kind !== FRAME_KIND.welcome) throw new Error('a valid client was refused');
   return line;
 }
 
@@ -206,11 +206,11 @@ async function introduce(line: Line, own: Handshake, key: Uint8Array) {
   const first = encodeHandshake(own);
   line.send(first);
   const answer = await line.next();
-  if (answer?.kind !== FRAME_KIND.handshake) throw new Error('a good introduction was refused');
+  if (answer?.kind !== FRAME_KIND.handshake) throw new Error('a valid handshake was refused');
   const input = proofInput('dialler', first.subarray(HEADER_BYTES), answer.payload);
   const proof = encodeProof(new Uint8Array(createHmac('sha256', key).update(input).digest()));
   line.send(proof);
-  if ((await line.next())?.kind !== FRAME_KIND.proof) throw new Error('a good proof was refused');
+  if ((await line.next())?.kind !== FRAME_KIND.proof) throw new Error('a valid proof was refused');
   return [first, proof];
 }
 

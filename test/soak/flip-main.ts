@@ -7,8 +7,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Acknowledged } from './life.ts';
 import { inspect } from './inspect.ts';
+import type { Acknowledged } from './life.ts';
 import type { DatabaseName } from './places.ts';
 import { inspectRows } from './rows-life.ts';
 

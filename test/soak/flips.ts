@@ -14,8 +14,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Draw, drawFrom } from './draw.ts';
 import type { Trial } from './flip-main.ts';
-import type { Acknowledged, LifeOptions } from './life.ts';
 import type { Inspection } from './inspect.ts';
+import type { Acknowledged, LifeOptions } from './life.ts';
 import { type DatabaseName, placesIn } from './places.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -53,7 +53,8 @@ async function stoppedMember(root: string, database: DatabaseName, at = Infinity
     acked = JSON.parse(line) as Acknowledged;
     if (acked.index >= at) child.kill('SIGKILL');
   }
-  if (acked.index < Math.min(at, options.until)) throw new Error(`${name}: its life ended early`);
+  if (acked.index < Math.min(at, options.until))
+    throw new Error(`${name}: its workload ended early`);
   return { name, database, directory, acked };
 }
 

@@ -94,7 +94,7 @@ function fireFromElsewhere(
       if (update.type === 'progress') onProgress(update.fired);
       else resolve(update.verdicts);
     });
-    child.on('exit', (code) => reject(new Error(`what fires ended with exit code ${code}`)));
+    child.on('exit', (code) => reject(new Error(`the frame sender exited with code ${code}`)));
   });
 }
 

@@ -109,7 +109,7 @@ class Members {
 
   async #wait(one: MemberProcess, ms = POLL_MS): Promise<void> {
     if (!one.isRunning)
-      throw new Error(`a member ended by itself:\n${readFileSync(one.log, 'utf8')}`);
+      throw new Error(`a member exited unexpectedly:\n${readFileSync(one.log, 'utf8')}`);
     await pause(ms);
   }
 

@@ -4,8 +4,8 @@
  */
 import { KvMachine } from 'seedraft/kv';
 import { type RunningNode, type Starting, startNode } from 'seedraft/node';
-import type { Acknowledged } from './life.ts';
 import type { Inspection } from './inspect.ts';
+import type { Acknowledged } from './life.ts';
 
 const KEYS = 90;
 /** Writes before each of the first restarts, at which LevelDB turns its log into a table. */

@@ -31,8 +31,8 @@ import {
   write,
 } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
-import { type Acknowledged, type LifeOptions, live } from '../soak/life.ts';
 import { inspect } from '../soak/inspect.ts';
+import { type Acknowledged, type LifeOptions, live } from '../soak/life.ts';
 import { createMember, IDENTITY, openMember, Scratch } from './real-member.ts';
 
 const scratch = new Scratch();

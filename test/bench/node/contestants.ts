@@ -1,6 +1,4 @@
-/**
- * The two that are compared: how their members are started, and where their load generators are.
- */
+/** The two systems under comparison: how to start their members and their load generators. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -71,7 +71,7 @@ export class Load {
     this.#child.stdin!.write(`${JSON.stringify(order)}\n`);
     for (;;) {
       const line = await this.#answers.next();
-      if (line.done === true) throw new Error('a load generator ended by itself');
+      if (line.done === true) throw new Error('a load generator exited unexpectedly');
       const answer = JSON.parse(line.value) as T & { event?: 'begin' | 'end' };
       if (answer.event === undefined) return answer;
       onEvent(answer.event);

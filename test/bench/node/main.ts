@@ -1,11 +1,11 @@
 /**
  * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
- * of etcd, in interleaved rounds, with every figure's bar. Prints; never fails for speed. `--only
- * puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000` (election
- * timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the leader
- * only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is
- * kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes.
- * `--growth [KEYS...]`: see growth.ts.
+ * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
+ * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
+ * (election timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the
+ * leader only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where
+ * data is kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our
+ * processes. `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -85,7 +85,7 @@ export function writeBars(bars: readonly Bar[]): void {
   console.log('');
   for (const { met, what } of bars) console.log(`${met ? 'met    ' : 'NOT MET'} ${what}`);
   const met = bars.filter((bar) => bar.met).length;
-  console.log(`\n${met} of ${bars.length} bars met`);
+  console.log(`\n${met} of ${bars.length} targets met`);
 }
 
 function rowOf({ operation, level, cells }: Measured): Row {
@@ -114,7 +114,7 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
     `three members on loopback, 256-byte values, data under ${folder}; medians of ${rounds} interleaved rounds of ${measureMs / 1000} s`,
   );
   if (contestants.length === 1) {
-    console.log(`etcd is not measured, ours alone. To have it beside: ${APT}`);
+    console.log(`Measuring seedraft without etcd. To compare with etcd: ${APT}`);
   }
   for (const { name, connections } of contestants) {
     const shared = [1, 16, 64, 256, 1000].map((clients) => connections(clients)).join(', ');

@@ -91,7 +91,9 @@ async function chosen(ids: readonly string[]): Promise<Mutation[]> {
   return ids.map((id) => {
     const mutation = all.find((known) => known.id === id);
     if (mutation !== undefined) return mutation;
-    throw new UsageError(`unknown mutant ${id}: its line has changed, or its package is not in --rooms`);
+    throw new UsageError(
+      `unknown mutant ${id}: its line has changed, or its package is not in --rooms`,
+    );
   });
 }
 

@@ -293,7 +293,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       },
     ],
     rule: 'ALIVE',
-    test: { file: 'test/seedraft/server/signals.system.test.ts', name: 'signals are handled at every stage of a member process' },
+    test: {
+      file: 'test/seedraft/server/signals.system.test.ts',
+      name: 'signals are handled at every stage of a member process',
+    },
   },
   {
     id: 'SCAN-WITHOUT-TYPE',

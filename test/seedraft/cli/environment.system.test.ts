@@ -17,18 +17,21 @@ async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...a
 }
 
 // Not even root makes folders there.
-test.skipIf(!existsSync('/sys/kernel'))('cluster up reports a directory that is not writable', async () => {
-  const { code, said: output } = await seedraft('/sys', {}, 'cluster', 'up');
-  expect(code).toBe(EXIT.usage);
-  expect(output).toMatch(
-    /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
-  );
-  const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
-  const other = await seedraft('/', { TMPDIR: '/nowhere' }, 'cluster', 'up', '--directory', own);
-  rmSync(own, { recursive: true });
-  expect(other.code).toBe(EXIT.usage);
-  expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
-});
+test.skipIf(!existsSync('/sys/kernel'))(
+  'cluster up reports a directory that is not writable',
+  async () => {
+    const { code, said: output } = await seedraft('/sys', {}, 'cluster', 'up');
+    expect(code).toBe(EXIT.usage);
+    expect(output).toMatch(
+      /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
+    );
+    const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
+    const other = await seedraft('/', { TMPDIR: '/nowhere' }, 'cluster', 'up', '--directory', own);
+    rmSync(own, { recursive: true });
+    expect(other.code).toBe(EXIT.usage);
+    expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
+  },
+);
 
 test('a system error becomes a message; any other error stays an internal error', async () => {
   const server = createServer();

@@ -1,6 +1,6 @@
 /**
- * `kv scan` and `kv watch` as processes, where there are more keys than a member shows at once:
- * page by page, and the hint to go on works word for word.
+ * Proves that `kv scan` and `kv watch` page through more keys than one response holds, and that the
+ * printed command for continuing works.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';

@@ -1,7 +1,7 @@
 /**
- * Proves: what runs out does not end a member. With a small heap it refuses writes before the heap
- * is full, takes deletions, and starts again under the same heap; idle clients leave it the file
- * descriptors that it needs itself.
+ * Proves that a member survives resource exhaustion. With a small heap it refuses writes before the
+ * heap is full, accepts deletions, and restarts with the same heap. Idle clients cannot use up the
+ * file descriptors that it needs.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

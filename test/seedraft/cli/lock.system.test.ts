@@ -1,6 +1,6 @@
 /**
- * `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its
- * exit code passed on, and who is elected.
+ * Proves that `seedraft lock` and `seedraft elect`, against a real cluster, run one command at a
+ * time, pass on its exit code, and show the elected candidate.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

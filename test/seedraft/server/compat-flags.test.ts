@@ -1,6 +1,6 @@
 /**
- * What other systems' command lines and environments mean here: who the members are, where they
- * are, where the data goes; and what is refused.
+ * Proves how the flags and environment variables of other systems map to members, addresses and
+ * data directories, and which are refused.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** A member that YAML's types once gave another name or directory starts with the same file. */
+/**
+ * Proves that a member still starts from the same file if YAML's type conversion once changed its
+ * name or directory.
+ */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

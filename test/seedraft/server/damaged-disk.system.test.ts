@@ -1,7 +1,7 @@
 /**
- * One member, one wrong bit at a time, with real processes and the very lines that it prints. Under
- * a snapshot the bit costs nothing. After it the member waits and says what helps; followed word
- * for word, that brings back everything but the damaged record.
+ * Flips one bit at a time on the disk of a single real member. Proves: damage that a snapshot
+ * covers loses nothing. After later damage the member waits and prints a remedy, which restores
+ * everything but the damaged record.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

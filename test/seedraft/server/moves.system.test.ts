@@ -1,8 +1,7 @@
 /**
- * Members come back at other addresses, with their data: one by one under load, and all at once.
- * Nobody tells the cluster; the others, the log and clients learn each address from the member
- * itself. With all of them moved, they find each other by names, or one is told where the others
- * are.
+ * Proves that members can restart at new addresses with their data, one by one under load or all at
+ * once. Peers, the log and clients learn each address from the member itself. If all move, they
+ * find each other by host name, or one is given the addresses of the others.
  */
 import dns from 'node:dns';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Directories and clusters that do not fit the flags: each start does what was meant, or names the
- * cause and a remedy, which then works word for word.
+ * Proves that when the flags do not match the directory or cluster, a start either does what was
+ * intended, or names the cause and a remedy that works as printed.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

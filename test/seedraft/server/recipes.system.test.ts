@@ -1,8 +1,7 @@
 /**
- * The lines of the manual's pages for operators, read from there and run as they stand, each recipe
- * on a cluster of its own with tokens, and TLS for members and clients. What an operator sets once,
- * for every command and member, is in the environment. Lines for S3 are proved where there is a
- * store.
+ * Runs the commands of the operator documentation verbatim, each recipe on its own cluster with
+ * tokens and TLS for members and clients. Settings shared by all commands and members are in the
+ * environment. S3 commands are covered by the S3 tests.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Files that people hand over mean the same in each encoding that their programs save, or are
- * refused with the place of the first wrong byte.
+ * Proves that input files are read alike in each supported encoding, or are refused with the
+ * position of the first invalid byte.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

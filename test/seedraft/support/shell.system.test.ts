@@ -1,7 +1,4 @@
-/**
- * Lines to paste: a shell reads back the words that were meant, and a path is as short as it can
- * be.
- */
+/** Proves that printed commands are quoted correctly for a shell, and use the shortest path. */
 import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,

@@ -1,6 +1,6 @@
 /**
- * Seed ranges and shards: what is written is what is run, and the shards of a range are the range,
- * each seed once.
+ * Proves that seed ranges are parsed as written, and that shards cover each seed of a range exactly
+ * once.
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';

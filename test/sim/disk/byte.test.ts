@@ -1,4 +1,7 @@
-/** The disk of bytes: the suite that every engine must pass, and the faults that are not damage. */
+/**
+ * Runs the storage compliance suite on the byte-level disk, and tests its faults other than
+ * corruption.
+ */
 import type { RecoveredMember } from 'seedraft/replica';
 import type { Disk } from 'seedraft/sim';
 import { createByteDisk } from 'seedraft/sim';

@@ -1,5 +1,5 @@
 /**
- * Latency draws: the promised mean and bounds, and one known answer each, since recorded runs
+ * Proves the mean and bounds of latency draws, and pins one known answer each, since recorded runs
  * depend on every microsecond.
  */
 import type { LatencyKnobs } from 'seedraft/sim';

@@ -1,6 +1,6 @@
 /**
- * The simulated LevelDB against the production reader: what one writes, the other finds, through
- * switches, merges and reopening.
+ * Proves that the production reader finds what the simulated LevelDB writes, across log switches,
+ * merges and reopening.
  */
 import { hash64 } from 'seedraft/codec';
 import { readLog, readTable, scanLevelDirectory } from 'seedraft/store';

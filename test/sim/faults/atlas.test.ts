@@ -1,6 +1,6 @@
 /**
- * The atlas: what it permits leaves a quorum of intact members in every configuration in force,
- * whatever happens in whatever order.
+ * Proves that any sequence of faults that the atlas permits leaves a quorum of intact members in
+ * every active configuration.
  */
 import { fc, test } from '@fast-check/vitest';
 import { Atlas, type WorldView } from 'seedraft/sim';

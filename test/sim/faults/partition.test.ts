@@ -1,4 +1,7 @@
-/** Each partition shape cuts what its name says, and healing takes away exactly what it cut. */
+/**
+ * Proves that each partition shape cuts the expected links, and that healing restores exactly
+ * those.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { faultNamed } from 'seedraft/sim';
 import { describe, expect } from 'vitest';

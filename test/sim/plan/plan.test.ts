@@ -1,7 +1,7 @@
 /**
- * Seed -> plan. Drawn plans are pinned by hash, apart from runs: a change here changes what every
- * old seed means, and must be meant. Also what is promised of them: swarm's shares, ranges,
- * lengths, bytes, and the tag on clocks that stray.
+ * Pins the plans that seeds draw by hash, separately from runs: a change here alters the meaning of
+ * every seed, and must be deliberate. Also checks the swarm's shares, ranges, lengths, use of
+ * bytes, and the tag for clock drift.
  */
 import { hash64 } from 'seedraft/codec';
 import {

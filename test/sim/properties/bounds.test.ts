@@ -1,5 +1,5 @@
 /**
- * S22 and the sometimes points, the vacuity guard, and what it costs to watch: hand-made sequences.
+ * Tests S22, S24, S25, the sometimes points and the vacuity guard on hand-written event sequences.
  */
 import { crc32c, encode } from 'seedraft/codec';
 import { OPEN_SESSION } from 'seedraft/replica';
@@ -96,7 +96,8 @@ describe('S24 expired items are removed', () => {
     expectViolation('S24', 'although session 2 expired 350 ms ago', () => silent(2000));
   });
 
-  it('does not apply to a leader with a faulty disk', () => silent(2000, { diskFaults: 'hindered' }));
+  it('does not apply to a leader with a faulty disk', () =>
+    silent(2000, { diskFaults: 'hindered' }));
 
   it('gives a leader time after its clock has jumped', () => silent(500, {}, 60_000));
 });

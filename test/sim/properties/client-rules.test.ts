@@ -1,6 +1,6 @@
 /**
- * S23 and S25: the rules for watches and for a client's delays accept what a correct client does,
- * and name what a wrong one does.
+ * Proves that the rules for watches and client delays (S23, S25) accept a correct client and report
+ * a faulty one.
  */
 import { Call } from 'seedraft/client/engine';
 import { describe, expect, it } from 'vitest';

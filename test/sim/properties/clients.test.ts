@@ -1,6 +1,6 @@
 /**
- * S16..S21 and LIN: what clients and state machines may see; hand-made violations, and the nearest
- * things that are allowed.
+ * Proves that the rules for clients and state machines (S16..S21, LIN) each catch a hand-written
+ * violation and accept the closest legal case.
  */
 
 import type { Operation } from 'seedraft/check';

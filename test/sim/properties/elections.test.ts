@@ -1,6 +1,6 @@
 /**
- * S1, S4, S10, S12, S13: each rule catches a hand-made violation and accepts the nearest thing that
- * is allowed.
+ * Proves that the election rules (S1, S4, S10, S12, S13) each catch a hand-written violation and
+ * accept the closest legal case.
  */
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,6 +1,6 @@
 /**
- * Liveness mode on a scripted world: whom it picks, what it demands, what it excuses, and whom it
- * blames.
+ * Tests liveness mode on a scripted cluster: which members it selects, what it requires of them,
+ * which it exempts, and which it reports.
  */
 import type { AppendEntries, MemberId, PeerMessage } from 'seedraft/core';
 import {

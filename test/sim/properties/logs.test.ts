@@ -1,6 +1,6 @@
 /**
- * S2, S3, S5..S9, S11: each rule catches a hand-made violation and accepts the nearest thing that
- * is allowed.
+ * Proves that the log rules (S2, S3, S5..S9, S11) each catch a hand-written violation and accept
+ * the closest legal case.
  */
 import { describe, expect, it } from 'vitest';
 import { appended, configuration, entry, FakeCluster, snapshotAt } from './fake-cluster.ts';

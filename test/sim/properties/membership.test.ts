@@ -1,6 +1,6 @@
 /**
- * S14, S15 and the quorums they rest on: hand-made violations, and the nearest things that are
- * allowed.
+ * Tests quorum intersection, and proves that the membership rules (S14, S15) each catch a
+ * hand-written violation and accept the closest legal case.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * docs/faults-and-rules.md says what the definitions say: the table of rules (WRITE_README=1
- * rewrites it), and every parameter of every fault.
+ * Proves that docs/faults-and-rules.md matches the definitions of all rules and fault parameters.
+ * WRITE_README=1 rewrites its table of rules.
  */
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';

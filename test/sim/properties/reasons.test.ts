@@ -1,4 +1,6 @@
-/** S26 and S27: hand-made violations, and the nearest things that are allowed. */
+/**
+ * Proves that S26 and S27 each catch a hand-written violation and accept the closest legal case.
+ */
 import type { Event, PeerMessage, RefusalCode } from 'seedraft/core';
 import { describe, it } from 'vitest';
 import { append, FakeCluster, type FakeMember, requestVote, voted } from './fake-cluster.ts';

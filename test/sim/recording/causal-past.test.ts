@@ -1,6 +1,6 @@
 /**
- * The past of an event is closed under causes and comes before it; thinning and cutting keep order
- * and states and say what they left out.
+ * Proves that the causal past of an event is closed under causes and precedes it, and that thinning
+ * and cutting preserve order and states and report what they omit.
  */
 import {
   causalPast,
