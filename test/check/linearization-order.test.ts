@@ -84,7 +84,7 @@ test('a large state is shortened in the message', () => {
   expect(verdict.sentence).toMatch(/ is impossible in state "x{99} … x{196}" \(left by /);
 });
 
-test('two writes at one index', () => {
+test('two writes at one index are rejected', () => {
   const pair = [operation('write', 1, [0, 1], 5), operation('write', 1, [2, 3], 5)];
   expect(checkClaimedOrder(pair, model)).toMatchObject({
     rule: 'index',

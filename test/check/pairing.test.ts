@@ -53,7 +53,7 @@ test('an absent output is null, not unknown', () => {
   expect(paired).toMatchObject({ ok: true, operations: [{ output: null }] });
 });
 
-test('every error has its code and position', () => {
+test('every pairing error has its code and position', () => {
   const paired = pairHistory([
     event(0, 'ok', 'read'),
     event(1, 'invoke', 'read'),

@@ -67,7 +67,7 @@ test('the JSON output is valid JSON', () => {
   );
 });
 
-test("Jepsen's spelling: tags, nemesis, keywords, commas, comments, no time", () => {
+test("Jepsen's syntax is parsed: tags, nemesis, keywords, commas, comments, no time", () => {
   const text = `; a history
 #jepsen.history.Op{:index 0, :process :nemesis, :type :info, :f :start, :value nil}
 #jepsen.history.Op{:index 1, :time 5, :process 0, :type :invoke, :f :cas, :value [3 4]}

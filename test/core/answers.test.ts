@@ -205,7 +205,7 @@ const candidacy = {
   transfer: false,
 } as const;
 
-it('a removed member deposes nobody by standing for election, without PreVote and CheckQuorum', () => {
+it('a removed member that campaigns deposes no leader, even without PreVote and CheckQuorum', () => {
   const subject = new Subject();
   subject.elect(2);
   subject.acknowledge(2, 1);

@@ -274,7 +274,7 @@ describe('membership', () => {
     expect(leader.raft?.role).toMatch(/follower|pre-candidate/);
   });
 
-  it('{1,2} -> {2} recovers when leader 1 crashes before 2 heard of it', () => {
+  it('{1,2} -> {2} recovers when leader 1 crashes before 2 receives the change', () => {
     const world = cluster(10, 2);
     const leader = elect(world);
     const other = world.node(3 - leader.id);

@@ -43,7 +43,7 @@ describe('F13 IS.1 an InstallSnapshot of an older term is refused', () => {
     expect(subject.raft.deadline).toBe(deadline);
   });
 
-  it('F13 IS.1 in the current term it is a sign of life, like AppendEntries', () => {
+  it('F13 IS.1 in the current term it resets the election timer, like AppendEntries', () => {
     const subject = new Subject(BEHIND);
     subject.wait(100);
     expect(subject.raft.role).toBe('candidate');

@@ -30,7 +30,7 @@ describe('F2 RV.1 a candidate of an older term gets no vote', () => {
 });
 
 describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
-  it('F2 RV.2 the first candidate gets it, and no other in that term', () => {
+  it('F2 RV.2 the first candidate gets the vote, and no other in that term', () => {
     const subject = new Subject({ term: 1, log: [1] });
     expect(granted(subject.ask(candidacy(2, 2, [1, 1])))).toBe(true);
     expect(granted(subject.ask(candidacy(3, 2, [8, 1])))).toBe(false);
@@ -38,7 +38,7 @@ describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
     expect(granted(subject.ask(candidacy(3, 3, [1, 1]))), 'a new term, a new vote').toBe(true);
   });
 
-  it('F2 RV.2 asked again by the same candidate it answers the same', () => {
+  it('F2 RV.2 a repeated request of the same candidate gets the same answer', () => {
     const subject = new Subject({ term: 1, log: [1] });
     subject.ask(candidacy(2, 2, [1, 1]));
     const again = subject.ask(candidacy(2, 2, [1, 1]));

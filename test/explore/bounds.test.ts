@@ -14,7 +14,7 @@ test('bounds', () => {
   ]);
 });
 
-test('a set of hashes knows what it was given, also after it grew', () => {
+test('a hash set contains what was added, also after it grew', () => {
   const seen = new Seen();
   let wrong = 0;
   for (let i = 0; i < 150_000; i += 1) {

@@ -66,7 +66,7 @@ describe('planted bugs', () => {
   });
 });
 
-test('the double vote, step by step', async () => {
+test('the double vote is found with the expected steps', async () => {
   const sim = await simWith('M3');
   const exploration = new sim.Exploration({ bounds: { ...sim.DEFAULT_BOUNDS, ...ONE_ELECTION } });
   while (exploration.advance(1000));
@@ -83,7 +83,7 @@ test.each([
   { voters: 2, terms: 2, entries: 0, crashes: 1 },
   { voters: 2, terms: 1, entries: 0, crashes: 0, changes: 1 },
   { voters: 2, terms: 2, entries: 0, crashes: 0, preVote: true },
-])('the core itself breaks nothing within %o', async (some) => {
+])('the unmodified core violates no rule within %o', async (some) => {
   const sim = await simWith('clean');
   const exploration = new sim.Exploration({ bounds: { ...sim.DEFAULT_BOUNDS, ...some } });
   while (exploration.advance(1000));

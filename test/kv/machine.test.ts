@@ -343,7 +343,7 @@ describe('commands', () => {
     expect(machine.query(get('', 'k'))).toMatchObject({ item: { value: { list: [1] } } });
   });
 
-  test('every result can go over the wire', () => {
+  test('every result can be encoded for the wire', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 20 }), (commands) => {
         const machine = new KvMachine();

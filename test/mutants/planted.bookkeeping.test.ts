@@ -29,14 +29,14 @@ test('ids are unique, and the smoke subset is part of them', () => {
   expect(MUTANTS.map(({ id }) => id)).toEqual(expect.arrayContaining([...SMOKE]));
 });
 
-test.each(ALL)('$id fits its source', (planted) => {
+test.each(ALL)('$id applies to its source', (planted) => {
   for (const { file } of patchesOf(planted)) {
     const text = readFileSync(path.join(ROOT, file), 'utf8');
     expect(applyMutant(planted, file, text)).not.toBe(text);
   }
 });
 
-test.each(BUGS)('$id can be taken out again', (planted) => {
+test.each(BUGS)('$id can be reverted', (planted) => {
   for (const { file } of patchesOf(planted)) {
     const text = readFileSync(path.join(ROOT, file), 'utf8');
     expect(applyMutant(reversed(planted), file, applyMutant(planted, file, text))).toBe(text);
@@ -71,11 +71,11 @@ describe.each(MUTANTS)('$id', ({ id, expectedRule, scenarios, source }) => {
   });
 });
 
-test.each(PROGRAMS)('$id names a test that is there', ({ test: { file, name } }) => {
+test.each(PROGRAMS)('$id names an existing test', ({ test: { file, name } }) => {
   expect(readFileSync(path.join(ROOT, file), 'utf8')).toContain(name);
 });
 
-test.each(BLINDINGS)('$id is about a mutant that is there', ({ golden }) => {
+test.each(BLINDINGS)('$id refers to an existing mutant', ({ golden }) => {
   expect(MUTANTS.map(({ id }) => id)).toContain(golden.mutant);
 });
 

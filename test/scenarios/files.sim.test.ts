@@ -87,7 +87,7 @@ describe('the scenarios of the paper', () => {
     ]);
   });
 
-  test('figure 7: the six followers refuse what does not match, and their own entries go', () => {
+  test('figure 7: the six followers refuse mismatching entries, and their conflicting entries are removed', () => {
     const result = run(scenarioToPlan(load('paper/figure-7.yaml'), '1'));
     expect(result.sometimes['an append was refused for a mismatch']).toBeGreaterThan(0);
     expect(result.sometimes['a follower truncated its log']).toBeGreaterThan(0);

@@ -245,12 +245,12 @@ describe('an error is reported at its location', () => {
     ).toThrow(ScenarioError);
   });
 
-  test.prop([fc.string()])('no text throws', (text) => {
+  test.prop([fc.string()])('no input makes the parser throw', (text) => {
     expect(parseScenario(text)).toHaveProperty('ok');
   });
 
   test.prop([fc.nat(EXAMPLE.length), fc.string({ maxLength: 3 }), fc.nat(5)])(
-    'nor does a damaged file, and every problem has a place in it',
+    'a damaged file does not throw, and every problem has a position',
     (at, inserted, removed) => {
       const text = EXAMPLE.slice(0, at) + inserted + EXAMPLE.slice(at + removed);
       const parsed = parseScenario(text);

@@ -204,6 +204,6 @@ export class Member {
   }
 
   #gone(): string {
-    return `member ${this.id} ended by itself, or had something to say: ${this.#errors}`;
+    return `member ${this.id} exited unexpectedly, or wrote to stderr: ${this.#errors}`;
   }
 }

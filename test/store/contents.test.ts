@@ -105,7 +105,7 @@ const turn = fc.record({
   crash: fc.option(fc.nat(9), { freq: 4 }),
 });
 
-test('any history, with crashes between any two steps', () => {
+test('contents survive any history, with crashes between any two steps', () => {
   let moved = 0;
   fc.assert(
     fc.property(fc.array(turn, { minLength: 20, maxLength: 120, size: 'max' }), (turns) => {

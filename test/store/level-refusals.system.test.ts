@@ -182,7 +182,7 @@ describe('the operating system', () => {
     });
   }
 
-  it('a file where a directory should be', async () => {
+  it('a file in place of the directory is refused', async () => {
     const file = scratch.fresh();
     writeFileSync(file, '');
     const [code, sentence] = await refusalOf(file);
@@ -194,7 +194,7 @@ describe('the operating system', () => {
   });
 
   // The superuser may do anything.
-  it.skipIf(process.getuid?.() === 0)('no permission', async () => {
+  it.skipIf(process.getuid?.() === 0)('a directory without permission is refused', async () => {
     const directory = await member();
     chmodSync(directory, 0o500);
     expect((await refusalOf(directory))[0]).toBe('DIRECTORY_UNUSABLE');

@@ -19,7 +19,7 @@ const cluster = (size: number) =>
     })),
   );
 
-test('a member that waits for entries: alone, and among others', () => {
+test('the remedy for a member that waits for entries depends on whether it has peers', () => {
   expect(repairRemedy('my data', 1, cluster(1))).toMatch(
     /`npx seedraft debug force-configuration 'my data'`.*`npx seedraft restore --help`$/,
   );
@@ -28,7 +28,7 @@ test('a member that waits for entries: alone, and among others', () => {
   );
 });
 
-test('a member that is refused: alone, and among others', () => {
+test('the remedy for a refused member depends on whether it has peers', () => {
   expect(remedyFor('d', 1, cluster(1))).toMatch(/only voter\. `npx seedraft debug force-config/);
   expect(remedyFor('d', 3, cluster(3))).toContain(
     '`npx seedraft serve --data NEW_DIRECTORY --join h1:7401,h2:7401 --peer-listen h3:7400 --client-listen h3:7401`',

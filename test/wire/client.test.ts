@@ -132,7 +132,7 @@ describe('the vectors in packages/wire/PROTOCOL.md', () => {
     read: decodePeer(bytes, bytes.length, version),
   });
 
-  test('the proofs are the HMAC-SHA-256 that the manual says they are', () => {
+  test('the proofs are the HMAC-SHA-256 that the manual specifies', () => {
     const frameOf = (name: string) => {
       const found = vectors.find(([title]) => title === name)!;
       return opened(Uint8Array.from(Buffer.from(found[2], 'hex')));

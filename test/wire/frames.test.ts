@@ -37,7 +37,7 @@ function pushInPieces(decoder: FrameDecoder, bytes: Uint8Array, lengths: readonl
 }
 
 describe('frames', () => {
-  test('round trip of one frame', () => {
+  test('one frame survives a round trip', () => {
     fc.assert(
       fc.property(kind, payload, (k, p) => {
         expect(decodeFrame(encodeFrame(k, p))).toEqual({ ok: true, kind: k, payload: p });
@@ -57,7 +57,7 @@ describe('frames', () => {
     );
   });
 
-  test('two frames split at every position', () => {
+  test('two frames decode when split at any position', () => {
     const stream = concat([
       encodeFrame(1, Uint8Array.of(1, 2, 3)),
       encodeFrame(2, new Uint8Array(0)),
@@ -82,7 +82,7 @@ describe('frames', () => {
     );
   });
 
-  test('a large frame in many chunks', () => {
+  test('a large frame decodes from many chunks', () => {
     const big = new Uint8Array(600_000).fill(7, 1000, 500_000);
     const decoder = new FrameDecoder();
     const stream = encodeFrame(9, big);

@@ -29,7 +29,7 @@ const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
 
 describe('peer messages', () => {
-  test('round trip of all sixteen', () => {
+  test('all sixteen message types survive a round trip', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(peerMessage, (message) => {
