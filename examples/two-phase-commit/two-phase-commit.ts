@@ -30,10 +30,7 @@ export function member(ports: ProtocolPorts): ProtocolMember<Message, State> {
 function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Message, State> {
   const participants = members.filter((name) => name !== COORDINATOR);
   const committed = new Set(records.keys());
-  /**
-   * The yes votes of each transaction until its decision is durable, keyed by the id of its
-   * request.
-   */
+  /** The yes votes of each transaction, by its request's id, until the decision is durable. */
   const open = new Map<number, Set<string>>();
   const isDecided = (tx: number) => open.get(tx)?.size === participants.length;
   const toAll = (message: Message) => participants.map((to) => ({ to, message }));
@@ -114,9 +111,7 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
     return { persist: { records: { [`tx ${tx}`]: booking }, tag: tx }, deadline: at + ASK_EVERY };
   }
 
-  /**
-   * Applies a decision. A torn write may keep both owner and promise; it then asks again later.
-   */
+  /** Applies a decision. A torn write may keep both owner and promise; it then asks again. */
   function end(tx: number, isCommit: boolean): Effects {
     const booking = promised.get(tx);
     if (booking === undefined) return undefined;

@@ -94,7 +94,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     const { violation, sentence } = shrunk!.recording.header;
     await expect.poll(moment).toBe(violation);
     expect(await page.textContent('.headline')).toContain(sentence);
-    expect(await page.textContent('.rule')).toMatch(/^S7 Commit by counting/);
+    expect(await page.textContent('.rule')).toMatch(/^S7 Leaders commit only their own term/);
     expect(await page.textContent('.moment .broken')).toContain('S7 broken here');
     expect(await page.locator('.mark.violation').count()).toBe(1);
     const shownText = await page.locator('.moments').first().textContent();
