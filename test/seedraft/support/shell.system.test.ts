@@ -88,7 +88,12 @@ test('every message names a command so that it can be pasted', async () => {
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm;
 /** These write for another place: a CI service, a checkout, and the two functions themselves. */
-const ELSEWHERE = ['init/pipelines.ts', 'run-folder/read.ts', 'support/shell.ts', 'raftify-config.ts'];
+const ELSEWHERE = [
+  'init/pipelines.ts',
+  'run-folder/read.ts',
+  'support/shell.ts',
+  'raftify-config.ts',
+];
 
 function sources() {
   return ['packages', 'sim/src']

@@ -1,0 +1,47 @@
+/**
+ * Proves: the JavaScript that ships is what TypeScript 6 would emit. TypeScript 7 builds it, and
+ * can miscompile without an error (see `S3Bucket`).
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { transformSync } from 'esbuild';
+import ts from 'typescript';
+import { expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+
+const compilerOptions = {
+  target: 'ES2023',
+  module: 'ESNext',
+  jsx: 'react-jsx',
+  verbatimModuleSyntax: true,
+  rewriteRelativeImportExtensions: true,
+};
+
+const read = (file) => readFileSync(path.join(ROOT, file), 'utf8');
+
+/** Removes what the two compilers write differently to the same effect. */
+function normalised(code) {
+  const withoutHelper = code.replace(/^var __rewriteRelativeImportExtension = [\s\S]*?^\};$/m, '');
+  return transformSync(withoutHelper, { minifyWhitespace: true })
+    .code.replaceAll(',{}from', ' from')
+    .replace('export{};', '');
+}
+
+test('both compilers emit the same code', () => {
+  const { files } = JSON.parse(read('package.json'));
+  const sources = files
+    .filter((folder) => /^[a-z/]+\/dist$/.test(folder))
+    .map((folder) => folder.replace(/dist$/, 'src'))
+    .flatMap((folder) =>
+      readdirSync(path.join(ROOT, folder), { recursive: true }).map((name) => `${folder}/${name}`),
+    )
+    .filter((file) => /(?<!\.d)\.ts$/.test(file));
+  expect(sources.length).toBeGreaterThan(900);
+
+  const differing = sources.filter((file) => {
+    const shipped = read(file.replace('/src/', '/dist/').replace(/ts$/, 'js'));
+    const { outputText } = ts.transpileModule(read(file), { compilerOptions });
+    return normalised(shipped) !== normalised(outputText);
+  });
+  expect(differing).toEqual([]);
+});
