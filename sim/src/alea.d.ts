@@ -1,7 +1,4 @@
-/**
- * The one generator of seedrandom that we load (its own types describe only the package's front
- * door).
- */
+/** The one generator of seedrandom that we load; its own types cover only the main module. */
 declare module 'seedrandom/lib/alea.js' {
   interface Generator {
     int32(): number;

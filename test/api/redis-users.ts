@@ -65,7 +65,7 @@ export class Tally {
   }
 
   /** Describes an unreported lost or duplicated increment. Returns null if there is none. */
-  flaw(total: number): string | null {
+  check(total: number): string | null {
     const most = this.#done + this.#reported;
     if (total >= this.#done && total <= most) return null;
     return `${total} instead of ${this.#done} to ${most}`;

@@ -76,7 +76,7 @@ async function problems(member: Member, { counts }: Shared): Promise<string[]> {
   const found = await redis.mget(...counts.keys());
   redis.disconnect();
   return [...counts].flatMap(([key, tally], at) => {
-    const problem = tally.flaw(Number(found[at]));
+    const problem = tally.check(Number(found[at]));
     return problem === null ? [] : [`${key}: ${problem}`];
   });
 }

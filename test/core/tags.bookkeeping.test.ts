@@ -1,5 +1,5 @@
 /**
- * Keeps the paper's rules, their functions and their tests in step: every tag in the README's table
+ * Keeps the paper's rules, their functions and their tests in step: every tag in PAPER.md's table
  * occurs at an existing function and in a test title, and every tag in the source is in the table.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -32,7 +32,7 @@ function tagsIn(text: string): Set<string> {
 }
 
 /** Rows of the table: tags, and the functions as [file, function]. */
-const rows = read('README.md')
+const rows = read('PAPER.md')
   .split('\n')
   .filter((line) => /^\| F\d+ /.test(line))
   .map((line) => {

@@ -62,7 +62,7 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
     const reached = Math.max(await before, 10);
     await until('it goes on', async () => (await count()) > reached + 10);
     const total = await until('the total', () => redis.get('n').catch(() => null));
-    expect(tally.flaw(Number(total))).toBeNull();
+    expect(tally.check(Number(total))).toBeNull();
     redis.disconnect();
   },
 );

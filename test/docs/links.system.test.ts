@@ -35,7 +35,8 @@ describe.each(pages)('%s', (page) => {
       ![at, `packages/${at}`].some((one) => existsSync(path.join(ROOT, one)));
     expect(paths.filter(isMissing)).toEqual([]);
   });
-  test.runIf(path.basename(page) === 'README.md' && page !== 'README.md')('files', () => {
+  if (!page.endsWith('/README.md')) return;
+  test('files', () => {
     const [map = ''] = /^\| (?:file|folder) .*\n(\|.*\n)*/m.exec(prose) ?? [];
     const cells = map.split('\n').map((line) => line.split(' | ')[0]);
     const files = cells

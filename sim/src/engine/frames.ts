@@ -32,7 +32,7 @@ export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const frames: Frame[] = [];
   for (const piece of pieces) {
     const read = decoder.push(piece);
-    if (read.flaw !== null) return read.flaw;
+    if (read.error !== null) return read.error;
     frames.push(...read.frames);
   }
 
