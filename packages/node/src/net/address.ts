@@ -51,5 +51,7 @@ export function isReachableFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));
 }
 
-/** @deprecated Use `isReachableFrom`. */
-export const isTrueFrom = isReachableFrom;
+export {
+  /** @deprecated Use `isReachableFrom`. */
+  isReachableFrom as isTrueFrom,
+};
