@@ -14,7 +14,7 @@ export const HARMLESS: Readonly<Record<string, string>> = {
     'A member that is heard for the first time, and each change of the configuration, have the same effect.',
   fd85de0e84: 'Of successors that are equal, any will do.',
   '6ea9c23400': 'Answered proposals leave the list earlier.',
-  '16a6693ae0': 'Members send chunks with their bytes, and transports drop damaged frames.',
+  '7756288a3b': 'Members send chunks with their bytes, and transports drop damaged frames.',
   cf2f731832: 'No clock shows 0 when leadership is handed over.',
   '70333adac1':
     'LevelDB is told of one deleted record less, and frees its space whenever it merges the records beside it.',
