@@ -1,4 +1,4 @@
-/** Tokens: what a port answers whom, in each protocol's own form, where the cluster has any. */
+/** Proves: in a cluster with tokens, each protocol grants and refuses access in its own format. */
 import { once } from 'node:events';
 import type { Access, ProtocolName } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ afterAll(() => cluster.stop());
 
 const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 
-test('raftnode: a token in the object, which is not echoed', async () => {
+test('raftnode accepts a token in the request object, and does not echo it', async () => {
   const port = Number(at.raftnode.split(':')[1]);
   const put = { type: 'put', key: 'k', value: 1 };
   const get = { type: 'get', key: 'k' };
@@ -43,16 +43,19 @@ test.each([
   ['distraft', 'GET', '/k', 'POST', '/k', new URLSearchParams({ value: 'v' }), 200],
   ['uring', 'GET', '/kv/k', 'POST', '/kv/k', '{"value":"v"}', 201],
   ['raftify', 'GET', '/store/k', 'PUT', '/store/k/v', undefined, 200],
-] as const)('%s: Authorization: Bearer', async (name, get, path, write, to, body, done) => {
-  const base = at[name];
-  expect(await ask(base, write, to, body, bearer('writer'))).toMatchObject({ status: done });
-  expect(await ask(base, get, path, undefined, bearer('reader'))).toMatchObject({ status: 200 });
-  expect(await ask(base, get, path)).toMatchObject({ status: 401 });
-  expect(await ask(base, write, to, body, bearer('reader'))).toMatchObject({ status: 401 });
-  expect(await ask(base, write, to, body, bearer('nobody'))).toMatchObject({ status: 401 });
-});
+] as const)(
+  '%s accepts a bearer token in the Authorization header',
+  async (name, get, path, write, to, body, done) => {
+    const base = at[name];
+    expect(await ask(base, write, to, body, bearer('writer'))).toMatchObject({ status: done });
+    expect(await ask(base, get, path, undefined, bearer('reader'))).toMatchObject({ status: 200 });
+    expect(await ask(base, get, path)).toMatchObject({ status: 401 });
+    expect(await ask(base, write, to, body, bearer('reader'))).toMatchObject({ status: 401 });
+    expect(await ask(base, write, to, body, bearer('nobody'))).toMatchObject({ status: 401 });
+  },
+);
 
-test("uring: members are the admin's; a socket has the role it was opened with", async () => {
+test('uring: membership routes need the admin role; a socket keeps the role it was opened with', async () => {
   expect(await ask(at.uring, 'POST', '/uring/1', undefined, bearer('writer'))).toMatchObject({
     status: 401,
   });

@@ -1,6 +1,5 @@
 /**
- * What stands where a path should be: redirects put it behind an address, so it must not lead
- * elsewhere.
+ * Proves that no request target can lead to another host when a redirect appends it to an address.
  */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
@@ -11,8 +10,12 @@ let api: OpenedApi;
 
 beforeAll(async () => {
   const reply = { type: 'Ok', index: 1, value: { status: 'missing' } } as const;
-  const door = new GatewayDouble(() => reply, [member(1, 'a')]);
-  api = await openApi({ protocol: 'distraft', listen: { host: '127.0.0.1', port: 0 }, door });
+  const gateway = new GatewayDouble(() => reply, [member(1, 'a')]);
+  api = await openApi({
+    protocol: 'distraft',
+    listen: { host: '127.0.0.1', port: 0 },
+    door: gateway,
+  });
 });
 
 afterAll(() => api.stop());
@@ -32,7 +35,7 @@ function get(target: string): Promise<string> {
 }
 
 test.each(['*@elsewhere.example/', '*', 'ftp://elsewhere.example/colour'])(
-  '%s is no path',
+  '%s is not a valid path',
   async (target) => {
     expect(await get(target)).toMatch(/^HTTP\/1.1 400 .*"code":"BAD_PATH"/s);
   },

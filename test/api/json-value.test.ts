@@ -1,10 +1,10 @@
-/** Which JSON is refused: exactly what would come back as something else. */
+/** Proves that JSON is refused exactly when it would not survive a round trip. */
 import { isUtf8 } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson, parseJsonBytes } from '../../packages/api/src/json-value.ts';
 
-test('every double that JSON.stringify writes is kept, wherever it stands', () => {
+test('every double that JSON.stringify writes is accepted, at any position', () => {
   const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
   const double = fc.oneof(
     finite,
@@ -37,7 +37,7 @@ test.each(['1e400', '-1E+400', `1${'0'.repeat(400)}`, '9007199254740993'])(
   },
 );
 
-test('bytes are taken if they are UTF-8', () => {
+test('bytes are accepted if they are valid UTF-8', () => {
   fc.assert(
     fc.property(fc.uint8Array({ min: 0x20, maxLength: 6 }), (bytes) => {
       const inside = bytes.filter((byte) => byte !== 0x22 && byte !== 0x5c);

@@ -1,6 +1,6 @@
 /**
- * raftnode's protocol over real sockets, against three real members: its documented lines, and what
- * must not happen to anybody who speaks it.
+ * Proves raftnode's documented requests, and how misbehaving clients are handled. Uses real sockets
+ * and three real members.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -35,7 +35,7 @@ async function ask(member: ApiMember, request: unknown): Promise<unknown> {
   return JSON.parse(await exchange(member, JSON.stringify(request)));
 }
 
-test('the golden answers, at a member that does not lead', async () => {
+test('a follower gives the golden responses', async () => {
   const member = await cluster.follower();
   expect(await ask(member, { type: 'put', key: 'name', value: 'Fred' })).toEqual({
     type: 'put',
@@ -99,12 +99,12 @@ test('any JSON value comes back as it was, from every member; namespaces isolate
   expect([await read('a'), await read('b'), await read('default')]).toEqual([1, 2, 3]);
 });
 
-test('objects on lines keep the connection, each answered on a line, in order', async () => {
+test('line-delimited requests keep the connection open, and are answered line by line in order', async () => {
   const { host, port } = await cluster.follower();
   const socket = connect(port, host);
   const lines = Array.from({ length: 50 }, (_, at) => ({ type: 'put', key: 'line', value: at }));
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-  // Cut anywhere: what a packet holds says nothing.
+  // Split anywhere: packet boundaries have no meaning.
   for (let at = 0; at < text.length; at += 37) socket.write(text.slice(at, at + 37));
   socket.end(`${JSON.stringify({ type: 'get', key: 'line' })}\n`);
   const answers = (await wholeOf(socket)).trim().split('\n');
@@ -112,7 +112,7 @@ test('objects on lines keep the connection, each answered on a line, in order', 
   expect(JSON.parse(answers[50]!).data.value).toBe(49);
 });
 
-test('sketches: what was counted and remembered, at any member', async () => {
+test('sketches can be updated and queried at any member', async () => {
   const [first, second] = cluster.members as [ApiMember, ApiMember];
   const elements = Array.from({ length: 500 }, (_, at) => `visitor ${at}`);
   const add = { type: 'hll_add', key: 'visitors', elements };
@@ -134,7 +134,7 @@ test('sketches: what was counted and remembered, at any member', async () => {
   expect(await ask(first, { type: 'hll_add', key: 'x' })).toMatchObject({ code: 'BAD_REQUEST' });
 });
 
-test('whoever takes no answers gets no further ones, and is cut off when that lasts', async () => {
+test('a client that does not read is paused, and eventually disconnected', async () => {
   const leader = await cluster.leader();
   await ask(leader, { type: 'put', key: 'large', value: 'x'.repeat(60_000) });
   const limits = { maxBacklogBytes: 64 * 1024, stall: 1000 };
@@ -145,12 +145,12 @@ test('whoever takes no answers gets no further ones, and is cut off when that la
   late.pause();
   const gone = new Promise((resolve) => late.once('close', resolve));
   late.write(asked);
-  // Only who writes hears of the end without reading.
+  // A client that does not read notices the close only by writing.
   const nudging = setInterval(() => late.write('\n'), 10);
   await gone;
   clearInterval(nudging);
 
-  // One that takes its time gets everything.
+  // A slow reader gets every answer.
   const slow = connect(Number(api.address.split(':')[1]), '127.0.0.1');
   let bytes = 0;
   slow.on('data', (chunk) => {
@@ -164,7 +164,7 @@ test('whoever takes no answers gets no further ones, and is cut off when that la
   await api.stop();
 });
 
-test('what waits for all clients together is bounded too: those go for whom most waits', async () => {
+test('the total backlog is bounded too: clients with the largest backlog are disconnected', async () => {
   const leader = await cluster.leader();
   const limits = { maxAllBacklogBytes: 1024 * 1024 };
   const api = await cluster.also(leader, 'raftnode', { limits });
@@ -190,7 +190,7 @@ test('what waits for all clients together is bounded too: those go for whom most
   await api.stop();
 });
 
-test('whoever says nothing is let go', async () => {
+test('an idle client is disconnected', async () => {
   const limits = { firstRequest: 300 };
   const api = await cluster.also(await cluster.leader(), 'raftnode', { limits });
   const port = Number(api.address.split(':')[1]);
@@ -201,7 +201,7 @@ test('whoever says nothing is let go', async () => {
   await api.stop();
 });
 
-test('whoever asks too often is told', async () => {
+test('a client over the rate limit gets an error', async () => {
   const api = await cluster.also(await cluster.leader(), 'raftnode', {
     limits: { requestsPerSecond: 50 },
   });
@@ -240,13 +240,13 @@ test.each([
   ],
   ['a number beyond all doubles', '{"type":"put","key":"k","value":1e400}', 'BAD_VALUE'],
   ['half a surrogate', '{"type":"put","key":"k","value":"\\ud800"}', 'BAD_REQUEST'],
-])('%s: an error with a code, then the end', async (_, text, code) => {
+])('%s gets an error with a code, and the connection closes', async (_, text, code) => {
   const answered = JSON.parse(await exchange(await cluster.leader(), text));
   expect(answered).toMatchObject({ code });
   expect(answered.error).toMatch(/\.$|: /);
 });
 
-test('what would be changed is refused in the form of its type, and nothing of it is stored', async () => {
+test('a value that cannot be stored exactly is refused in the format of its request type', async () => {
   const member = await cluster.follower();
   const latin = (text: string) => Buffer.from(text, 'latin1');
   const big = '"key":"unread","value":90071992547409930';
@@ -271,14 +271,14 @@ test('what would be changed is refused in the form of its type, and nothing of i
   });
 });
 
-test('what ends in its midst is told so', async () => {
+test('a truncated request gets an error', async () => {
   const { host, port } = await cluster.leader();
   const socket = connect(port, host);
   socket.end('{"type":"get",');
   expect(JSON.parse(await wholeOf(socket))).toMatchObject({ code: 'NOT_JSON' });
 });
 
-test('a client among many that are silent is served', async () => {
+test('a client is served while many others are idle', async () => {
   const { host, port } = await cluster.leader();
   const idle = await Promise.all(
     Array.from({ length: 300 }, async () => {

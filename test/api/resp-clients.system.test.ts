@@ -1,6 +1,5 @@
 /**
- * Programs and libraries that know nothing of us, unmodified: redis-cli, redis-benchmark, ioredis
- * and redis (node-redis), at members that do not lead.
+ * Proves that unmodified redis-cli, redis-benchmark, ioredis and node-redis work against followers.
  */
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -21,7 +20,7 @@ const cli = (args: readonly string[], input?: string): Promise<string> =>
   run('redis-cli', ['-p', String(member.port), ...args], input);
 
 test.skipIf(isMissing('redis-cli'))(
-  'redis-cli: commands, a script, RESP3, a scan, a pipe',
+  'redis-cli works with commands, a script, RESP3, a scan and a pipe',
   async () => {
     expect(await cli(['set', 'k', 'v'])).toBe('OK\n');
     expect(await cli(['get', 'k'])).toBe('v\n');
@@ -37,11 +36,11 @@ test.skipIf(isMissing('redis-cli'))(
 );
 
 test.skipIf(isMissing('redis-benchmark'))(
-  'redis-benchmark: its tests of what we have, alone and in pipelines',
+  'redis-benchmark runs the supported commands, with and without pipelining',
   async () => {
     for (const pipelined of [[], ['-P', '16']]) {
       const args = ['-p', String(member.port), '-n', '400', '-c', '20', '-q', ...pipelined];
-      const said = await run('redis-benchmark', [...args, '-t', 'ping,set,get,incr,mset']);
+      const output = await run('redis-benchmark', [...args, '-t', 'ping,set,get,incr,mset']);
       for (const name of [
         'PING_INLINE',
         'PING_MBULK',
@@ -50,14 +49,14 @@ test.skipIf(isMissing('redis-benchmark'))(
         'INCR',
         'MSET \\(10 keys\\)',
       ]) {
-        expect(said).toMatch(new RegExp(`${name}: [\\d.]+ requests per second`));
+        expect(output).toMatch(new RegExp(`${name}: [\\d.]+ requests per second`));
       }
-      expect(said).not.toMatch(/error|WARN/i);
+      expect(output).not.toMatch(/error|WARN/i);
     }
   },
 );
 
-test('ioredis: values, pipelines, transactions, buffers, streams of keys', async () => {
+test('ioredis works with values, pipelines, transactions, buffers and key streams', async () => {
   const redis = new Redis(member.port, member.host, { db: 1 });
   expect(await redis.set('k', 'v', 'EX', 100)).toBe('OK');
   expect(await redis.get('k')).toBe('v');
@@ -89,7 +88,7 @@ test('ioredis: values, pipelines, transactions, buffers, streams of keys', async
 });
 
 test.each([2, 3] as const)(
-  'redis (node-redis) under RESP%d, Bloom filters included',
+  'redis (node-redis) works under RESP%d, including Bloom filters',
   async (RESP) => {
     const client = createClient({ RESP, url: `redis://${member.api.address}/2` });
     await client.connect();

@@ -1,6 +1,6 @@
 /**
- * Libraries that people use with Redis, unmodified: at every member each does what its users do
- * with it. resp-killed.test.ts kills the leader meanwhile.
+ * Proves that popular Redis libraries work unmodified at every member. resp-killed.system.test.ts
+ * also kills the leader.
  */
 import { fileURLToPath } from 'node:url';
 import KeyvRedis from '@keyv/redis';
@@ -68,7 +68,7 @@ async function cache(keyv: Keyv): Promise<void> {
   expect(await keyv.get('answer')).toBeUndefined();
 }
 
-test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis, Keyv: at every member', async () => {
+test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis and Keyv work at every member', async () => {
   for (const { host, port, api } of cluster.members) {
     const redis = new Redis(port, host);
     await Promise.all(Array.from({ length: 50 }, (_, n) => redis.set(`k${n}`, n)));
@@ -86,7 +86,7 @@ test('ioredis, redlock, rate-limiter-flexible, node-redis, connect-redis, Keyv: 
 });
 
 test.skipIf(isMissing(PYTHON, ['-c', 'import redis'], 'apt-get install -y python3-redis'))(
-  'redis-py: locks, scripts, scans, sentinels, at every member',
+  'redis-py works with locks, scripts, scans and sentinels at every member',
   async () => {
     const program = fileURLToPath(new URL('./redis-py.py', import.meta.url));
     const ports = cluster.members.map(({ port }) => String(port));

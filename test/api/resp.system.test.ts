@@ -1,6 +1,6 @@
 /**
- * Redis's protocol over real sockets against three real members: replies byte for byte, pipelines,
- * transactions, versions, and what strangers send.
+ * Proves the Redis protocol: exact replies, pipelines, transactions, RESP versions and invalid
+ * input. Uses real sockets and three real members.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -25,7 +25,7 @@ const NIL = '$-1\r\n';
 const OK = '+OK\r\n';
 const WRONGTYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';
 
-/** Each command with its reply, one after the other, at a member that does not lead. */
+/** Sends each command to a follower in turn, and checks its reply. */
 async function expectAll(lines: readonly (readonly [readonly Argument[], string | RegExp])[]) {
   for (const [command, reply] of lines) {
     const answered = await peer.ask(...command);
@@ -34,7 +34,7 @@ async function expectAll(lines: readonly (readonly [readonly Argument[], string 
   }
 }
 
-test('plain values: the golden replies, at a member that does not lead', async () => {
+test('a follower gives the golden replies for plain values', async () => {
   await expectAll([
     [['PING'], '+PONG\r\n'],
     [['PING', 'hello'], bulk('hello')],
@@ -59,7 +59,7 @@ test('plain values: the golden replies, at a member that does not lead', async (
   ]);
 });
 
-test('deadlines: what is left is counted down though nobody writes, and keys go', async () => {
+test('TTLs count down without writes, and keys expire', async () => {
   await expectAll([
     [['SET', 'short', 'v', 'EX', '100'], OK],
     [['TTL', 'short'], /^:(9\d|100)\r\n$/],
@@ -93,7 +93,7 @@ test('deadlines: what is left is counted down though nobody writes, and keys go'
   ]);
 });
 
-test('errors in the words that clients know', async () => {
+test('errors have the texts that Redis clients expect', async () => {
   await peer.ask('SET', 'text', 'abc');
   await expectAll([
     [
@@ -111,7 +111,7 @@ test('errors in the words that clients know', async () => {
   ]);
 });
 
-test('sketches, of Redis and of its Bloom module, and no command of another kind touches them', async () => {
+test('HyperLogLog and Bloom commands work, and commands of other types refuse their keys', async () => {
   await expectAll([
     [['PFADD', 'h', 'a', 'b', 'c'], ':1\r\n'],
     [['PFADD', 'h', 'a'], ':0\r\n'],
@@ -151,7 +151,7 @@ test('databases are namespaces; database 0 is the one that other protocols use',
   ]);
 });
 
-test('a scan of one type, and what other clients send for a cursor', async () => {
+test('SCAN filters by type, and handles the cursors that other clients send', async () => {
   await peer.pipeline([
     ['SELECT', '7'],
     ['SET', 'text', 'v'],
@@ -190,7 +190,7 @@ test('a scan gives every key once; keys and values are any bytes', async () => {
   await peer.ask('SELECT', '0');
 });
 
-test('a pipeline is answered in order, whatever stands in it, and is one entry from its first write to its last', async () => {
+test('any pipeline is answered in order, and is one entry from its first write to its last', async () => {
   const before = (await cluster.leader()).node.status().lastIndex;
   const commands: Argument[][] = [];
   for (let n = 0; n < 100; n += 1) commands.push(['GET', 'n'], ['INCR', 'n'], ['PING', n], ['FLY']);
@@ -206,7 +206,7 @@ test('a pipeline is answered in order, whatever stands in it, and is one entry f
   await peer.ask('DEL', 'n');
 });
 
-test('a transaction is one entry: all of it or nothing, and nothing when what was watched has changed', async () => {
+test('a transaction is one atomic entry, and aborts if a watched key has changed', async () => {
   const other = await RedisPeer.connect(await cluster.leader());
   await peer.ask('SET', 'text', 'abc');
   const [, ...queued] = await peer.pipeline([
@@ -242,7 +242,7 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
     [['DISCARD'], OK],
     [['GET', 't'], bulk('mine')],
   ]);
-  // The watch and what it guards in one write: the watch is there before the rest is looked at.
+  // WATCH and its transaction in one write: the watch is set before the rest is processed.
   const together = await peer.pipeline([
     ['WATCH', 't'],
     ['MULTI'],
@@ -253,14 +253,14 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
     ['GET', 't'],
   ]);
   expect(together.slice(-2)).toEqual([`*3\r\n${OK}${OK}${OK}`, bulk('mine')]);
-  // What stands behind a transaction is not undone by it.
+  // An aborted transaction does not undo the commands that follow it.
   await peer.pipeline([['MULTI'], ['SET', 't', 'zero'], ['EXEC'], ['SELECT', '5']]);
   expect(await peer.ask('GET', 't')).toBe(bulk('five'));
   await peer.pipeline([
     ['SELECT', '0'],
     ['SET', 't', 'mine'],
   ]);
-  // What is not carried out sets nothing.
+  // A command that is not executed changes no setting.
   const [, , , aborted, where] = await (async () => {
     await peer.ask('WATCH', 't');
     await other.ask('SET', 't', 'theirs');
@@ -270,7 +270,7 @@ test('a transaction is one entry: all of it or nothing, and nothing when what wa
   other.end();
 });
 
-test('two who count under a watch never lose an increment', async () => {
+test('two clients that increment under WATCH never lose an update', async () => {
   await peer.ask('SET', 'count', '0');
   const count = async (): Promise<number> => {
     const own = await RedisPeer.connect(await cluster.follower());
@@ -289,7 +289,7 @@ test('two who count under a watch never lose an increment', async () => {
   expect(await peer.ask('GET', 'count')).toBe(bulk('30'));
 });
 
-test('RESP3 by HELLO 3, from its reply on', async () => {
+test('HELLO 3 switches to RESP3, starting with its own reply', async () => {
   const modern = await RedisPeer.connect(await cluster.leader());
   expect(await modern.ask('HELLO', '4')).toBe('-NOPROTO unsupported protocol version\r\n');
   expect(await modern.ask('HELLO', '3', 'SETNAME', 'me')).toMatch(/^%7\r\n\$6\r\nserver\r\n/);
@@ -315,16 +315,16 @@ test.each([
   ['more behind a bulk string', begins('*1\r\n$4\r\nPINGPONG\r\n'), 'expected CRLF'],
   ['a line without end', begins('x'.repeat(70_000)), 'too big inline request'],
   ['a quote that nobody closes', begins('SET k "v\r\n'), 'unbalanced quotes in request'],
-])('%s: a protocol error, then the end', async (_, bytes, sentence) => {
+])('%s gets a protocol error, and the connection closes', async (_, bytes, message) => {
   const stranger = await RedisPeer.connect(await cluster.leader());
   stranger.socket.write(encoded(['PING']));
   stranger.socket.write(bytes);
   expect(await stranger.reply()).toBe('+PONG\r\n');
-  expect(await stranger.reply()).toContain(`-ERR Protocol error: ${sentence}`);
+  expect(await stranger.reply()).toContain(`-ERR Protocol error: ${message}`);
   expect(await stranger.reply()).toBe('closed');
 });
 
-test('a request that is too large is refused when it has come, and the connection goes on', async () => {
+test('an oversized request is refused once received, and the connection stays open', async () => {
   const large = ['MSET', ...new Array(9).fill('x'.repeat(40_000))];
   const replies = await peer.pipeline([
     ['SET', 'before', '1'],
@@ -343,7 +343,7 @@ test('a request that is too large is refused when it has come, and the connectio
   expect(replies[6]).toMatch(/^-EXECABORT /);
 });
 
-test('as many keys as a request holds are deleted, counted and read at once; KEYS knows no bound of its own', async () => {
+test('multi-key commands take as many keys as fit in a request; KEYS has no separate limit', async () => {
   await peer.ask('SELECT', '6');
   const names = Array.from({ length: 10_500 }, (_, n) => `k${n}`);
   for (let at = 0; at < names.length; at += 3000) {
@@ -356,7 +356,7 @@ test('as many keys as a request holds are deleted, counted and read at once; KEY
   await peer.ask('SELECT', '0');
 });
 
-test('lines typed by hand are served, and who sends no more is answered first', async () => {
+test('inline commands are served, and a half-closed connection still gets its replies', async () => {
   const { host, port } = await cluster.leader();
   const socket = connect(port, host);
   socket.end('\r\nSET typed "by \\x68and"\nGET typed\r\n');
@@ -368,7 +368,7 @@ test('lines typed by hand are served, and who sends no more is answered first', 
   expect(whole).toBe(`${OK}${bulk('by hand')}`);
 });
 
-test('a client that takes nothing is held to a bound and cut off; others are served meanwhile, and nothing more is done for it', async () => {
+test('a client that does not read is limited, then disconnected and its work dropped, while others are served', async () => {
   const slow = await ApiCluster.start('redis', 1, { limits: { stall: 300 } });
   const member = await slow.leader();
   const greedy = await RedisPeer.connect(member);
@@ -382,7 +382,7 @@ test('a client that takes nothing is held to a bound and cut off; others are ser
   await slow.nodes.until('it is cut off', async () =>
     (await calm.ask('INFO', 'clients')).includes('connected_clients:1'),
   );
-  // Each of them takes turns with whatever is still done for who is gone: 500 reads would be over
+  // These interleave with any remaining work for the closed client, so its 500 reads would be done
   // by then.
   for (let n = 0; n < 50; n += 1) expect(await calm.ask('GET', 'nothing')).toBe(NIL);
   const large = asked.mock.calls.filter(([request]) => JSON.stringify(request).includes('large'));
@@ -393,7 +393,7 @@ test('a client that takes nothing is held to a bound and cut off; others are ser
   await slow.stop();
 });
 
-test('with tokens: nothing before AUTH, and what the role covers after it', async () => {
+test('with tokens, nothing is allowed before AUTH, and only what the role permits after it', async () => {
   const roles: Record<string, 'read' | 'write'> = { reader: 'read', writer: 'write' };
   const closed = await ApiCluster.start('redis', 1, { access: (token) => roles[token] ?? 'none' });
   const one = await RedisPeer.connect(await closed.leader());
@@ -445,7 +445,7 @@ test('the leader stops amid requests: each is answered, and nothing acknowledged
   bystander.end();
 });
 
-test('without a leader: prompt errors, stale reads by wish, and a stop ends every connection', async () => {
+test('without a leader: prompt errors, stale reads on request, and a stop ends every connection', async () => {
   const last = await cluster.withoutLeader();
   const lonely = await RedisPeer.connect(last);
   const waits = cluster.countWaits(last);
@@ -456,10 +456,10 @@ test('without a leader: prompt errors, stale reads by wish, and a stop ends ever
   ]);
   for (const reply of replies) expect(reply).toMatch(/^-CLUSTERDOWN no leader: /);
   expect(waits()).toBeLessThanOrEqual(2);
-  // The watch is not there, so nothing may be done under it.
+  // The watch was not set, so its transaction must not run.
   const [, , executed] = await lonely.pipeline([['MULTI'], ['SET', 'k', 'v'], ['EXEC']]);
   expect(executed).toMatch(/^-EXECABORT /);
-  // What libraries ask before they count a connection as good.
+  // Commands that libraries send before they consider a connection ready.
   const waitsBefore = waits();
   const greeting = await lonely.pipeline([
     ['HELLO', '2'],

@@ -42,7 +42,7 @@ beforeAll(async () => {
     listen: { host: '127.0.0.1', port: 0 },
   }));
   const ports = { apis: settings, credentials, origins: [], hasTesting: false };
-  apis = await openApis(node, { ...ports, isTlsOnly: false }, (said) => warnings.push(said));
+  apis = await openApis(node, { ...ports, isTlsOnly: false }, (output) => warnings.push(output));
   strict = await openApis(node, { ...ports, isTlsOnly: true });
 });
 afterAll(async () => {
@@ -51,8 +51,8 @@ afterAll(async () => {
 });
 
 /**
- * A write without a token, and one with it, in the words of each protocol; and what its answer to
- * the latter has.
+ * Returns, for each protocol, a write without a token, a write with one, and the expected part of
+ * the answer to the latter.
  */
 const WRITES: Readonly<Record<ProtocolName, readonly [open: string, known: string, done: RegExp]>> =
   {
@@ -99,7 +99,7 @@ function dial(address: string, isTls: boolean): Socket | TLSSocket {
   return isTls ? connectTls({ ...to, ca: pem('ca.pem') }) : connectTcp(to);
 }
 
-/** All that comes until `enough` of it came, or the connection ended. */
+/** Returns the bytes received until `enough` matches or the connection ends. */
 function answer(socket: Socket, request: string, enough: RegExp): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
@@ -116,7 +116,7 @@ function answer(socket: Socket, request: string, enough: RegExp): Promise<string
 }
 
 test.each(protocols)(
-  '%s: TLS and plain text at one port, and a token on both',
+  '%s serves TLS and plain text on one port, and requires a token on both',
   async (protocol) => {
     const [open, known, done] = WRITES[protocol];
     for (const isTls of [true, false]) {
@@ -130,7 +130,7 @@ test.each(protocols)(
     const turnedAway = await answer(dial(strict.addresses[protocol]!, false), known, done);
     expect(turnedAway).toMatch(/port speaks TLS/);
     expect(turnedAway).not.toMatch(done);
-    expect(warnings.filter((sentence) => sentence.startsWith(`${protocol}:`))).toEqual([
+    expect(warnings.filter((message) => message.startsWith(`${protocol}:`))).toEqual([
       `${protocol}: 127.0.0.1 connects without TLS, and is accepted; --api-tls-only would refuse it`,
     ]);
   },
@@ -150,7 +150,7 @@ test('a renewed certificate is shown at these ports too', async () => {
   for (const protocol of protocols) expect(await shown(protocol)).toBe('seedraft test renewed');
 });
 
-test('ioredis and node-redis over sentinels, with TLS and a token', async () => {
+test('ioredis and node-redis connect through sentinels, with TLS and a token', async () => {
   const [host, port] = strict.addresses.redis!.split(':') as [string, string];
   const [members, name, password] = [[{ host, port: Number(port) }], 'mymaster', 'let-me-in'];
   const tls = { ca: pem('ca.pem') };
@@ -177,7 +177,7 @@ test('ioredis and node-redis over sentinels, with TLS and a token', async () => 
   await client.destroy();
 });
 
-test.skipIf(isMissing('redis-cli'))('redis-cli --tls', async () => {
+test.skipIf(isMissing('redis-cli'))('redis-cli connects with --tls', async () => {
   const port = apis.addresses.redis!.split(':')[1]!;
   const flags = ['-p', port, '--tls', '--cacert', file('ca.pem'), '--no-auth-warning'];
   expect(await run('redis-cli', [...flags, '-a', 'let-me-in', 'INCR', 'over-tls'])).toBe('1\n');

@@ -1,6 +1,6 @@
 /**
- * uring's WebSocket over real sockets, against three real members: every protocol of it, one after
- * the other and by As, and what is pushed.
+ * Proves uring's WebSocket: every subprotocol, through Select and through As, and pushed events.
+ * Uses real sockets and three real members.
  */
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { ApiCluster } from './api-cluster.ts';
 let cluster: ApiCluster;
 let socket: TestSocket;
 
-/** Answers in the order they came; what is pushed beside them. */
+/** Collects answers in order of arrival, separately from pushed events. */
 class TestSocket {
   readonly #socket: WebSocket;
   readonly #answers: unknown[] = [];
@@ -71,7 +71,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('KV, at a follower: data, code and rid of each', async () => {
+test('KV responses at a follower have the right data, code and rid', async () => {
   expect(await socket.ask({ Get: { rid: 1, key: 'k' } })).toMatchObject({ code: 400, rid: 1 });
   const select = { rid: 1, protocol: 'KV' };
   expect(await socket.ask({ Select: select })).toEqual({ Selected: select });
@@ -89,7 +89,7 @@ test('KV, at a follower: data, code and rid of each', async () => {
   for (const [asked, answered] of answers) expect(await socket.ask(asked)).toEqual(answered);
 });
 
-test('As speaks any protocol without choosing it; Select again at any time', async () => {
+test('As uses any protocol without selecting it, and Select can be repeated at any time', async () => {
   const as = (protocol: string, cmd: unknown) => socket.ask({ As: { protocol, cmd } });
   expect(await as('Version', { Get: { rid: 'v' } })).toMatchObject({ code: 200, rid: 'v' });
   expect(await as('Status', { Get: { rid: 1 } })).toMatchObject({
@@ -118,7 +118,7 @@ test.each([
   expect(await socket.ask({ Get: { rid: 9, key: 'n' } })).toMatchObject({ rid: 9, data: 'y' });
 });
 
-test('what cannot be kept exactly is refused under its rid, where that is one', async () => {
+test('a value that cannot be stored exactly is refused, with its rid if that is valid', async () => {
   const kv = '"key":"n","store":9007199254740993';
   const refused = { code: 400, data: { code: 'BAD_VALUE' } };
   expect(await socket.ask(`{"Put":{"rid":7,${kv}}}`)).toMatchObject({ ...refused, rid: 7 });
@@ -128,7 +128,7 @@ test('what cannot be kept exactly is refused under its rid, where that is one', 
   expect(await socket.ask(rid)).toMatchObject({ ...refused, rid: null });
 });
 
-test('who subscribes hears of every change once, in order, whoever makes it', async () => {
+test('a subscriber gets every change once and in order, from any writer', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   expect(await listener.ask({ Subscribe: { rid: 1, channel: 'kv' } })).toMatchObject({ code: 200 });
   await socket.ask({ Put: { rid: 1, key: 'p', store: 1 } });
@@ -144,11 +144,11 @@ test('who subscribes hears of every change once, in order, whoever makes it', as
     { CasConflict: { scope, key: 'p', new: 4, conflict: 3 } },
     { Delete: { scope, key: 'p', old: 3 } },
   ];
-  const told = await listener.until(messages.length);
-  expect(told).toEqual(messages.map((msg) => ({ channel: 'kv', msg })));
+  const received = await listener.until(messages.length);
+  expect(received).toEqual(messages.map((msg) => ({ channel: 'kv', msg })));
 });
 
-test('MRing, and what its channel says of every move', async () => {
+test('MRing works, and its channel reports every relocation', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'mring' } });
   const other = await TestSocket.open((await cluster.leader()).api.address);
@@ -189,20 +189,20 @@ test('MRing, and what its channel says of every move', async () => {
       },
     },
   ];
-  const told = await listener.until(messages.length);
-  expect(told).toEqual(messages.map((msg) => ({ channel: 'mring', msg })));
+  const received = await listener.until(messages.length);
+  expect(received).toEqual(messages.map((msg) => ({ channel: 'mring', msg })));
 });
 
-test('a node may have a name that every object has, and the member that tells of it lives', async () => {
+test('a node may be named like a property of Object without crashing the member', async () => {
   const listener = await TestSocket.open((await cluster.leader()).api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'mring' } });
   for (const node of ['__proto__', 'n3']) {
     const cmd = { AddNode: { rid: 1, node } };
     expect(await listener.ask({ As: { protocol: 'MRing', cmd } })).toMatchObject({ code: 200 });
   }
-  const told = JSON.stringify(await listener.until(2));
-  expect(told).toContain('"relocations":{"n2":{"destinations":{"__proto__":[4,5,6,7]}}}');
-  expect(told).toContain('"__proto__":{"destinations":{"n3":[6,7]}}');
+  const received = JSON.stringify(await listener.until(2));
+  expect(received).toContain('"relocations":{"n2":{"destinations":{"__proto__":[4,5,6,7]}}}');
+  expect(received).toContain('"__proto__":{"destinations":{"n3":[6,7]}}');
 });
 
 test('too large a message ends its own socket and no other', async () => {
@@ -212,19 +212,19 @@ test('too large a message ends its own socket and no other', async () => {
   expect(await socket.ask({ Get: { rid: 1, key: 'n' } })).toMatchObject({ data: 'y' });
 });
 
-test('roles are told as they change; a stop ends sockets in order', async () => {
+test('role changes are pushed; a stop closes sockets cleanly', async () => {
   const follower = await cluster.follower();
   const listener = await TestSocket.open(follower.api.address);
   await listener.ask({ Subscribe: { rid: 1, channel: 'uring' } });
   const target = follower.id;
   await (await cluster.leader()).node.request({ type: 'TransferLeadership', target });
-  const told = await listener.until(2);
-  // However short the candidacy.
+  const received = await listener.until(2);
+  // Even a very short candidacy is reported.
   const walk = [
     { node: target, prev_state: 'Follower', next_state: 'Candidate' },
     { node: target, prev_state: 'Candidate', next_state: 'Leader' },
   ];
-  expect(told).toEqual(walk.map((StateChange) => ({ channel: 'uring', msg: { StateChange } })));
+  expect(received).toEqual(walk.map((StateChange) => ({ channel: 'uring', msg: { StateChange } })));
   await follower.api.stop();
   expect(await listener.closed()).toBe(1001);
 });

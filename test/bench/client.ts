@@ -1,7 +1,7 @@
 /**
- * What the client itself costs: closed-loop callers on one connection to a server that answers at
- * once, in a process of its own. Told per second of the client's CPU, since the server and the
- * machine's other work would else be measured too.
+ * Measures the client's own cost: closed-loop callers share one connection to a separate process
+ * that answers at once. Rates are per second of the client's CPU time, to exclude the server and
+ * other load.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,9 +28,9 @@ export async function benchClient(
     const [address] = (await once(server, 'message')) as [string];
     const maxBatch = operation === 'put in groups' ? 64 : 1;
     const client = await connect({ endpoints: [address], maxBatch });
-    const figures = await measure(client, callers, operation, milliseconds);
+    const results = await measure(client, callers, operation, milliseconds);
     await client.close();
-    return figures;
+    return results;
   } finally {
     server.kill();
   }

@@ -1,7 +1,7 @@
 /**
- * Proves that a client does not wait for what time does not heal: settings for TLS that do not fit,
- * another protocol's port, an unknown token beside a member that is down. Each fails at once, with
- * a code and a sentence that names the cause and the remedy.
+ * Proves that a client does not retry permanent failures: mismatched TLS settings, another
+ * protocol's port, or an unknown token while a member is down. Each fails at once, with a code and
+ * a message that names the cause and a remedy.
  */
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
@@ -32,11 +32,11 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-/** Ends every connection with these bytes, once something came. */
+/** Answers the first data on each connection with these bytes, then closes it. */
 const answering = (bytes: Uint8Array | string): Promise<string> =>
   listening(createServer((socket) => void socket.once('data', () => socket.end(bytes))));
 
-/** Never by a timeout: the client may wait for ever. */
+/** No timeout can cause the failure, since the client may wait for ever. */
 async function refusals(endpoints: readonly string[], options: object = {}) {
   const timeouts = { connect: Infinity, dial: 1e9 };
   const asked = [
@@ -64,7 +64,7 @@ async function expectBoth(
   }
 }
 
-test('a member that speaks TLS says so to a client that does not', async () => {
+test('a client without TLS learns that the member requires it', async () => {
   const goodbye = {
     type: 'goodbye',
     code: 'TLS_REQUIRED',
@@ -74,7 +74,7 @@ test('a member that speaks TLS says so to a client that does not', async () => {
   await expectBoth(address, {}, 'TLS_REQUIRED', /speaks TLS; .*--tls-ca/);
 });
 
-test('a member without TLS, another CA, another name', async () => {
+test('a member without TLS, an untrusted CA and a wrong host name are reported', async () => {
   const ca = pem('ca.pem');
   const plain = await answering(encodeClient({ type: 'goodbye', code: 'BAD_FRAME', reason: '' }));
   await expectBoth(plain, { tls: { ca } }, 'TLS_UNSUPPORTED', /does not speak TLS/);

@@ -1,6 +1,6 @@
 /**
- * Locks and elections at three real members: one holder at a time, tokens that grow, and nothing
- * written by a holder that lost its lock.
+ * Proves for locks and elections on three real members: there is one holder at a time, fencing
+ * tokens increase, and a holder that lost its lock cannot write.
  */
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
@@ -58,14 +58,14 @@ test('a lock whose holder is gone expires; one that is kept outlives its ttl', a
   await taken.release();
 });
 
-test('everybody hears who is elected, and when nobody is', async () => {
+test('observers learn who is elected, and when there is no leader', async () => {
   const [a, b, observer] = [await client(), await client(), await client()];
   const heard = observer.holders('scheduler');
   expect((await heard.next()).value).toBeNull();
   const one = await a.elect('scheduler', 'a:80');
   expect((await heard.next()).value).toEqual({ value: 'a:80' });
   const other = b.elect('scheduler', 'b:80');
-  // Another lock whose name begins alike is none of its business.
+  // Another lock with the same prefix must not affect it.
   await (await b.lock('scheduler of another kind')).release();
   await one.release();
   expect((await heard.next()).value).toBeNull();

@@ -1,8 +1,7 @@
 /**
- * Proves over a model of a cluster that shows late or uncommitted configurations, loses leaders
- * with what they appended, and loses answers: whatever the interleaving, no id is ever told for two
- * addresses, and a ticket that was told is in the log for good. The rules of configurations are the
- * core's own.
+ * Proves that, in any interleaving, no id is issued for two addresses, and an issued ticket stays
+ * in the log. The model cluster shows stale or uncommitted configurations, loses leaders with their
+ * appended entries, and loses answers. It uses the core's own configuration rules.
  */
 
 import fc from 'fast-check';
@@ -92,7 +91,7 @@ interface Wish {
   readonly lostDisk: boolean;
 }
 
-const wishes = fc.array(
+const requests = fc.array(
   fc.record({
     address: fc.integer({ min: 1, max: 4 }),
     after: fc.integer({ min: 0, max: 300 }),
@@ -101,9 +100,9 @@ const wishes = fc.array(
   { minLength: 2, maxLength: 8 },
 );
 
-test('an id is told for one address only, and what is told stays', async () => {
+test('an id is issued for one address only, and an issued ticket stays', async () => {
   await fc.assert(
-    fc.asyncProperty(wishes, fc.infiniteStream(fc.nat()), async (asked, choices) => {
+    fc.asyncProperty(requests, fc.infiniteStream(fc.nat()), async (asked, choices) => {
       const cluster = new ModelCluster((most) => (choices.next().value as number) % most);
       const tell = async ({ address, after, lostDisk }: Wish) => {
         await new Promise((resolve) => setTimeout(resolve, after));
@@ -123,7 +122,7 @@ test('an id is told for one address only, and what is told stays', async () => {
         const member = members.find(({ id }): boolean => id === reservedId)!;
         expect(member.peerAddress).toBe(raftAddr);
       }
-      // Nobody lost a disk: one place each, however often it asked.
+      // No disk was lost, so each address has one id, however often it asked.
       if (asked.every(({ lostDisk }) => !lostDisk)) {
         expect(addresses.size).toBe(new Set(asked.map(({ address }) => address)).size);
         expect(members).toHaveLength(addresses.size + 1);
@@ -140,8 +139,8 @@ const committed = (configuration: Configuration): View => ({
   commitIndex: 1,
 });
 
-/** Shows one view after the other, and the last one for good. */
-function told(...views: readonly View[]) {
+/** Shows each view in turn, then repeats the last one. */
+function showing(...views: readonly View[]) {
   const seen = { looks: 0, changes: [] as unknown[] };
   const status = async (): Promise<MemberStatus> => {
     const view = views[Math.min(seen.looks, views.length - 1)]!;
@@ -152,7 +151,7 @@ function told(...views: readonly View[]) {
   return { desk: { status, change }, seen };
 }
 
-test('an uncommitted member of another address at the next id leads to no second place', async () => {
+test('an uncommitted member with another address at the next id causes no second reservation', async () => {
   const reserved = { ...founder, id: 2, incarnation: '', name: 'n2', role: 'learner' } as const;
   const at = (peerAddress: string) =>
     firstConfiguration([
@@ -162,9 +161,9 @@ test('an uncommitted member of another address at the next id leads to no second
   // The leader that appended it is lost, and another client reserves the same id for m1.
   const lost: View = { configuration: at('m2:1'), configurationIndex: 2, commitIndex: 1 };
   const views = [lost, committed(at('m1:1'))];
-  const asked = told(...views);
+  const asked = showing(...views);
   const asking = requestId(asked.desk, 'm1:1', {}, new Deadline({}, 9000));
-  const added = told(...views);
+  const added = showing(...views);
   const m1 = { peerAddress: 'm1:1', clientAddress: 'm1:2' };
   const adding = addMember(added.desk, m1, new Deadline({}, 9000));
   const refusal = expect(adding).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
@@ -174,14 +173,14 @@ test('an uncommitted member of another address at the next id leads to no second
   for (const { seen } of [asked, added]) expect(seen).toEqual({ looks: 2, changes: [] });
 });
 
-test('who joined waits until the joint configuration is left, unless it is to stay', async () => {
+test('a joiner waits until the joint configuration is left, unless it is explicit', async () => {
   const after = firstConfiguration([{ ...founder, ...places }]);
   const joint: Configuration = { ...after, outgoing: [1] };
   for (const [stayJoint, looks] of [
     [false, 3],
     [true, 1],
   ] as const) {
-    const cluster = told(...[joint, joint, after].map(committed));
+    const cluster = showing(...[joint, joint, after].map(committed));
     const joining = join(cluster.desk, [{ reservedId: 1 }], { stayJoint }, new Deadline({}, 9000));
     await vi.runAllTimersAsync();
     await joining;
@@ -189,8 +188,8 @@ test('who joined waits until the joint configuration is left, unless it is to st
   }
 });
 
-test('an id that the leader does not know is refused at the first look', async () => {
-  const cluster = told(committed(firstConfiguration([{ ...founder, ...places }])));
+test('an id that the leader does not know is refused at once', async () => {
+  const cluster = showing(committed(firstConfiguration([{ ...founder, ...places }])));
   const joining = join(cluster.desk, [{ reservedId: 77 }], {}, new Deadline({}, 9000));
   await expect(joining).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', outcome: 'not applied' });
   expect(cluster.seen.looks).toBe(1);

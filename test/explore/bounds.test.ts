@@ -1,4 +1,6 @@
-/** Senseless bounds are refused by name, and the sets behind the walk keep what they are given. */
+/**
+ * Proves that invalid bounds are refused by name, and that the explorer's sets keep their contents.
+ */
 import { DEFAULT_BOUNDS, validateBounds } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { Frontier } from '../../sim/src/explore/frontier.ts';
@@ -12,7 +14,7 @@ test('bounds', () => {
   ]);
 });
 
-test('a set of hashes knows what it was given, also after it grew', () => {
+test('a hash set contains what was added, also after it grew', () => {
   const seen = new Seen();
   let wrong = 0;
   for (let i = 0; i < 150_000; i += 1) {

@@ -1,7 +1,7 @@
 /**
- * Exploration finds planted bugs, and by the shortest way: each is built into the simulator,
- * explored within small bounds, and must break the rule named here after exactly so many steps. The
- * same bounds without the bug must break none.
+ * Proves that exploration finds planted bugs by the shortest path. Each is built into the simulator
+ * and explored within small bounds, and must violate the named rule after exactly the given number
+ * of steps. Without the bug, the same bounds violate no rule.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -66,7 +66,7 @@ describe('planted bugs', () => {
   });
 });
 
-test('the double vote, step by step', async () => {
+test('the double vote is found with the expected steps', async () => {
   const sim = await simWith('M3');
   const exploration = new sim.Exploration({ bounds: { ...sim.DEFAULT_BOUNDS, ...ONE_ELECTION } });
   while (exploration.advance(1000));
@@ -83,7 +83,7 @@ test.each([
   { voters: 2, terms: 2, entries: 0, crashes: 1 },
   { voters: 2, terms: 1, entries: 0, crashes: 0, changes: 1 },
   { voters: 2, terms: 2, entries: 0, crashes: 0, preVote: true },
-])('the core itself breaks nothing within %o', async (some) => {
+])('the unmodified core violates no rule within %o', async (some) => {
   const sim = await simWith('clean');
   const exploration = new sim.Exploration({ bounds: { ...sim.DEFAULT_BOUNDS, ...some } });
   while (exploration.advance(1000));

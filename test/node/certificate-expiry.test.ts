@@ -1,4 +1,4 @@
-/** A member tells of a certificate before its end, and after it. */
+/** Proves that a member warns of a certificate before and after it expires. */
 import { readFileSync } from 'node:fs';
 import { expiryOf } from 'seedraft/node';
 import { expect, test } from 'vitest';
@@ -8,13 +8,13 @@ const pem = (name: string): string =>
   readFileSync(new URL(`./certificates/${name}`, import.meta.url), 'utf8');
 const tls = { cert: pem('member.pem'), key: pem('member.key'), ca: pem('ca.pem') };
 
-test('in time, and as long as it lasts', () => {
+test('the warning begins before the certificate expires, and continues afterwards', () => {
   const { soon, end } = expiryOf(tls)!;
-  const told = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
-  expect(told(soon.getTime() - 1)).toBe(null);
-  expect(told(soon.getTime())).toMatch(
+  const reported = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
+  expect(reported(soon.getTime() - 1)).toBe(null);
+  expect(reported(soon.getTime())).toMatch(
     /^the certificate for members expires on \d{4}-.*: renew it/,
   );
-  expect(told(end.getTime())).toMatch(/^the certificate for members expired on/);
+  expect(reported(end.getTime())).toMatch(/^the certificate for members expired on/);
   expect(expiringCertificate({ peerTls: null, clientTls: null })).toBe(null);
 });

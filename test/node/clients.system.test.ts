@@ -1,6 +1,6 @@
 /**
- * The client port: what a client may do, what it is told, and that no client, however bad, harms
- * the member or another client.
+ * Proves what the client port allows and answers, and that no client can harm the member or another
+ * client.
  */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
@@ -37,7 +37,7 @@ const status = { type: 'Status' } as const;
 const read = (key: string) =>
   ({ type: 'Query', mode: 'linearizable', query: get('', key) }) as const;
 
-test('an answer that no frame can carry is never called a refusal when the command was applied', async () => {
+test('an applied command whose response exceeds the frame limit is never reported as refused', async () => {
   class Boastful extends KvMachine {
     override apply(...given: Parameters<KvMachine['apply']>): never {
       super.apply(...given);
@@ -59,7 +59,7 @@ test('an answer that no frame can carry is never called a refusal when the comma
   expect(await client.message()).toMatchObject({ requestId: 3, reply: { type: 'Ok' } });
 });
 
-test('only who was welcomed may send what is large', async () => {
+test('large frames are accepted only after the welcome', async () => {
   const node = await alone();
   const text = 'x'.repeat(1_000_000);
   const client = connect(node);
@@ -74,7 +74,7 @@ test('only who was welcomed may send what is large', async () => {
   expect(await welcome.message()).toMatchObject({ reply: { type: 'Ok' } });
 });
 
-test('pipelined requests each get their reply; status tells who and what', async () => {
+test('pipelined requests each get their reply, and status describes the member', async () => {
   const node = await alone();
   const client = connect(node);
   expect(await client.hello()).toEqual({
@@ -117,7 +117,7 @@ test('a follower names the leader and its address', async () => {
   });
 });
 
-test('a client is told of another leader, by members that need not be asked', async () => {
+test('members notify their clients of a new leader', async () => {
   cluster = await NodeCluster.start(3);
   const leader = await cluster.leader();
   await cluster.converged();
@@ -126,7 +126,7 @@ test('a client is told of another leader, by members that need not be asked', as
   await leader.stop();
   for (const client of clients) {
     let news = await client.anything();
-    // It may first be told that nobody leads any more, or once more of the one that stops.
+    // The first update may name no leader, or the stopping one again.
     while (news?.type === 'cluster' && [0, leader.id].includes(news.leader)) {
       news = await client.anything();
     }
@@ -137,7 +137,7 @@ test('a client is told of another leader, by members that need not be asked', as
   }
 });
 
-test('beyond its credits a client is refused, and each reply gives one back', async () => {
+test('a client that exceeds its credits is refused, and each reply returns one credit', async () => {
   const node = await alone({ limits: { credits: 4 } });
   const client = await welcomed(node);
   for (let id = 1; id <= 12; id += 1) client.ask(id, command(put('', 'a', `${id}`)));
@@ -152,7 +152,7 @@ test('beyond its credits a client is refused, and each reply gives one back', as
   expect(await client.message()).toMatchObject({ reply: { value: { item: { value: '4' } } } });
 });
 
-test('a role covers its requests and no others; an unknown token is turned away', async () => {
+test('a role allows only its own requests; an unknown token is rejected', async () => {
   const tokens = [
     { token: 'reader', role: 'read' },
     { token: 'writer', role: 'write' },
@@ -173,7 +173,7 @@ test('a role covers its requests and no others; an unknown token is turned away'
   }
 });
 
-test('another cluster, another version, no hello: goodbye with a code', async () => {
+test('a wrong cluster, a wrong version or a missing hello gets a goodbye with an error code', async () => {
   const node = await alone({ limits: { handshake: 1000 } });
   expect(await connect(node).hello('', 'other')).toMatchObject({ code: 'WRONG_CLUSTER' });
   expect(await connect(node).hello('', '', 2)).toMatchObject({ code: 'VERSION' });
@@ -184,7 +184,7 @@ test('another cluster, another version, no hello: goodbye with a code', async ()
   expect(await silent.message()).toMatchObject({ type: 'goodbye', code: 'BAD_FRAME' });
 });
 
-test('a watch tells every change after its index, in order, until it is cancelled', async () => {
+test('a watch delivers every change after its index, in order, until it is cancelled', async () => {
   const node = await alone();
   await cluster.put('a/0', 'before');
   const client = await welcomed(node);
@@ -209,7 +209,7 @@ test('a watch tells every change after its index, in order, until it is cancelle
   expect(await client.message()).toMatchObject({ requestId: 7, reply: { code: 'BAD_REQUEST' } });
 });
 
-test('a client that does not read is cut off; others do not notice', async () => {
+test('a client that does not read is disconnected without affecting others', async () => {
   const node = await alone({ limits: { clientQueueBytes: 256 * 1024 } });
   await cluster.put('big', 'x'.repeat(100_000));
   const slow = await welcomed(node);
@@ -222,7 +222,7 @@ test('a client that does not read is cut off; others do not notice', async () =>
   const client = await welcomed(node);
   let round = 0;
   const gone = await cluster.until('the slow one cut off', () => {
-    // What the kernel buffers is not this member's: ask until more waits than fits there.
+    // The kernel's buffers do not count for the member, so send more than they hold.
     if (round++ % 20 === 0 && !slow.socket.destroyed) ask();
     return cluster.events.find(({ type }) => type === 'ClientDisconnected');
   });
@@ -231,7 +231,7 @@ test('a client that does not read is cut off; others do not notice', async () =>
   expect(await client.message()).toMatchObject({ requestId: 1, reply: { type: 'Ok' } });
 });
 
-test('connections beyond the limit are turned away, and make room when they go', async () => {
+test('connections beyond the limit are rejected, and closed ones free their slots', async () => {
   const node = await alone({ limits: { maxClientConnections: 2 } });
   const first = await welcomed(node);
   await welcomed(node);
@@ -241,7 +241,7 @@ test('connections beyond the limit are turned away, and make room when they go',
   await welcomed(node);
 });
 
-test('a stop lets open requests finish, then says goodbye', async () => {
+test('a graceful stop finishes open requests, then sends a goodbye', async () => {
   const node = await alone();
   const idle = await welcomed(node);
   const busy = await welcomed(node);
@@ -259,7 +259,7 @@ test('a stop lets open requests finish, then says goodbye', async () => {
   await stopped;
 });
 
-test('garbage and mutated frames end the connection that brought them, and nothing else', async () => {
+test('garbage and mutated frames close only the connection that sent them', async () => {
   const node = await alone({ limits: { maxHandshakes: 64 } });
   const steady = await welcomed(node);
   const hello = encodeClient({
@@ -292,7 +292,7 @@ test('garbage and mutated frames end the connection that brought them, and nothi
     });
     await Promise.all(batch);
   }
-  // A promise of a huge payload costs nothing: it is refused by its header.
+  // Announcing a huge payload costs nothing: the header alone gets it refused.
   const huge = connect(node);
   const header = encodeFrame(FRAME_KIND.hello, new Uint8Array(0)).slice();
   header[4] = 0x7f;

@@ -1,6 +1,6 @@
 /**
- * Three members in one process over real TCP: they elect, commit, hand over, stop and come back;
- * what was acknowledged stays.
+ * Proves that three members in one process, over real TCP, elect a leader, commit, transfer
+ * leadership, stop and restart without losing acknowledged writes.
  */
 import { readFileSync } from 'node:fs';
 import { get, KvMachine, put } from 'seedraft/kv';
@@ -30,7 +30,7 @@ test('three members elect a leader, commit, and answer linearizable reads anywhe
   await cluster.converged();
 });
 
-test('a leader that stops hands over first, and comes back as a follower with everything', async () => {
+test('a stopping leader transfers leadership first, and returns as a follower with all data', async () => {
   cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   await cluster.put('a', '1');
   const leader = await cluster.leader();
@@ -88,7 +88,7 @@ test('a follower that was away gets a snapshot while writes go on', async () => 
   );
 });
 
-test('a store that fails ends its member loudly, the others go on', async () => {
+test('a store failure stops its member with an error, and the others continue', async () => {
   cluster = await NodeCluster.start(3);
   await cluster.put('a', '1');
   const leader = await cluster.leader();
@@ -101,7 +101,7 @@ test('a store that fails ends its member loudly, the others go on', async () => 
   await cluster.put('b', '2');
 });
 
-test('a machine that breaks its contract stops every member that applies it, and says so', async () => {
+test('a state machine that breaks its contract stops every member, with a message', async () => {
   class Trap extends KvMachine {
     override apply(value: unknown, context: ApplyContext) {
       if (Array.isArray(value) && value[2] === 'trap') throw new Error('the trap');
@@ -117,7 +117,7 @@ test('a machine that breaks its contract stops every member that applies it, and
   expect(sentence).toContain('the trap');
 });
 
-test('what a stop leaves open is unknown if it writes, and refused if it reads', async () => {
+test('requests pending at a stop end as unknown (writes) or refused (reads)', async () => {
   const raft = { electionTimeoutMin: 2000, electionTimeoutMax: 4000, heartbeatInterval: 50 };
   cluster = await NodeCluster.start(3, { limits: { stop: 100 }, raft });
   await cluster.put('a', '1');

@@ -1,6 +1,6 @@
 /**
- * Real members in one process, on real sockets and free ports, over directories in memory. Waits
- * for what happens, never for time.
+ * Real members in one process, with real sockets and in-memory directories. All waits are for
+ * events, never for a fixed time.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,10 @@ import { freePort } from './free-ports.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 const FAST = { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 };
-/** For tests that rely on one leader: on a busy machine the fast one may lose its place. */
+/**
+ * Timing for tests that need a stable leader: with the fast timing, a busy machine may cause
+ * elections.
+ */
 export const DEFAULT_TIMES = { raft: {} };
 
 export interface TestNode {
@@ -36,7 +39,7 @@ export class NodeCluster {
   readonly nodes: TestNode[] = [];
   readonly events: (NodeEvent & { readonly node: number })[] = [];
   readonly first: FirstMember[] = [];
-  /** Told of each event as it happens, as whoever starts a node may be. */
+  /** Called with each event as it happens, like the listener of a node's owner. */
   onEvent: (event: NodeEvent, node: number) => void = () => {};
   readonly #waiters = new Set<() => void>();
   readonly #overrides: Overrides;
@@ -105,14 +108,14 @@ export class NodeCluster {
     return started.node;
   }
 
-  /** Its ports are its own, so whoever has one of them is worth knowing. */
+  /** Reports who holds this member's ports, which should be free. */
   async #takers(id: number): Promise<string> {
     const { peerListen, clientListen } = this.options(id);
-    const flaws = [peerListen, clientListen].map(async (at) => {
-      const flaw = at === null ? null : await probePort(at.host, at.port);
-      return flaw === null ? '' : ` ${at?.port} ${flaw}.`;
+    const problems = [peerListen, clientListen].map(async (at) => {
+      const problem = at === null ? null : await probePort(at.host, at.port);
+      return problem === null ? '' : ` ${at?.port} ${problem}.`;
     });
-    return (await Promise.all(flaws)).join('');
+    return (await Promise.all(problems)).join('');
   }
 
   #note(node: number, event: NodeEvent): void {
@@ -126,8 +129,8 @@ export class NodeCluster {
   }
 
   /**
-   * Resolves with what `look` finds, looked for again after each event, and now and then for what
-   * makes no event.
+   * Resolves with the first result of `look`. It is called after each event, and periodically for
+   * changes that emit none.
    */
   until<T>(
     what: string,
@@ -176,8 +179,8 @@ export class NodeCluster {
   }
 
   /**
-   * One that leads and has committed what it held when first looked at, and so an entry of its
-   * term; others may write meanwhile.
+   * Returns a leader that has committed its log as first seen, and therefore an entry of its own
+   * term. Other writes may continue.
    */
   leader(): Promise<RunningNode> {
     const held = new Map<string, number>();
@@ -192,7 +195,7 @@ export class NodeCluster {
     );
   }
 
-  /** Asks whoever leads until it is done. */
+  /** Retries at the current leader until the request succeeds. */
   async put(key: string, value: string): Promise<ClientReply> {
     for (;;) {
       const leader = await this.leader();
@@ -210,7 +213,10 @@ export class NodeCluster {
     });
   }
 
-  /** The log knows the data directory of each member: no entry is added by itself any more. */
+  /**
+   * Waits until the log binds each member to its data directory, after which no entry is added
+   * automatically.
+   */
   bound(): Promise<true> {
     const isBound = (node: RunningNode): boolean =>
       node.status().configuration.members.every(({ incarnation }) => incarnation !== '');
@@ -224,8 +230,8 @@ export class NodeCluster {
 }
 
 /**
- * Starts a member, also at a port that one of this process has just left: until a process that
- * another test begins runs its own program, it holds whatever this one had open.
+ * Starts a member, even on a port that this process has just released. A child forked by another
+ * test holds this process's sockets until it calls exec.
  */
 export async function startAgain(options: NodeOptions): Promise<Starting> {
   for (let tries = 0; ; tries += 1) {

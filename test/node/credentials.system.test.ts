@@ -1,8 +1,7 @@
 /**
- * Certificates and tokens that are replaced while members run. Proves: what cannot be used changes
- * nothing, at no port and in no dial; what can holds for all of them at once; TLS 1.2 is refused
- * before and after; strangers are told why they are not let in; tokens count for connections that
- * are open.
+ * Proves that certificates and tokens can be replaced while members run: unusable ones change
+ * nothing; valid ones apply to all ports and dials at once; TLS 1.2 is always refused; rejected
+ * peers learn why; and new tokens apply to open connections.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -54,7 +53,7 @@ function shownAt(address: string, options: object = {}): Promise<string> {
 const shown = (node: RunningNode): Promise<string[]> =>
   Promise.all([node.peerAddress, node.clientAddress].map((address) => shownAt(address)));
 
-test('a certificate that cannot be used changes nothing, not even for the ports whose own is whole', async () => {
+test('an unusable certificate changes nothing, even for ports whose own certificate is valid', async () => {
   cluster = await NodeCluster.start(3, secured);
   await cluster.put('a', '1');
   const half = { ...certificate('renewed'), cert: pem('renewed.pem').slice(0, 300) };
@@ -65,7 +64,7 @@ test('a certificate that cannot be used changes nothing, not even for the ports 
     );
     expect(await shown(node)).toEqual(['seedraft test member', 'seedraft test member']);
   }
-  // Every member dials it anew.
+  // Every member reconnects to it.
   const leader = await cluster.leader();
   const { id } = cluster.running().find((node) => node.id !== leader.id)!;
   await cluster.node(id).stop();
@@ -89,7 +88,7 @@ test('TLS 1.2 is refused at both ports, before and after a renewal', async () =>
   }
 });
 
-test('a member is asked for by its name, by which routers pass TLS on; an IP address is no name', async () => {
+test('a member is dialled with its host name as SNI, and an IP address is not sent as one', async () => {
   const names: unknown[] = [];
   const server = createTlsServer(certificate('member'), ({ servername }) => names.push(servername));
   server.on('tlsClientError', () => {}).listen(0, 'localhost');
@@ -104,7 +103,7 @@ test('a member is asked for by its name, by which routers pass TLS on; an IP add
   server.close();
 });
 
-test('whoever comes without TLS, or with a foreign certificate, is told so', async () => {
+test('a peer without TLS, or with an untrusted certificate, gets the reason for its rejection', async () => {
   cluster = await NodeCluster.start(1, secured);
   const node = await cluster.leader();
   const hello = encodeClient({
@@ -124,13 +123,13 @@ test('whoever comes without TLS, or with a foreign certificate, is told so', asy
   const [host, port] = node.peerAddress.split(':') as [string, string];
   const foreign = { ...certificate('stranger'), ca: pem('ca.pem') };
   const stranger = connectTls({ host, port: Number(port), ...foreign });
-  const told = await new Promise<Buffer>((resolve) => stranger.once('data', resolve));
+  const reported = await new Promise<Buffer>((resolve) => stranger.once('data', resolve));
   stranger.destroy();
-  expect(told.toString('latin1')).toMatch(/its certificate is not accepted: \w+/);
+  expect(reported.toString('latin1')).toMatch(/its certificate is not accepted: \w+/);
   await cluster.event('ConnectionRefused', ({ reason }) => /not accepted: \w+/.test(reason));
 });
 
-test('each part of a material is checked, and its end is told', () => {
+test('each part of the TLS material is checked, and its expiry is reported', () => {
   const whole = certificate('member');
   expect(validateTls(whole)).toBeNull();
   expect(validateTls({ ...whole, key: pem('renewed.key') })).toMatchObject({ part: 'key' });
@@ -147,7 +146,7 @@ test('each part of a material is checked, and its end is told', () => {
   expect(end.getTime() - soon.getTime()).toBe(14 * 86_400_000);
 });
 
-test('tokens that are replaced count for connections that are open', async () => {
+test('replaced tokens apply to open connections', async () => {
   const credentials = new Credentials({
     clients: {
       tokens: [

@@ -1,4 +1,7 @@
-/** A joiner gives up by the code of a refusal, and a host counts as loopback by its address. */
+/**
+ * Proves that the error code of a refusal decides whether a join is retried, and that loopback
+ * hosts are recognised by address.
+ */
 import { expect, test } from 'vitest';
 import { join } from '../../packages/node/src/join/join.ts';
 import { isLoopbackHost } from '../../packages/node/src/net/address.ts';
@@ -22,7 +25,7 @@ async function attempts(host, answer) {
   return count;
 }
 
-test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again', async (host) => {
+test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is retried', async (host) => {
   expect(
     await attempts(host, { ok: false, code: 'CONNECTION_LOST', reason: `${host} is unknown` }),
   ).toBeGreaterThan(5);
@@ -31,7 +34,7 @@ test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again'
 test.each([
   { ok: false, code: 'WRONG_CLUSTER', reason: 'another cluster' },
   { ok: true, reply: { type: 'Refused', code: 'UNAUTHORIZED' } },
-])('%j is final', async (answer) => {
+])('%j is not retried', async (answer) => {
   expect(await attempts('db1', answer)).toBe(1);
 });
 

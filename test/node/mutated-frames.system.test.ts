@@ -1,7 +1,7 @@
 /**
- * Two thousand mutated frames at both ports of a running member (`npm run soak -- frames` fires a
- * million): each ends in a verdict, a client at work notices nothing, and nothing stays behind, in
- * the data or in memory.
+ * Proves that 2,000 mutated frames at both ports of a running member do no harm: each is accepted
+ * or rejected, a working client notices nothing, and no data or memory is left behind. `npm run
+ * soak -- frames` sends a million.
  */
 import { get, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
@@ -18,11 +18,8 @@ const TOKENS = [
   { token: 'shot', role: 'write' },
 ] as const;
 const SHOTS = 2000;
-/**
- * Each way in which bytes can be no message of a protocol; TRUNCATED and TRAILING are none of a
- * stream.
- */
-const FLAWS = [
+/** Every decoding error except TRUNCATED and TRAILING, which cannot occur in a stream. */
+const FRAME_ERRORS = [
   'BAD_MAGIC',
   'BAD_VERSION',
   'BAD_HEADER',
@@ -47,7 +44,7 @@ async function work(client: RawClient, isOver: () => boolean): Promise<number> {
   return key;
 }
 
-test('mutated frames at both ports harm nobody', async () => {
+test('mutated frames at the peer and client ports do not affect the cluster', async () => {
   cluster = await NodeCluster.start(1, {
     security: { peers: { kind: 'secret', secret: SECRET }, clients: { tokens: TOKENS } },
   });
@@ -84,7 +81,7 @@ test('mutated frames at both ports harm nobody', async () => {
     expect(verdicts.get(expected) ?? 0, expected).toBeGreaterThan(0);
   }
   const codes = cluster.events.map((event) => (event.type === 'BadFrame' ? event.code : ''));
-  for (const code of FLAWS) expect(codes).toContain(code);
+  for (const code of FRAME_ERRORS) expect(codes).toContain(code);
   expect(node.status()).toMatchObject({ role: 'leader', term: 1, damaged: null });
   for (let key = 0; key < written; key += 1) {
     good.ask(100_000 + key, { type: 'Query', mode: 'stale', query: get('good', `k${key}`) });

@@ -1,6 +1,6 @@
 /**
- * What waits for a peer: urgent messages overtake chunks, order is kept within each, and neither
- * bytes nor messages exceed their bounds.
+ * Proves for the send queue of a peer: urgent messages overtake snapshot chunks, each kind stays in
+ * order, and the byte and message limits hold.
  */
 
 import fc from 'fast-check';
@@ -51,7 +51,7 @@ test('a heartbeat overtakes every chunk', () => {
   expect(queue.takeChunk()).toBeNull();
 });
 
-test('what goes in comes out once, in order, and the bounds hold', () => {
+test('queued messages come out once and in order, within the queue limits', () => {
   const step = fc.oneof(
     fc.nat(300).map((length) => ({ put: chunk(length, length) })),
     fc.nat(9).map((round) => ({ put: beat(round) })),

@@ -1,6 +1,6 @@
 /**
- * The peer port: members authenticate, strangers and the wrong ones are told why and never listened
- * to, a slow or lost peer hurts nobody else.
+ * Proves for the peer port: members authenticate, unknown or wrong peers are rejected with a reason
+ * and ignored, and a slow or lost peer does not affect the others.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -95,7 +95,7 @@ describe('authentication', () => {
     await cluster.converged();
   });
 
-  test('a member with another secret, or none, takes part in nothing and is told why', async () => {
+  test('a member with a wrong or missing secret is excluded and gets the reason', async () => {
     const others: Overrides[] = [
       { security: { peers: { kind: 'secret', secret: 'another one of 24 characters' } } },
       { security: { peers: { kind: 'open' } } },
@@ -122,7 +122,7 @@ describe('authentication', () => {
     }
   });
 
-  test('a certificate of another authority opens nothing; a reloaded one goes on', async () => {
+  test('a certificate of another authority is rejected; a reloaded one works', async () => {
     cluster = await NodeCluster.start(3, tls('member'));
     await cluster.put('a', '1');
     const leader = await cluster.leader();
@@ -139,7 +139,7 @@ describe('authentication', () => {
     await cluster.converged();
   });
 
-  test('an unauthenticated peer can neither vote nor append: not one frame is looked at', async () => {
+  test('an unauthenticated peer can neither vote nor append: none of its frames is processed', async () => {
     cluster = await NodeCluster.start(1, { ...secret, limits: { handshake: 500 } });
     const node = await cluster.leader();
     const nonce = new Uint8Array(32);
@@ -169,8 +169,8 @@ describe('authentication', () => {
   });
 });
 
-describe('who may talk', () => {
-  test('another cluster, another version, another authentication: a refusal with its code', async () => {
+describe('admission', () => {
+  test('a mismatch of cluster, version or authentication is refused with its error code', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const cases: [Partial<Handshake>, string][] = [
@@ -186,7 +186,7 @@ describe('who may talk', () => {
     }
     expect(node.status().term).toBe(1);
     const liar = dial(node);
-    // Proven to be 9, it speaks for 2.
+    // Authenticated as member 9, it sends as member 2.
     liar.send(
       encodeHandshake(handshake),
       encodePeer({ type: 'TimeoutNow', from: 2, to: 1, term: 1 }),
@@ -210,7 +210,7 @@ describe('who may talk', () => {
     await cluster.put('b', '2');
   });
 
-  test('a removed member is told so and stops; the others do not listen to it', async () => {
+  test('a removed member is notified and stops; the others ignore it', async () => {
     cluster = await NodeCluster.start(3);
     await cluster.put('a', '1');
     const leader = await cluster.leader();
@@ -229,7 +229,7 @@ describe('who may talk', () => {
     await cluster.put('b', '2');
   });
 
-  test('somebody else at the address is not taken for the member that was meant', async () => {
+  test('another member at the address is not mistaken for the intended one', async () => {
     const target = { port: 0 };
     const proxy = await proxied(() => target.port);
     cluster = await NodeCluster.start(2);
@@ -252,8 +252,7 @@ describe('who may talk', () => {
 });
 
 /**
- * A peer's port, by hand: it speaks the versions it is told, and notes how it was dialled and what
- * came then.
+ * A scripted peer port. It speaks the given versions, and records each handshake and what follows.
  */
 class ListeningPeer {
   versions: readonly number[] = [1];
@@ -300,7 +299,7 @@ class ListeningPeer {
   }
 }
 
-test('a peer is spoken to in the newest version that both know, and in a newer one once it was upgraded', async () => {
+test('peers use the newest common protocol version, and a newer one after an upgrade', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
@@ -330,7 +329,7 @@ async function record(node: RunningNode, peerAddress: string): Promise<void> {
   expect(reply).toMatchObject({ type: 'Ok' });
 }
 
-test('a peer that ends each connection at once is dialled after longer and longer pauses', async () => {
+test('a peer that closes each connection at once is redialled with increasing backoff', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   const peer = new ListeningPeer();
@@ -343,7 +342,7 @@ test('a peer that ends each connection at once is dialled after longer and longe
   peer.close();
 });
 
-test('a member that returns once more while it is being dialled at its new address is recorded there', async () => {
+test('a member that reconnects while its new address is being dialled still has that address recorded', async () => {
   cluster = await NodeCluster.start(1);
   const node = await cluster.leader();
   await record(node, '127.0.0.1:1');
@@ -379,7 +378,7 @@ async function proxied(target: () => number): Promise<TcpProxy> {
 }
 
 describe('bad connections', () => {
-  test('strangers are bounded in number and in time', async () => {
+  test('unauthenticated connections are limited in number and duration', async () => {
     cluster = await NodeCluster.start(1, { limits: { maxHandshakes: 8, handshake: 300 } });
     const node = await cluster.leader();
     const silent = Array.from({ length: 20 }, () => dial(node));
@@ -391,7 +390,7 @@ describe('bad connections', () => {
     expect(reasons.filter((reason) => reason.startsWith('no handshake')).length).toBe(8);
   });
 
-  test('who is named nowhere is dialled as long as its connection lasts, and then forgotten', async () => {
+  test('a peer outside every configuration is dialled while its connection lasts, then forgotten', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const links = async (): Promise<number> => (await node.metrics()).transport.peers.length;
@@ -405,7 +404,7 @@ describe('bad connections', () => {
     await cluster.until('none is left', async () => (await links()) === 0);
   });
 
-  test('two processes of one member: the later one is refused if the earlier one lives', async () => {
+  test('a second process of the same member is refused while the first is alive', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const facts = { level: 2, version: '', name: '', peerAddress: '', clientAddress: '' };
@@ -424,7 +423,7 @@ describe('bad connections', () => {
     first.send(sign);
     expect(await refusal(second)).toBe('TWO_PROCESSES');
 
-    // The first is killed: its host sends what it had said, and ends the connection.
+    // The first is killed: its host flushes the pending data and closes the connection.
     const third = await connected('03'.repeat(16));
     first.send(sign);
     first.socket.end();
@@ -437,7 +436,7 @@ describe('bad connections', () => {
     expect(third.isClosed).toBe(false);
   });
 
-  test('a stranger can send no more than an introduction takes', async () => {
+  test('an unauthenticated peer can send no more than a handshake', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const raw = dial(node);
@@ -446,7 +445,7 @@ describe('bad connections', () => {
     await cluster.event('BadFrame', ({ code }) => code === 'TOO_LARGE');
   });
 
-  test('garbage and mutated frames end the connection that brought them, and nothing else', async () => {
+  test('garbage and mutated frames close only the connection that sent them', async () => {
     cluster = await NodeCluster.start(1);
     const node = await cluster.leader();
     const good = Buffer.concat([encodeHandshake({ ...handshake, id: 4 }), vote]);
@@ -473,7 +472,7 @@ describe('bad connections', () => {
     expect(transport.peerMessages.badFrames).toBeGreaterThan(100);
   });
 
-  test('a peer that does not read is cut off; the others go on, and it comes back', async () => {
+  test('a peer that does not read is disconnected and later reconnects, while the others continue', async () => {
     const real = new Map<number, number>();
     const proxy = await proxied(() => real.get(3)!);
     cluster = await NodeCluster.start(3, {

@@ -1,7 +1,7 @@
 /**
- * Three real processes over real directories, killed with SIGKILL again and again under load,
- * restarted from their disks: what the clients saw is linearizable, nothing acknowledged is lost,
- * and all members end in one state.
+ * Proves with three real processes that are repeatedly killed with SIGKILL under load and
+ * restarted: the client history is linearizable, no acknowledged write is lost, and all members
+ * converge.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { checkHistory, type HistoryEvent, kv } from 'seedraft/check';
@@ -17,7 +17,7 @@ import { RawClient } from './raw.ts';
 let cluster: Cluster | null = null;
 afterAll(() => cluster?.end());
 
-/** Null: nobody can say what became of it. */
+/** Returns null if the outcome is unknown. */
 async function ask(id: number, request: RequestFrame['request']): Promise<ClientReply | null> {
   const client = new RawClient(cluster!.members[id - 1]!.clientAddress);
   try {
@@ -72,7 +72,7 @@ class Workload {
   }
 }
 
-test('killed at any moment, nothing acknowledged is lost', async () => {
+test('no acknowledged write is lost, whenever a process is killed', async () => {
   const options = {
     raft: { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 },
     snapshot: { everyEntries: 300, everyBytes: 1e9, keep: 10 },
@@ -106,6 +106,6 @@ test('killed at any moment, nothing acknowledged is lost', async () => {
   const verdict = checkHistory(workload.history, kv());
   expect(verdict.verdict === 'ok' ? 'ok' : JSON.stringify(verdict).slice(0, 2000)).toBe('ok');
   expect(workload.acknowledged).toBeGreaterThan(150);
-  // A polite end: SIGTERM stops each in good order.
+  // A graceful end: SIGTERM stops each member cleanly.
   await cluster.stop();
 });

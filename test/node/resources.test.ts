@@ -1,7 +1,7 @@
 /**
- * Proves: what runs out is an operator's to see before and while it happens, once each, with the
- * figures and the remedy, and it is told when it is over. The limit of the state follows from the
- * heap; connections of clients leave descriptors for everything else.
+ * Proves that resource exhaustion is reported before and while it happens, once each, with numbers
+ * and a remedy, and again when it is over. The state limit follows from the heap, and client
+ * connections leave a reserve of file descriptors.
  */
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
@@ -17,14 +17,14 @@ import { stateLimits } from '../../packages/node/src/settings/memory-limits.ts';
 
 const MIB = 1024 * 1024;
 
-/** A member whose resources are as the test says. `look` is a second later. */
+/** A member with scripted resources. Each `look` advances one second. */
 function observed() {
   const world = { now: 0, free: 10_000 * MIB, writeAge: 0, state: 0, heap: 0 };
   const clock = { now: () => world.now, after: () => () => {} } as unknown as HostClock;
-  const told: string[] = [];
+  const reported: string[] = [];
   const problems = new Problems(clock, (event) => {
-    if (event.type === 'ProblemRaised') told.push(`+${event.code}`);
-    if (event.type === 'ProblemCleared') told.push(`-${event.code}`);
+    if (event.type === 'ProblemRaised') reported.push(`+${event.code}`);
+    if (event.type === 'ProblemCleared') reported.push(`-${event.code}`);
   });
   const space = (): DiskSpace => ({ directory: '/data', freeBytes: world.free });
   const resources: Resources = {
@@ -42,11 +42,11 @@ function observed() {
     world.now += 1000;
     return problems.list();
   };
-  return { world, told, look };
+  return { world, told: reported, look };
 }
 
-test('a disk that fills up is told before, while and after it is full, once each', () => {
-  const { world, told, look } = observed();
+test('a filling disk is reported once before, during and after being full', () => {
+  const { world, told: reported, look } = observed();
   expect(look()).toEqual([]);
   for (const free of [200, 199, 150, 100]) {
     world.free = free * MIB;
@@ -59,22 +59,22 @@ test('a disk that fills up is told before, while and after it is full, once each
   }
   world.free = 10_000 * MIB;
   for (let i = 0; i < 12; i += 1) look();
-  expect(told).toEqual(['+DISK_LOW', '+DISK_FULL', '-DISK_LOW', '-DISK_FULL']);
+  expect(reported).toEqual(['+DISK_LOW', '+DISK_FULL', '-DISK_LOW', '-DISK_FULL']);
 });
 
 test('a problem that has turned into a worse one is resolved only together with it', () => {
-  const { world, told, look } = observed();
+  const { world, told: reported, look } = observed();
   const stay = (free: number, state: number) => {
     Object.assign(world, { free: free * MIB, state: state * MIB });
     for (let i = 0; i < 15; i += 1) look();
-    return told.splice(0);
+    return reported.splice(0);
   };
   expect(stay(100, 900)).toEqual(['+DISK_LOW', '+STATE_NEAR_LIMIT']);
   expect(stay(10, 1001)).toEqual(['+DISK_FULL', '+STATE_LIMIT']);
   expect(stay(100, 0)).toEqual(['+DISK_LOW', '-DISK_FULL', '-STATE_NEAR_LIMIT', '-STATE_LIMIT']);
 });
 
-test('a large state needs more room, and a slow disk is told only where it is not full', () => {
+test('a large state needs more free space, and a slow disk is reported only if it is not full', () => {
   const { world, look } = observed();
   world.free = 900 * MIB;
   world.state = 800 * MIB;
@@ -83,7 +83,7 @@ test('a large state needs more room, and a slow disk is told only where it is no
   expect(look().map(({ code }) => code)).toContain('DISK_SLOW');
 });
 
-test('a state near and at its limits is told with the remedy of the limit it met', () => {
+test('a state near or at a limit is reported with the remedy for that limit', () => {
   const { world, look } = observed();
   const codes = () => look().map(({ code }) => code);
   world.state = 900 * MIB;
@@ -97,7 +97,7 @@ test('a state near and at its limits is told with the remedy of the limit it met
   expect(look().find(({ code }) => code === 'STATE_LIMIT')?.sentence).toMatch(/old-space-size/);
 });
 
-test('a state may take a part of the heap, and fits into the memory that there is while it is read at a start', () => {
+test('the state limit is a share of the heap, and lets the state fit in memory at startup', () => {
   for (const limit of [64, 256, 504, 2096, 4144]) {
     const { maxHeapBytes } = stateLimits(limit * MIB);
     expect(maxHeapBytes).toBeLessThan(0.6 * limit * MIB);

@@ -1,6 +1,6 @@
 /**
- * A peer is given more time each time it stays silent; once it has answered, its next silence is
- * noticed after two seconds again.
+ * Proves that the timeout for a silent peer grows each time it expires, and returns to two seconds
+ * once the peer responds.
  */
 import type { MemberMessage } from 'seedraft/replica';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -10,14 +10,14 @@ import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test('an answer ends the patience that earlier silences had earned', () => {
+test('a response resets the timeout that earlier timeouts had increased', () => {
   const onSilent = vi.fn(() => silence.reset());
   const silence = new Silence(new HostClock(() => {}), onSilent);
   const ask = (): void => silence.sent({ type: 'PreVote' } as MemberMessage);
-  for (const patience of [1, 2, 4]) {
+  for (const timeout of [1, 2, 4]) {
     onSilent.mockClear();
     ask();
-    vi.advanceTimersByTime(patience * SILENCE_MS - 1);
+    vi.advanceTimersByTime(timeout * SILENCE_MS - 1);
     expect(onSilent).not.toHaveBeenCalled();
     vi.advanceTimersByTime(1);
     expect(onSilent).toHaveBeenCalledOnce();

@@ -1,4 +1,4 @@
-/** A member that cannot reach another says why in its status, for as long as it lasts. */
+/** Proves that a member's status gives the cause for as long as a peer is unreachable. */
 import { readFileSync } from 'node:fs';
 import type { TlsMaterial } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -15,7 +15,7 @@ const tls = (name: string, ca: string): Overrides => {
   return { security: { peers: { kind: 'tls', ...material } } };
 };
 
-/** Two first members; member 1 runs. */
+/** Sets up two initial members, and starts member 1. */
 async function startFirst(address: string, overrides: Overrides = {}): Promise<void> {
   cluster = await NodeCluster.start(0);
   for (const id of [1, 2]) {
@@ -33,7 +33,7 @@ const problem = (of = 1) =>
       .problems?.find(({ code }) => code === 'PEER_UNREACHABLE'),
   );
 
-test('a port where nobody listens, until the member is there', async () => {
+test('a closed port is reported until the member starts', async () => {
   await startFirst(`127.0.0.1:${await freePort()}`);
   const { subject, sentence } = await problem();
   expect(subject).toBe('2');
@@ -45,12 +45,12 @@ test('a port where nobody listens, until the member is there', async () => {
   await cluster.until('it is over', () => cluster.node(1).status().problems?.length === 0);
 });
 
-test('a name that nobody knows', async () => {
+test('a host name that does not resolve is reported', async () => {
   await startFirst('nowhere.invalid:7400');
   expect((await problem()).sentence).toContain('the host name nowhere.invalid was not found');
 });
 
-test('certificates of two authorities: each side names the cause', async () => {
+test('certificates of different authorities are reported by both sides', async () => {
   await startFirst(`127.0.0.1:${await freePort()}`, tls('member', 'ca.pem'));
   await cluster.boot(2, { ...tls('stranger', 'other-ca.pem'), clientListen: null });
   for (const id of [1, 2]) {
@@ -60,7 +60,7 @@ test('certificates of two authorities: each side names the cause', async () => {
   }
 });
 
-describe('each cause has its words', () => {
+describe('each cause has its own message', () => {
   test.each([
     ['EHOSTUNREACH', 'no answer'],
     ['CERT_HAS_EXPIRED', 'has expired'],

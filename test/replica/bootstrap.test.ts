@@ -1,7 +1,7 @@
 /**
- * A cluster that is begun by flags: nobody promises anything before every other first member holds
- * him to his disk, and a disk that comes after a lost one is never founded (swarm seed 558). Over
- * lossy, reordering links, restarts and one lost disk, drawn by fast-check.
+ * Proves for bootstrap from flags: no member votes or acknowledges before every other initial
+ * member has bound it to its disk, and a replacement for a lost disk never completes bootstrap
+ * (swarm seed 558). fast-check draws message loss, reordering, restarts and one lost disk.
  */
 
 import fc from 'fast-check';
@@ -13,8 +13,10 @@ import { incarnationOf, TestCluster } from './cluster.ts';
 
 const SPACING = 10;
 
-/** A first member whose disk is one configuration; a write reaches it when the test says so. */
-class Founder {
+/**
+ * An initial member whose disk holds one configuration. The test decides when a write completes.
+ */
+class BootstrapMember {
   readonly id: number;
   incarnation: string;
   disk: RecoveredMember['core']['configuration'];
@@ -83,9 +85,9 @@ function unbound(members: number) {
   );
 }
 
-/** Everybody, and the messages between them. */
+/** All members, and the messages between them. */
 class Meeting {
-  readonly founders: Founder[] = [];
+  readonly founders: BootstrapMember[] = [];
   readonly underWay: { readonly message: Meet; readonly incarnation: string }[] = [];
   readonly size: number;
 
@@ -94,10 +96,10 @@ class Meeting {
     for (let id = 1; id <= size; id += 1) this.founders.push(this.founder(id));
   }
 
-  founder(id: number, generation = 0): Founder {
+  founder(id: number, generation = 0): BootstrapMember {
     const send = (message: Meet, incarnation: string) =>
       void this.underWay.push({ message, incarnation });
-    return new Founder(id, this.size, send, generation);
+    return new BootstrapMember(id, this.size, send, generation);
   }
 
   deliver(at: number, keep: boolean): void {
@@ -107,7 +109,7 @@ class Meeting {
     this.founders[sent.message.to - 1]!.founding.receive(sent.incarnation, sent.message);
   }
 
-  /** Nothing is lost any more, everything is asked again. */
+  /** Stops losing messages, and retries every request. */
   settle(): void {
     for (let round = 0; round < 6; round += 1) {
       for (const { founding } of this.founders) founding.introduce(round * SPACING);
@@ -127,8 +129,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ restart: fc.nat(4) }) },
 );
 
-describe('the founding of a cluster', () => {
-  test('whatever is lost, late, doubled or restarted: in the end all are founded, each held to his disk by all', () => {
+describe('cluster bootstrap', () => {
+  test('completes despite loss, delay, duplicates and restarts, with every member bound to its disk by all', () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 5 }), fc.array(step, { maxLength: 120 }), play),
       { numRuns: 300 },
@@ -146,7 +148,7 @@ describe('the founding of a cluster', () => {
     }
   });
 
-  test('a disk lost at any moment: never are both the old and the new one founded, and all others are', () => {
+  test('with a disk lost at any moment, the old and the new disk never both complete, and all others do', () => {
     let refused = 0;
     let begunAgain = 0;
     fc.assert(
@@ -159,7 +161,7 @@ describe('the founding of a cluster', () => {
       ),
       { numRuns: 600 },
     );
-    // Both endings were met.
+    // Both outcomes occurred.
     expect(refused).toBeGreaterThan(20);
     expect(begunAgain).toBeGreaterThan(20);
     function play(
@@ -187,7 +189,7 @@ describe('the founding of a cluster', () => {
     }
   });
 
-  test('no room on the disk: written again at the next introduction', () => {
+  test('a write refused by a full disk is retried at the next handshake', () => {
     const meeting = new Meeting(2);
     const [one] = meeting.founders;
     one!.founding.introduce(0);
@@ -203,7 +205,7 @@ describe('the founding of a cluster', () => {
     expect(one!.founding.isUnderWay).toBe(false);
   });
 
-  test('until all have met nobody votes, campaigns or answers a vote; then they lead as ever', () => {
+  test('nobody campaigns or votes until all have met; then a leader is elected as usual', () => {
     const cluster = new TestCluster({ unbound: true });
     cluster.crash(3);
     cluster.run(2000);

@@ -1,6 +1,6 @@
 /**
- * A captured state is of one index, whatever happens meanwhile; it is as new as asked for; and
- * nobody is left recording for one that is not read on.
+ * Proves that a captured state belongs to one index, is as fresh as requested, and is released when
+ * it is no longer read.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Capture, ClientReply } from 'seedraft/replica';
@@ -40,7 +40,7 @@ function digestAfter({ about, size, checksum }: Capture, bytes: Uint8Array): str
   return [hi, lo].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
-test('at a follower, it holds what was acknowledged before, and stays as it was while writes go on', () => {
+test('a capture at a follower holds all earlier acknowledged writes, and ignores later ones', () => {
   const cluster = new TestCluster({ snapshot: NEVER });
   const sessionId = cluster.openSession();
   for (let i = 0; i < 20; i += 1) cluster.add(cluster.leader(), `key number ${i}`, i);
@@ -65,7 +65,7 @@ test('at a follower, it holds what was acknowledged before, and stays as it was 
   expect(digestAfter(again, readAll(again))).toBe(again.about.stateDigest);
 });
 
-test('nobody leads: refused, unless what is here will do', () => {
+test('a capture without a leader is refused, unless stale state is accepted', () => {
   const cluster = new TestCluster();
   cluster.add(cluster.leader(), 'a', 1);
   cluster.settle();
@@ -82,7 +82,7 @@ test('before anything was applied there is nothing to capture', () => {
   expect(cluster.call(1, stale)).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
 });
 
-test('released, or a snapshot that failed: the machine hears that nobody reads on', () => {
+test('after a release or a failed snapshot, the state machine learns that reading has ended', () => {
   let ended = 0;
   class Recording extends Ledger {
     override snapshot(): IterableIterator<unknown> {

@@ -1,7 +1,7 @@
 /**
- * Random requests, duplicates, crashes, partitions and snapshots against the obvious model: every
- * command of a session runs once, every answer to it is the same, members agree at equal indexes,
- * and a snapshot with its tail is the full replay.
+ * Proves against the reference model, under random requests, duplicates, crashes, partitions and
+ * snapshots: every command of a session runs once and always gets the same answer, members agree at
+ * equal indexes, and a snapshot plus its tail equals a full replay.
  */
 import { fc, test } from '@fast-check/vitest';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
@@ -11,7 +11,7 @@ import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { TestCluster } from './cluster.ts';
 import { Ledger } from './ledger.ts';
-import { ObviousModel } from './obvious-model.ts';
+import { ReferenceModel } from './reference-model.ts';
 
 type Action =
   | {
@@ -75,7 +75,7 @@ function carryOut(cluster: TestCluster, actions: readonly Action[]): Asked[] {
   let cut = 0;
   cluster.passes = (message) => message.from !== cut && message.to !== cut;
   const submit = (to: number, request: Asked['request']) => {
-    // Mostly to whoever leads, or nothing would get through.
+    // Mostly to the leader, or nothing would get through.
     const leader = cluster.members.find((m) => m.replica?.raft.role === 'leader' && m.id !== cut);
     const target = to === 1 ? to : (leader?.id ?? to);
     const { replica, boots } = cluster.member(target);
@@ -133,7 +133,7 @@ function fullReplay(history: readonly Entry[]): { hi: number; lo: number } {
   return state.digest();
 }
 
-function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: ObviousModel): void {
+function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: ReferenceModel): void {
   const results = new Map<string, unknown>();
   for (const { requestId, boots, to, request } of asked) {
     const reply: ClientReply | undefined = cluster.replies.get(requestId);
@@ -149,7 +149,11 @@ function checkAnswers(cluster: TestCluster, asked: readonly Asked[], model: Obvi
   for (const runs of Object.values(model.runs)) expect(runs).toBe(1);
 }
 
-function checkMembers(cluster: TestCluster, history: readonly Entry[], model: ObviousModel): void {
+function checkMembers(
+  cluster: TestCluster,
+  history: readonly Entry[],
+  model: ReferenceModel,
+): void {
   const digest = fullReplay(history);
   for (const { replica, machine, death, applied } of cluster.members) {
     expect(death).toBeNull();
@@ -173,7 +177,7 @@ test.prop(
   ],
   { numRuns: 60 },
 )(
-  'exactly once, the same answers, equal digests, snapshot + tail = full replay',
+  'commands run exactly once with equal results and digests, and snapshot + tail equals full replay',
   (actions, seed, everyEntries, forwardProposals) => {
     const cluster = new TestCluster({
       seed,
@@ -183,7 +187,7 @@ test.prop(
     const asked = carryOut(cluster, actions);
     const history = historyOf(cluster);
     expect(history.at(-1)!.index).toBe(history.length);
-    const model = new ObviousModel(history);
+    const model = new ReferenceModel(history);
     checkAnswers(cluster, asked, model);
     checkMembers(cluster, history, model);
   },

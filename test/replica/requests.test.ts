@@ -1,6 +1,6 @@
 /**
- * Exactly one reply per request, each outcome mapped, the limits, and sessions end to end through
- * the log.
+ * Proves that each request gets exactly one reply with the right outcome, that limits hold, and
+ * that sessions work end to end through the log.
  */
 
 import { expire, type KvCommand, KvMachine, put, remove, transact } from 'seedraft/kv';
@@ -31,7 +31,7 @@ describe('commands', () => {
     for (const { id } of cluster.members) expect(cluster.ledger(id).totals.get('x')).toBe(7);
   });
 
-  test('commands that come together share a write and a message, and are answered one by one', () => {
+  test('concurrent commands share a write and a message, and are answered individually', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     cluster.settle();
@@ -115,12 +115,13 @@ describe('commands', () => {
     for (let i = 1; i <= 20; i += 1) {
       const asked = cluster.now;
       expect(cluster.add(follower, 'x', 1)).toMatchObject({ type: 'Ok', value: i });
-      // To the leader, to a majority and back, and back again; a write. In whole milliseconds.
+      // One hop to the leader, a round trip to a majority, one hop back, and a write; in whole
+      // milliseconds.
       expect(cluster.now - asked).toBeLessThanOrEqual(6);
     }
   });
 
-  test('a leader cut off answers every open request once it knows better, and none twice', () => {
+  test('an isolated leader answers every open request exactly once after it learns of its deposal', () => {
     const cluster = new TestCluster({ members: 5 });
     const leader = cluster.leader();
     cluster.passes = (message) => message.from !== leader && message.to !== leader;
@@ -155,7 +156,7 @@ describe('commands', () => {
     );
   });
 
-  test('at the state limit there is a way out: deletions, deadlines, and transactions of only such', () => {
+  test('at the state limit, deletions, deadlines and transactions of only these are accepted', () => {
     for (const limits of [{ maxStateBytes: 1500 }, { maxStateBytes: 1e9, maxHeapBytes: 1500 }]) {
       const cluster = new TestCluster({ ...limits, machine: () => new KvMachine() });
       const leader = cluster.leader();
@@ -172,7 +173,7 @@ describe('commands', () => {
     }
   });
 
-  test('a command that is too large is told its size, the limit and what helps', () => {
+  test('the refusal of an oversized command gives its size, the limit and a remedy', () => {
     const cluster = new TestCluster({ raft: { maxEntryBytes: 10_000 } });
     const reply = cluster.call(cluster.leader(), {
       ...command(0, 0, 1),
@@ -194,14 +195,17 @@ describe('commands', () => {
         },
       },
     ],
-  ])('what the codec cannot carry (%s) is a bad request, and no entry', (_, unfit) => {
-    const cluster = new TestCluster();
-    const leader = cluster.leader();
-    const before = cluster.replica(leader).raft.log.lastIndex;
-    const reply = cluster.call(leader, { ...command(0, 0, 1), command: unfit });
-    expect(reply).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
-    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
-  });
+  ])(
+    'a value that the codec cannot encode (%s) is a bad request, and creates no entry',
+    (_, unfit) => {
+      const cluster = new TestCluster();
+      const leader = cluster.leader();
+      const before = cluster.replica(leader).raft.log.lastIndex;
+      const reply = cluster.call(leader, { ...command(0, 0, 1), command: unfit });
+      expect(reply).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
+      expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
+    },
+  );
 
   test('a client that asks again from within its reply is served in turn', () => {
     const cluster = new TestCluster();
@@ -221,7 +225,7 @@ describe('commands', () => {
     expect(cluster.replies.size).toBe(5);
   });
 
-  test('every code has a sentence', () => {
+  test('every error code has a message', () => {
     for (const code of ['OVERLOADED', 'STALE_SEQUENCE', 'NOT_LEADER', 'NO_SPACE'] as const) {
       expect(refusalMessage(code).length).toBeGreaterThan(20);
     }
@@ -229,7 +233,7 @@ describe('commands', () => {
 });
 
 describe('sessions', () => {
-  test('its id is the index of its registration; a duplicate gets the same result and runs once', () => {
+  test('a session id is the index of its registration; a duplicate gets the same result and runs once', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const opened = cluster.call(leader, { type: 'OpenSession', timeout: 60_000 });
@@ -370,7 +374,7 @@ describe('a member that must stop', () => {
   test.each([
     ['throw', /apply threw Error: as asked/],
     ['promise', /returned a promise/],
-  ])('a machine that answers with %s stops it, by name', (fail, message) => {
+  ])('stops with a named error if its machine answers with %s', (fail, message) => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     cluster.ask(leader, { ...command(0, 0, 0), command: { fail } });
@@ -379,7 +383,7 @@ describe('a member that must stop', () => {
     expect(String(cluster.member(leader).death)).toMatch(message);
   });
 
-  test('a result that no message can carry stops it, inside a session', () => {
+  test('stops if a result inside a session cannot be encoded', () => {
     const cluster = new TestCluster();
     const session = cluster.openSession();
     const leader = cluster.leader();
@@ -388,7 +392,7 @@ describe('a member that must stop', () => {
     expect(String(cluster.member(leader).death)).toMatch(/result cannot be encoded/);
   });
 
-  test('after a failed fsync it stops at once, and every later call says so', () => {
+  test('after a failed fsync it stops at once, and every later call reports that', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const replica = cluster.replica(leader);
@@ -412,7 +416,7 @@ describe('a member that must stop', () => {
     expect(cluster.member(leader).death).toBeNull();
   });
 
-  test('on a full disk writes are refused with the reason, reads go on, and room heals it', () => {
+  test('on a full disk writes are refused with the reason, reads continue, and free space ends it', () => {
     const cluster = new TestCluster({ members: 1 });
     const { disk } = cluster.member(1);
     cluster.leader();

@@ -1,9 +1,9 @@
 /**
- * Proves, over seeded sequences of restarts in which each member returns as the version before or
- * as this one, of commands, snapshots, cuts, changes of voters and orders to raise the feature
- * level: nobody forks; no lease read misses what was acknowledged; the level never falls and rises
- * only when all members are there and can do it; and a member of the version before never applies
- * an entry that it cannot read, but stops.
+ * Runs seeded sequences of commands, snapshots, partitions, voter changes, requests to raise the
+ * feature level, and restarts into the previous or the current version. Proves: no member diverges;
+ * no lease read misses an acknowledged write; the level never falls, and rises only when all
+ * members are present and support it; and an old member stops instead of applying an entry that it
+ * cannot read.
  */
 import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
 import { expect, test } from 'vitest';
@@ -28,7 +28,7 @@ class Rolling {
   readonly draw: (below: number) => number;
   readonly cluster: TestCluster;
   raised = 0;
-  /** Lease reads that were answered at once by whoever was cut off. */
+  /** Lease reads that were answered at once by a partitioned member. */
   alone = 0;
   changed = 0;
   stopped = 0;
@@ -120,7 +120,7 @@ class Rolling {
     expect(inOrder).toEqual(inOrder.toSorted((a, b) => a - b));
   }
 
-  /** A member loses its vote, and gets it back; through a joint configuration or not. */
+  /** Demotes a member and promotes it again, with or without a joint configuration. */
   #change(): void {
     const { cluster, draw } = this;
     const leader = cluster.leader();
@@ -137,7 +137,7 @@ class Rolling {
     }
   }
 
-  /** Nobody hears `alone` and it hears nobody, while the others go on without it. */
+  /** Isolates `alone` while the others continue. */
   #cut(alone: number): void {
     const { cluster } = this;
     const total = { type: 'Query', mode: 'lease', query: 'total' } as const;
@@ -191,7 +191,7 @@ class Rolling {
     const member = cluster.member(id);
     if (member.death !== null) this.stopped += 1;
     member.death = null;
-    // One that stopped for its age comes back as a newer version: operators read what it says.
+    // A member that stopped for being too old returns upgraded, as an operator would do it.
     member.build = member.build === 1 && this.#needsNewer(id) ? HIGHEST_LEVEL : build;
     cluster.start(id);
     cluster.introduce();
@@ -216,7 +216,7 @@ test.for([
       rolling.finish();
       for (const what of Object.keys(sum) as (keyof typeof sum)[]) sum[what] += rolling[what];
     }
-    // Each of what is to be tried was.
+    // Every intended case occurred.
     for (const [what, times] of Object.entries(sum)) expect(times, what).toBeGreaterThan(3);
   },
 );

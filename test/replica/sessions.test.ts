@@ -1,5 +1,6 @@
 /**
- * The session table against a slow obvious one, and what its digest and its frozen copy are worth.
+ * Proves that the session table matches a reference model, and that its digest and frozen copy are
+ * correct.
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -12,8 +13,8 @@ import {
 
 const NO_RESULT = new Uint8Array(0);
 
-/** Dissertation 6.3 word by word: lists, searched from the front. */
-class ObviousSessions {
+/** A literal implementation of dissertation 6.3, with lists and linear search. */
+class ReferenceSessions {
   sessions: {
     id: number;
     timeout: number;
@@ -97,32 +98,32 @@ function expireAll(sessions: Sessions, time: number): number[] {
 
 describe('session table', () => {
   test.prop([fc.array(step, { maxLength: 80 })], { numRuns: 300 })(
-    'equals the obvious one in every answer, and a frozen copy restores to the same future and digest',
+    'matches the reference model, and a frozen copy restores to the same behaviour and digest',
     (steps) => {
       const sessions = new Sessions();
-      const obvious = new ObviousSessions();
+      const reference = new ReferenceSessions();
       let time = 0;
       let nextId = 0;
       for (const [i, s] of steps.entries()) {
         if (s.do === 'open') {
           nextId += 1;
           sessions.open(nextId, s.timeout, time);
-          obvious.open(nextId, s.timeout, time);
+          reference.open(nextId, s.timeout, time);
         } else if (s.do === 'close') {
-          expect(sessions.close(s.id)).toBe(obvious.close(s.id));
+          expect(sessions.close(s.id)).toBe(reference.close(s.id));
         } else if (s.do === 'pass') {
           time += s.time;
-          expect(expireAll(sessions, time)).toEqual(obvious.expire(time));
+          expect(expireAll(sessions, time)).toEqual(reference.expire(time));
         } else {
           const admission = sessions.admit(s.id, s.sequence, s.firstIncomplete, time);
-          expect(admission).toEqual(obvious.admit(s.id, s.sequence, s.firstIncomplete, time));
+          expect(admission).toEqual(reference.admit(s.id, s.sequence, s.firstIncomplete, time));
           if (admission === 'execute') {
             sessions.remember(s.id, s.sequence, new Uint8Array([i]));
-            obvious.remember(s.id, s.sequence, new Uint8Array([i]));
+            reference.remember(s.id, s.sequence, new Uint8Array([i]));
           }
         }
-        expect(sessions.nextDeadline).toBe(obvious.nextDeadline);
-        expect(sessions.size).toBe(obvious.sessions.length);
+        expect(sessions.nextDeadline).toBe(reference.nextDeadline);
+        expect(sessions.size).toBe(reference.sessions.length);
       }
       const copy = new Sessions();
       copy.open(99, 5, 0);
@@ -155,7 +156,7 @@ describe('session table', () => {
     expect(seen.size).toBe(7);
   });
 
-  test('a session that never raises firstIncomplete is told so instead of growing for ever', () => {
+  test('a session that never raises firstIncomplete gets an error instead of growing for ever', () => {
     const sessions = new Sessions();
     sessions.open(1, 100, 0);
     for (let sequence = 1; sequence <= MAX_REMEMBERED; sequence += 1) {

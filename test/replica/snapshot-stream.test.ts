@@ -1,5 +1,5 @@
 /**
- * The bytes of a snapshot: however they are cut, the same pieces come out, and no more is pulled
+ * Proves that a snapshot stream decodes to the same pieces however it is split, and reads no more
  * per turn than one chunk needs.
  */
 
@@ -21,7 +21,7 @@ const piece = fc.record({
 });
 
 test.prop([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1, max: 200 })])(
-  'cut into chunks of any size and put together again, the pieces and the checksum agree',
+  'a snapshot split into chunks of any size reassembles to the same pieces and checksum',
   (pieces, chunkBytes) => {
     let pulled = 0;
     function* encoded(): Generator<Uint8Array, undefined> {

@@ -23,7 +23,7 @@ function member() {
   return { watches, write, begin };
 }
 
-test('a watch that begins amid an entry hears nothing of it, and says so', () => {
+test('a watch that begins in the middle of an entry gets none of it, and reports that', () => {
   const { write, begin } = member();
   const early = begin();
   write(1, 'a');
@@ -35,7 +35,7 @@ test('a watch that begins amid an entry hears nothing of it, and says so', () =>
   expect(late).toMatchObject({ index: 1, heard: ['2 c'] });
 });
 
-test('a lost watch hears no more, even if the state machine has kept it', () => {
+test('a lost watch gets no more events, even if the state machine has kept it', () => {
   const { watches, write, begin } = member();
   let again;
   const lost = begin(() => {

@@ -1,7 +1,6 @@
 /**
- * The shipped scenarios: every file is valid, tells its story in its first lines, and the paper's
- * own come out as the paper says. The other files are run by `seedraft fuzz`; here they would take
- * too long.
+ * Proves that every shipped scenario is valid and begins with a description, and that those from
+ * the Raft paper end as the paper says. The others take too long here; `seedraft fuzz` runs them.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -59,14 +58,14 @@ describe('shipped scenarios', () => {
     }
   });
 
-  test.each(FILES)('%s is valid and tells a story', (file) => {
+  test.each(FILES)('%s is valid and has a description', (file) => {
     const scenario = load(file);
     expect(textOf(file).startsWith('# ')).toBe(true);
     expect(scenario.story?.length ?? 0).toBeGreaterThan(30);
     expect(() => scenarioToPlan(scenario, '1')).not.toThrow();
   });
 
-  test('no two bear one name', () => {
+  test('have unique names', () => {
     const names = FILES.map((file) => load(file).name);
     expect(new Set(names).size).toBe(names.length);
   });
@@ -77,7 +76,7 @@ describe('shipped scenarios', () => {
   });
 });
 
-describe("the paper's stories", () => {
+describe('the scenarios of the paper', () => {
   const paper = FILES.filter((file) => file.startsWith('paper/'));
   test.each(paper)('%s', (file) => {
     const result = run(scenarioToPlan(load(file), '1'));
@@ -88,7 +87,7 @@ describe("the paper's stories", () => {
     ]);
   });
 
-  test('figure 7: the six followers refuse what does not match, and their own entries go', () => {
+  test('figure 7: the six followers refuse mismatching entries, and their conflicting entries are removed', () => {
     const result = run(scenarioToPlan(load('paper/figure-7.yaml'), '1'));
     expect(result.sometimes['an append was refused for a mismatch']).toBeGreaterThan(0);
     expect(result.sometimes['a follower truncated its log']).toBeGreaterThan(0);
@@ -98,13 +97,13 @@ describe("the paper's stories", () => {
     const { trace = [] } = run(scenarioToPlan(load('paper/figure-8.yaml'), '1'), {
       record: { trace: true },
     });
-    const told = trace.join('\n');
-    expect(told).toMatch(/n1 becomes leader in term 2/);
-    expect(told).toMatch(/n5 becomes leader in term 3/);
-    expect(told).toMatch(/n1 becomes leader in term 4/);
-    expect(told).toMatch(/n3 persist seq=\d+ term=4 vote=n1 entries=2@2/);
-    expect(told).toMatch(/n5 becomes leader in term 5/);
-    expect(told).toMatch(/n3 persist seq=\d+ term=5 vote=n5 truncate=2\.\. entries=2@3/);
+    const text = trace.join('\n');
+    expect(text).toMatch(/n1 becomes leader in term 2/);
+    expect(text).toMatch(/n5 becomes leader in term 3/);
+    expect(text).toMatch(/n1 becomes leader in term 4/);
+    expect(text).toMatch(/n3 persist seq=\d+ term=4 vote=n1 entries=2@2/);
+    expect(text).toMatch(/n5 becomes leader in term 5/);
+    expect(text).toMatch(/n3 persist seq=\d+ term=5 vote=n5 truncate=2\.\. entries=2@3/);
   });
 
   test('single-server bug: the second change has to wait', () => {

@@ -1,6 +1,6 @@
 /**
- * Scenario files: what people write becomes the plan's integers; what they get wrong is told with
- * line, column and a hint, and nothing throws.
+ * Proves that scenario files parse into the plan's integers, that errors come with line, column and
+ * a hint, and that no input throws.
  */
 import { fc, test } from '@fast-check/vitest';
 import { parseScenario } from 'seedraft';
@@ -105,7 +105,7 @@ describe('a scenario file', () => {
   });
 });
 
-describe('a mistake is told where it stands', () => {
+describe('an error is reported at its location', () => {
   test.each([
     ['an unknown key', 'name: x\nclustr: {}', '2:1 clustr: unknown key clustr', '(cluster)'],
     [
@@ -233,7 +233,7 @@ describe('a mistake is told where it stands', () => {
     expect(found).toContain(hint);
   });
 
-  test('all mistakes are told at once, in the order of the file', () => {
+  test('all errors are reported at once, in file order', () => {
     const found = problems('name: x\ncluster: { voters: 0 }\nswarm: [dsk]\nexpects: pass');
     expect(found).toHaveLength(3);
     expect(found.map((line) => line.split(':')[0])).toEqual(['2', '3', '4']);
@@ -245,12 +245,12 @@ describe('a mistake is told where it stands', () => {
     ).toThrow(ScenarioError);
   });
 
-  test.prop([fc.string()])('no text throws', (text) => {
+  test.prop([fc.string()])('no input makes the parser throw', (text) => {
     expect(parseScenario(text)).toHaveProperty('ok');
   });
 
   test.prop([fc.nat(EXAMPLE.length), fc.string({ maxLength: 3 }), fc.nat(5)])(
-    'nor does a damaged file, and every problem has a place in it',
+    'a damaged file does not throw, and every problem has a position',
     (at, inserted, removed) => {
       const text = EXAMPLE.slice(0, at) + inserted + EXAMPLE.slice(at + removed);
       const parsed = parseScenario(text);

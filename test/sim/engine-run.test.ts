@@ -1,7 +1,7 @@
 /**
- * Whole runs on plain plans: a healthy cluster serves its clients, every door for faults does what
- * it says, and the verdicts are told apart. Faults are injected here by a test's own observer of
- * time, through the world's own doors, not drawn.
+ * Proves with whole runs on fixed plans that a healthy cluster serves its clients, that each fault
+ * hook works, and that verdicts are distinguished. The tests inject faults through the world's
+ * hooks; none is drawn.
  */
 import type { MemberId } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
@@ -22,7 +22,7 @@ function withFaults(faults: readonly FaultPlan[], overrides: PlanOverrides = {})
 }
 
 describe('a calm run', () => {
-  it('elects, commits, answers everybody and is judged', () => {
+  it('elects, commits, answers every client and is checked', () => {
     const result = passes(plainPlan('1'));
     expect(result.operations.acknowledged).toBeGreaterThan(400);
     expect(result.operations.open).toBe(0);
@@ -32,7 +32,7 @@ describe('a calm run', () => {
     expect(result.simulatedMicros).toBeGreaterThan(5 * SECOND);
   });
 
-  it('goes through real frames and real disks alike', () => {
+  it('works with real frames and real disks too', () => {
     const result = passes(
       plainPlan('bytes', { bytes: true, network: { corrupt: 20_000, truncate: 20_000 } }),
     );
@@ -40,7 +40,7 @@ describe('a calm run', () => {
     expect(result.notes['network:refused']).toBeGreaterThan(20);
   });
 
-  it('bears a bad network', () => {
+  it('tolerates a bad network', () => {
     const bad = { drop: 100_000, duplicate: 200_000, reorder: 300_000, reorderWindow: 50_000 };
     const result = passes(plainPlan('bad', { network: bad }));
     expect(result.operations.acknowledged).toBeGreaterThan(80);
@@ -48,7 +48,7 @@ describe('a calm run', () => {
     expect(result.notes['network:reordered']).toBeGreaterThan(100);
   });
 
-  it('an idle cluster only beats its heart', () => {
+  it('an idle cluster sends only heartbeats', () => {
     const result = passes(
       plainPlan('idle', { workload: { kind: 'none' }, duration: 60 * SECOND, liveness: false }),
     );
@@ -80,7 +80,7 @@ describe('faults', () => {
     expect(result.operations.acknowledged).toBeGreaterThan(400);
   });
 
-  it('a paused member wakes to everything at once', () => {
+  it('a paused member receives all pending input when it resumes', () => {
     withFaults([fault(1, 2 * SECOND, 'pause', { target: 'leader' }, SECOND)]);
   });
 
@@ -96,7 +96,7 @@ describe('faults', () => {
     expect(result.notes['operator:ChangeMembership ok']).toBeGreaterThan(0);
   });
 
-  it('clocks may jump, stray and stand still', () => {
+  it('clocks may jump, drift and freeze', () => {
     withFaults(
       [
         fault(1, 2 * SECOND, 'clock-step', { target: 'leader', by: '400ms' }),
@@ -109,7 +109,7 @@ describe('faults', () => {
 });
 
 describe('verdicts', () => {
-  it('a rule that says no is a violation, with its words, and the run is over', () => {
+  it('a broken rule is a violation with its message, and ends the run', () => {
     const result = run(plainPlan('no'), {
       observers: () => [
         {
@@ -124,7 +124,7 @@ describe('verdicts', () => {
     expect(result.events).toBeLessThan(1000);
   });
 
-  it('a violation that the plan expects passes; one that does not come fails', () => {
+  it('an expected violation passes the run, and its absence fails it', () => {
     const observers = () => [
       {
         onEnd: () => {
@@ -155,7 +155,7 @@ describe('verdicts', () => {
     });
   });
 
-  it("what breaks in the simulator's own code is an error, never a finding", () => {
+  it('an exception in the simulator itself is an error, never a finding', () => {
     const result = run(plainPlan('broken'), {
       observers: () => [
         {
@@ -169,7 +169,7 @@ describe('verdicts', () => {
     expect(result.reason).toContain('an observer of ours is broken');
   });
 
-  it("what a user's machine throws is a finding about it", () => {
+  it("an exception in a user's state machine is a finding about that machine", () => {
     const machine = (): StateMachine => ({
       apply: () => {
         throw new TypeError('a machine is broken');
@@ -183,7 +183,7 @@ describe('verdicts', () => {
     expect(result.sentence).toContain('a machine is broken');
   });
 
-  it('clients of unknown fate are told apart from those that failed', () => {
+  it('operations of unknown outcome are distinguished from failed ones', () => {
     const faults = [fault(1, 2 * SECOND, 'crash-all', { restart: '3s' })];
     const result = run(
       plainPlan('unknown', {
@@ -199,7 +199,7 @@ describe('verdicts', () => {
 });
 
 describe('what a run records', () => {
-  it('choices, history and a trace on request; nothing changes by asking', () => {
+  it('choices, history and a trace are recorded on request, without changing the run', () => {
     const plan = plainPlan('record', { duration: 2 * SECOND });
     const bare = run(plan);
     const full = run(plan, { record: { choices: true, history: true, trace: true } });
@@ -213,7 +213,7 @@ describe('what a run records', () => {
     expect(full.trace?.some((line) => append.test(line))).toBe(true);
   });
 
-  it('a trace of a range is that part of the whole', () => {
+  it('the trace of a range equals that part of the full trace', () => {
     const plan = plainPlan('record', { duration: 2 * SECOND });
     const whole = run(plan, { record: { trace: true } }).trace ?? [];
     const part = run(plan, { record: { trace: { from: 100, to: 120 } }, stopAt: 121 }).trace ?? [];

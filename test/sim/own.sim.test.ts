@@ -1,7 +1,7 @@
 /**
- * A user's own machine under the simulator: a right one passes under everything the swarm does,
- * judged by its own model; each way of being wrong is found by a rule that names it; a workload or
- * model that is wrong is a mistake, never a finding; all of it is deterministic.
+ * Proves for a user's own state machine in the simulator: a correct one passes the whole swarm,
+ * checked against its own model; each kind of bug is found by a rule that names it; a wrong
+ * workload or model is a usage error, never a finding; and all of it is deterministic.
  */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
@@ -42,8 +42,8 @@ const restless = (seed: string): Plan =>
     ],
   });
 
-describe('a right machine', () => {
-  it('passes, judged by its own model, with writes, reads and exactly-once at work', () => {
+describe('a correct machine', () => {
+  it('passes against its own model, with writes, reads and exactly-once exercised', () => {
     const result = runOwn();
     expect(result.verdict, result.sentence ?? result.reason ?? '').toBe('pass');
     expect(result.operations.writes).toBeGreaterThan(100);
@@ -66,7 +66,7 @@ describe('a right machine', () => {
     }
   });
 
-  it('with clients outside sessions: writes that nobody heard of are found in the log', () => {
+  it('passes with clients without sessions, whose unacknowledged writes are found in the log', () => {
     const workload = { sessionless: 1_000_000, timeout: 15_000 };
     const cut = plannedFault(1, 600_000, 'crash', { target: 'leader', restart: '500ms' });
     const result = runOwn({}, ownPlan('lost', { workload, faults: [cut] }));
@@ -75,7 +75,7 @@ describe('a right machine', () => {
   });
 });
 
-it('a machine that settles is asked what it holds in the end, and fails with what it says', () => {
+it('has its final state checked if it settles, and fails with its own message', () => {
   const held: StateMachine[] = [];
   const settled = (machine: StateMachine): void => void held.push(machine);
   const result = runOwn({ settles: 500, settled });
@@ -120,7 +120,7 @@ describe('a machine that breaks its contract is found and named', () => {
         },
       })),
       'S20',
-      /is in another state than/,
+      /the state of n\d+ differs from/,
     ],
     [
       'a promise',
@@ -226,7 +226,7 @@ describe('a machine that breaks its contract is found and named', () => {
     expect(result.sentence).toMatch(sentence);
   });
 
-  it('an order of iteration that a restore changes', () => {
+  it('a restore that changes the iteration order is detected', () => {
     // Newest first after a restore, oldest first before: what it keeps of the first key differs.
     const system = broken((machine) => ({
       *snapshot() {
@@ -238,7 +238,7 @@ describe('a machine that breaks its contract is found and named', () => {
     expect(['S19', 'S20']).toContain(result.rule);
   });
 
-  it('a snapshot that leaves something out', () => {
+  it('an incomplete snapshot is detected', () => {
     const system = broken((machine) => ({
       *snapshot() {
         yield [...machine.counts].slice(0, 2);
@@ -246,11 +246,11 @@ describe('a machine that breaks its contract is found and named', () => {
     }));
     const result = runOwn(system, restless('left out'));
     expect([result.verdict, result.rule]).toEqual(['violation', 'S18']);
-    expect(result.sentence).toMatch(/got another result than n\d for the command at index/);
+    expect(result.sentence).toMatch(/and n\d returned different results for the command at index/);
   });
 });
 
-describe('a mistake in what is around the machine says nothing about the cluster', () => {
+describe('an error in the workload or model is not a finding about the cluster', () => {
   const one = new Counters();
   const shy: Model = defineModel({ name: 'shy', initial: 0, operations: {} }) as Model;
   const cases: readonly [string, Partial<OwnSystem>, RegExp][] = [
@@ -294,13 +294,13 @@ describe('a mistake in what is around the machine says nothing about the cluster
     expect(result.reason).toMatch(reason);
   });
 
-  it('no machine was given at all', () => {
+  it('a missing machine is an error', () => {
     const result = run(ownPlan('none'));
     expect(result.verdict).toBe('mistake');
     expect(result.reason).toMatch(/user-defined state machine .* but none was given/);
   });
 
-  it('an operation that the model does not know is not judged', () => {
+  it('an operation that the model does not know is not checked', () => {
     const result = runOwn({ model: shy });
     expect(result.verdict).toBe('inconclusive');
     expect(result.reason).toMatch(/shy has no operation/);

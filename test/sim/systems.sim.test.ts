@@ -1,7 +1,7 @@
 /**
- * The workloads `ring`, `expiry`, `sketches` and `locks`: the built-in machine passes under what
- * they do, with every kind of operation at work and judged; a machine that expires by a clock of
- * its own, or loses a vnode, is caught, by the rule that is about it.
+ * Proves for the workloads `ring`, `expiry`, `sketches` and `locks`: the built-in state machine
+ * passes, with every kind of operation exercised and checked; one that expires by its own clock, or
+ * loses a vnode, is caught by the relevant rule.
  */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
@@ -50,7 +50,7 @@ const found = ({ verdict, rule, sentence, reason }: RunResult) => ({
 const PASS = { verdict: 'pass', rule: null, why: null };
 
 describe.each(['ring', 'expiry', 'sketches', 'locks', 'kv'] as const)('%s', (kind) => {
-  it('passes, judged, with every operation at work', () => {
+  it('passes, with every operation exercised and checked', () => {
     const names = new Map<string, number>();
     for (const seed of ['a', 'b']) {
       const result = run(planOf(kind, seed), { record: { history: true } });
@@ -93,7 +93,7 @@ it('keys do expire, and reads see them before and after', () => {
 });
 
 describe('planted bugs are caught', () => {
-  it('expiry by a clock of its own: states differ', () => {
+  it('expiry by a local clock makes states diverge', () => {
     let made = 0;
     const result = planted('expiry', 'g', () => {
       made += 1;
@@ -102,7 +102,7 @@ describe('planted bugs are caught', () => {
     expect(result).toMatchObject({ verdict: 'violation', rule: 'S20' });
   });
 
-  it('reads that hide what has expired by a clock of their own: nobody differs, and no order explains it', () => {
+  it('reads that hide expired keys by a local clock keep states equal, but are not linearizable', () => {
     let made = 0;
     const result = planted('expiry', 'e', () => {
       made += 1;
@@ -130,14 +130,14 @@ describe('planted bugs are caught', () => {
     expect(result).toMatchObject({ verdict: 'violation', rule: 'LIN' });
   });
 
-  it('a lock that is kept although another client has taken it meanwhile: no order explains it', () => {
+  it('a lock that is kept after another client has taken it is not linearizable', () => {
     expect(planted('locks', 'i', () => new Lenient())).toMatchObject({
       verdict: 'violation',
       rule: 'LIN',
     });
   });
 
-  it('the same systems over the machine as it is pass', () => {
+  it('the same systems pass with the unmodified machine', () => {
     for (const kind of ['ring', 'expiry', 'sketches', 'locks'] as const) {
       expect(found(planted(kind, 'g', () => new KvMachine()))).toEqual(PASS);
     }

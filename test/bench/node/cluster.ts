@@ -1,6 +1,6 @@
 /**
- * Three members on loopback and the load generator that knows their protocol; whose they are
- * decides a `Contestant`.
+ * Three members on loopback, with the load generator for their protocol. A `Contestant` decides
+ * which system they run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import {
@@ -13,16 +13,13 @@ import {
 } from './load.ts';
 import type { Command, MemberProcess } from './processes.ts';
 
-/** Whose cluster it is. */
+/** The system under test. */
 export interface Contestant {
   readonly name: 'ours' | 'etcd';
   readonly load: Command;
-  /**
-   * Clients of its own library, each with its connections, that so many closed loops share: what
-   * serves it best.
-   */
+  /** How many library clients, each with its own connections, serve this many closed loops best. */
   connections(clients: number): number;
-  /** Not started yet; all they keep is under `folder`. */
+  /** Creates the members without starting them. They keep their data under `folder`. */
   members(folder: string, electionTimeoutMs: number): Promise<MemberProcess[]>;
 }
 
@@ -118,7 +115,7 @@ export class Cluster {
     return { ...result, ownMegabytes };
   }
 
-  /** `toLeader`: the load generator is told of the leader only, not of all members. */
+  /** `toLeader`: the load generator gets only the address of the leader. */
   async measure(
     operation: Operation,
     clients: number,

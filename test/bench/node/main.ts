@@ -1,11 +1,11 @@
 /**
  * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
- * of etcd, in interleaved rounds, with every figure's bar. Prints; never fails for speed. `--only
- * puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000` (election
- * timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the leader
- * only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is
- * kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes.
- * `--growth [KEYS...]`: see growth.ts.
+ * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
+ * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
+ * (election timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the
+ * leader only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where
+ * data is kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our
+ * processes. `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -70,7 +70,8 @@ const ETCD_COMPACTS = [
 const wanted = values.only.split(',');
 const levels = LEVELS.filter((level) => values.levels.split(',').includes(`${level}`));
 /**
- * The first is the bar's; the second is where an election takes so little that all the rest shows.
+ * The target applies to the first. With the second, elections are so short that all other costs
+ * show.
  */
 const failovers = values.quick
   ? [{ timeout: 1000, repetitions: 2 }]
@@ -89,7 +90,7 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   const clusters: Cluster[] = [];
   for (const contestant of contestants) {
     const cluster = await Cluster.start(contestant, path.join(folder, contestant.name), 1000);
-    // Nobody is measured before his code is compiled and his caches are warm.
+    // Warm up the JIT and the caches before measuring.
     say(`warming up: ${contestant.name}`);
     for (const operation of operations) {
       for (const { level, ms } of WARM_UP) {
@@ -101,12 +102,12 @@ async function throughput(contestants: readonly Contestant[], folder: string): P
   }
   const measured: Measured[] = operations.flatMap((operation) =>
     levels
-      // Below, hardly two puts ever wait together.
+      // With fewer clients, puts are rarely batched.
       .filter((level) => operation !== 'lone puts' || level >= 64)
       .map((level) => ({ operation, level, cells: { ours: [], etcd: [] } })),
   );
   for (let round = 0; round < rounds; round += 1) {
-    // Whoever comes second finds the machine as the first one left it.
+    // The second contestant inherits the machine's state from the first.
     const order = round % 2 === 0 ? clusters : [...clusters].reverse();
     for (const { operation, level, cells } of measured) {
       for (const cluster of order) {

@@ -1,4 +1,4 @@
-/** The figures as a table with a verdict on each bar, or as JSON. */
+/** Prints the results as a table with a verdict on each target, or as JSON. */
 import { cpus } from 'node:os';
 import { median } from '../rounds.ts';
 import {
@@ -40,7 +40,7 @@ interface Row {
   readonly level: Level;
   readonly ours: Figures;
   readonly etcd: Figures | null;
-  /** Null: it is not there, or it is near enough to its usual figure. */
+  /** A warning about noise. Null if etcd is absent or close to its usual result. */
   readonly noise: string | null;
   readonly bars: readonly Bar[];
 }
@@ -85,7 +85,7 @@ export function writeBars(bars: readonly Bar[]): void {
   console.log('');
   for (const { met, what } of bars) console.log(`${met ? 'met    ' : 'NOT MET'} ${what}`);
   const met = bars.filter((bar) => bar.met).length;
-  console.log(`\n${met} of ${bars.length} bars met`);
+  console.log(`\n${met} of ${bars.length} targets met`);
 }
 
 function rowOf({ operation, level, cells }: Measured): Row {
@@ -114,7 +114,7 @@ function heading(report: Report, contestants: readonly Contestant[]): void {
     `three members on loopback, 256-byte values, data under ${folder}; medians of ${rounds} interleaved rounds of ${measureMs / 1000} s`,
   );
   if (contestants.length === 1) {
-    console.log(`etcd is not measured, ours alone. To have it beside: ${APT}`);
+    console.log(`Measuring seedraft without etcd. To compare with etcd: ${APT}`);
   }
   for (const { name, connections } of contestants) {
     const shared = [1, 16, 64, 256, 1000].map((clients) => connections(clients)).join(', ');
@@ -183,18 +183,18 @@ function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   );
 }
 
-function latency(figures: Figures | null): string {
-  return figures === null ? '' : `${figures.p50.toFixed(1)} | ${figures.p99.toFixed(1)}`;
+function latency(results: Figures | null): string {
+  return results === null ? '' : `${results.p50.toFixed(1)} | ${results.p99.toFixed(1)}`;
 }
 
-function cores(figures: Figures | null): string {
-  if (figures === null) return '';
-  const members = figures.memberCores.map((one) => one.toFixed(2)).join(' ');
-  return `${members} | ${figures.loadCores.toFixed(2)}`;
+function cores(results: Figures | null): string {
+  if (results === null) return '';
+  const members = results.memberCores.map((one) => one.toFixed(2)).join(' ');
+  return `${members} | ${results.loadCores.toFixed(2)}`;
 }
 
-function memory(figures: Figures | null): string {
-  return figures === null ? '' : figures.residentMegabytes.map((one) => one.toFixed(0)).join(' ');
+function memory(results: Figures | null): string {
+  return results === null ? '' : results.residentMegabytes.map((one) => one.toFixed(0)).join(' ');
 }
 
 function line(cells: readonly string[]): string {

@@ -1,7 +1,7 @@
 /**
- * Compares the plain swarm with the steered one: the CPU time of all runs up to the one that finds
- * a mistake. The times are those of the run with probes, in which both swarms take turns in one
- * warm process. A swarm that finds nothing is charged the whole time.
+ * Compares the plain swarm with the steered one by the CPU time until a mutation is found. The
+ * times come from the run with probes, in which both swarms take turns in one warm process. A swarm
+ * that finds nothing is charged the whole time.
  */
 
 import type { Planted } from '../mutant.ts';
@@ -11,7 +11,7 @@ import { swarmSeeds } from './seeds.ts';
 import { Hunter } from './trial.ts';
 
 export interface Race {
-  /** Of learned seeds; each races against a range of plain seeds of its own. */
+  /** Files of learned seeds. Each races against its own range of plain seeds. */
   readonly files: readonly string[];
   readonly seeds: number;
   readonly secondsEach: number;
@@ -38,8 +38,8 @@ function median(values: readonly number[]): number {
 const secondsOf = (laps: readonly Lap[]): number => median(laps.map(({ seconds }) => seconds));
 const findsOf = (laps: readonly Lap[]): number => laps.filter(({ isFound }) => isFound).length;
 
-/** Prints a line for each mistake, and returns the summary. */
-export async function race(mistakes: readonly Planted[], options: Race): Promise<string[]> {
+/** Prints a line for each mutation, and returns the summary. */
+export async function race(mutations: readonly Planted[], options: Race): Promise<string[]> {
   const { files, seeds, secondsEach, workers, folder } = options;
   const ranges = files.map(
     (file, n): Range => ({
@@ -48,10 +48,10 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
     }),
   );
   const lists = ranges.flatMap(({ plain, steered }) => [plain, steered]);
-  const occasions = await occasionsOf(mistakes, { lists, secondsEach, folder });
-  const results = await mapConcurrently(mistakes, workers, async (mistake) => {
+  const occasions = await occasionsOf(mutations, { lists, secondsEach, folder });
+  const results = await mapConcurrently(mutations, workers, async (mutation) => {
     const laps: BySwarm<Lap[]> = { plain: [], steered: [] };
-    const hunter = new Hunter(mistake, folder);
+    const hunter = new Hunter(mutation, folder);
     for (const range of ranges) {
       for (const swarm of SWARMS)
         laps[swarm].push(await lapOf(hunter, range[swarm], occasions, secondsEach));
@@ -60,7 +60,7 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
     const told = SWARMS.map(
       (swarm) => `${swarm} ${secondsOf(laps[swarm]).toFixed(1)} s (${findsOf(laps[swarm])} finds)`,
     );
-    console.log(`${mistake.id}  ${told.join(', ')}  ${mistake.file}`);
+    console.log(`${mutation.id}  ${told.join(', ')}  ${mutation.file}`);
     return laps;
   });
   return summaryOf(results);
@@ -73,7 +73,7 @@ async function lapOf(
   mostSeconds: number,
 ): Promise<Lap> {
   const seeds = list.filter((seed) => seed in occasions.seconds);
-  const met = new Set(occasions.seeds.get(hunter.mistake.id));
+  const met = new Set(occasions.seeds.get(hunter.mutation.id));
   const find = await hunter.firstFind(seeds.filter((seed) => met.has(seed)));
   const needed = find === null ? seeds : seeds.slice(0, seeds.indexOf(find.seed) + 1);
   const seconds = sum(needed.map((seed) => occasions.seconds[seed]!));

@@ -14,7 +14,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'members serve again soon',
     test: {
       file: 'test/node/silent-links.system.test.ts',
-      name: 'members follow again when a failed network is back, on new connections',
+      name: 'members reconnect and follow the leader after a network outage',
     },
   },
   {
@@ -66,7 +66,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (this.#address !== logged && !this.#failed.has(logged) && this.#isStopped) {',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'a member that returns once more while it is being dialled at its new address is recorded there',
+      name: 'a member that reconnects while its new address is being dialled still has that address recorded',
     },
   },
   {
@@ -78,7 +78,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'every member is ready',
     test: {
       file: 'test/seedraft/server/http-listeners.system.test.ts',
-      name: 'every door answers every request line in HTTP',
+      name: 'every listener answers every request line in HTTP',
     },
   },
   {
@@ -89,7 +89,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "if (error !== null && name === 'peers') throw",
     test: {
       file: 'test/node/credentials.system.test.ts',
-      name: 'a certificate that cannot be used changes nothing, not even for the ports whose own is whole',
+      name: 'an unusable certificate changes nothing, even for ports whose own certificate is valid',
     },
   },
   {
@@ -156,7 +156,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'at the limit of the state there is room again after a deletion',
     test: {
       file: 'test/replica/requests.test.ts',
-      name: 'at the state limit there is a way out: deletions, deadlines, and transactions of only such',
+      name: 'at the state limit, deletions, deadlines and transactions of only these are accepted',
     },
   },
   {
@@ -178,7 +178,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "return problem === null || code !== '' ? null :",
     test: {
       file: 'test/client/lasting-failures.system.test.ts',
-      name: 'a member without TLS, another CA, another name',
+      name: 'a member without TLS, an untrusted CA and a wrong host name are reported',
     },
   },
   {
@@ -200,7 +200,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'isIP(host) === 7 ? { servername: host }',
     test: {
       file: 'test/node/credentials.system.test.ts',
-      name: 'a member is asked for by its name, by which routers pass TLS on; an IP address is no name',
+      name: 'a member is dialled with its host name as SNI, and an IP address is not sent as one',
     },
   },
   {
@@ -211,7 +211,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'this.#timeoutFactor = MAX_TIMEOUT_FACTOR;',
     test: {
       file: 'test/node/silence.test.ts',
-      name: 'an answer ends the patience that earlier silences had earned',
+      name: 'a response resets the timeout that earlier timeouts had increased',
     },
   },
   {
@@ -223,7 +223,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a newcomer that hangs up is dialled ever more rarely',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'a peer that ends each connection at once is dialled after longer and longer pauses',
+      name: 'a peer that closes each connection at once is redialled with increasing backoff',
     },
   },
   {
@@ -235,7 +235,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a client that reaches only one member can write',
     test: {
       file: 'test/node/write-forwarding.test.ts',
-      name: 'after half a second of coming back in vain, and then at any time',
+      name: 'forwarding begins after half a second of failed redirects, and then stays on',
     },
   },
   {
@@ -259,7 +259,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'idle connections keep no probe waiting',
     test: {
       file: 'test/seedraft/server/metrics-listener.system.test.ts',
-      name: 'connections that ask for nothing keep nobody out who asks whether the member lives',
+      name: 'idle connections do not block liveness probes',
     },
   },
   {
@@ -270,7 +270,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'void abort;',
     test: {
       file: 'test/seedraft/server/s3-backups.system.test.ts',
-      name: 'a store that refuses a part: no object, no half-made upload, and the state is let go',
+      name: 'a refused part leaves no object and no partial upload, and releases the state',
     },
   },
   {
@@ -293,7 +293,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       },
     ],
     rule: 'ALIVE',
-    test: { file: 'test/seedraft/server/signals.system.test.ts', name: 'signals at every moment' },
+    test: {
+      file: 'test/seedraft/server/signals.system.test.ts',
+      name: 'signals are handled at every stage of a member process',
+    },
   },
   {
     id: 'SCAN-WITHOUT-TYPE',
@@ -304,7 +307,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'a scan of one type, and what other clients send for a cursor',
+      name: 'SCAN filters by type, and handles the cursors that other clients send',
     },
   },
   {
@@ -316,7 +319,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/tls.system.test.ts',
-      name: 'ioredis and node-redis over sentinels, with TLS and a token',
+      name: 'ioredis and node-redis connect through sentinels, with TLS and a token',
     },
   },
   {
@@ -335,7 +338,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'every answer is one of its protocol',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'without a leader: prompt errors, stale reads by wish, and a stop ends every connection',
+      name: 'without a leader: prompt errors, stale reads on request, and a stop ends every connection',
     },
   },
   {
@@ -347,7 +350,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis deletes as many keys as a request holds',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'as many keys as a request holds are deleted, counted and read at once; KEYS knows no bound of its own',
+      name: 'multi-key commands take as many keys as fit in a request; KEYS has no separate limit',
     },
   },
   {
@@ -359,7 +362,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'the list of members leads to each of them',
     test: {
       file: 'test/seedraft/server/moves.system.test.ts',
-      name: 'moved one by one, and all at once',
+      name: 'members can move to new addresses one by one, and all at once',
     },
   },
   {
@@ -370,7 +373,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (!hasAnswered) {',
     test: {
       file: 'test/node/peers.system.test.ts',
-      name: 'two processes of one member: the later one is refused if the earlier one lives',
+      name: 'a second process of the same member is refused while the first is alive',
     },
   },
   {
@@ -382,7 +385,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'Redis libraries get what they ask for',
     test: {
       file: 'test/api/resp.system.test.ts',
-      name: 'a scan of one type, and what other clients send for a cursor',
+      name: 'SCAN filters by type, and handles the cursors that other clients send',
     },
   },
   {
@@ -406,7 +409,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'one address has one member',
     test: {
       file: 'test/client/tickets.system.test.ts',
-      name: 'one more member is never recorded where one is, be it asked for twice at once',
+      name: 'no member is added at an occupied address, even by two concurrent requests',
     },
   },
   {
@@ -418,7 +421,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'what an operator changes in the list of members stays',
     test: {
       file: 'test/seedraft/server/recipes.system.test.ts',
-      name: 'all members get other addresses',
+      name: 'moves all members to new addresses',
     },
   },
   {
@@ -449,7 +452,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a client that expects TLS is told at once that there is none',
     test: {
       file: 'test/client/lasting-failures.system.test.ts',
-      name: 'a member without TLS, another CA, another name',
+      name: 'a member without TLS, an untrusted CA and a wrong host name are reported',
     },
   },
 ];

@@ -1,7 +1,7 @@
 /**
- * The nemesis of real processes: its proxies do to bytes what the rules of a link say, its schedule
- * is the seed's, what only the simulator has is refused by name, a lie is found out, and a short
- * run with real members passes and leaves no process behind.
+ * Proves for the nemesis of real processes: its proxies apply the rules of a link, the seed
+ * determines its schedule, simulator-only faults are refused by name, a false acknowledgement is
+ * detected, and a short run with real members passes and leaves no process behind.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -46,9 +46,9 @@ describe('a proxy', () => {
   let proxy: MemberProxy;
   let rules: LinkRules;
   let address: string;
-  /** What member 9 heard on each connection. */
+  /** What member 9 received on each connection. */
   let heard: { bytes: Buffer; isOver: boolean }[];
-  /** The same of all connections, in the order in which it came. */
+  /** What it received on all connections, in order of arrival. */
   let order: string;
   const dialled: Socket[] = [];
   let chance: number;
@@ -94,7 +94,7 @@ describe('a proxy', () => {
     });
   }
 
-  /** A connection of member `id`, introduced. */
+  /** Opens a connection as member `id`, and sends the handshake. */
   async function dial(id: number): Promise<Socket> {
     const socket = connect({ host: '127.0.0.1', port: Number(address.split(':')[1]) });
     socket.on('error', () => {});
@@ -107,7 +107,7 @@ describe('a proxy', () => {
   const hears = (what: string): boolean => heard.some(({ bytes }) => bytes.includes(what));
   const until = (holds: () => boolean) => expect.poll(holds, { interval: 5 }).toBe(true);
 
-  test('tells sources apart by how they introduce themselves: one way and one source can be cut', async () => {
+  test('identifies sources by their handshake, and can cut one direction of one source', async () => {
     rules.add(1, 9, { held: true });
     rules.add(9, 2, { held: true });
     const [one, two] = [await dial(1), await dial(2)];
@@ -117,7 +117,7 @@ describe('a proxy', () => {
     expect(hears('from one')).toBe(false);
   });
 
-  test('what is held arrives whole and in order when it is released', async () => {
+  test('delivers held data complete and in order when it is released', async () => {
     const release = rules.add(null, 9, { held: true });
     const socket = await dial(1);
     const other = await dial(2);
@@ -175,7 +175,7 @@ describe('a proxy', () => {
     expect(hears('cut')).toBe(false);
   });
 
-  test('whoever does not introduce himself is sent away', async () => {
+  test('a connection without a handshake is closed', async () => {
     const socket = connect({ host: '127.0.0.1', port: Number(address.split(':')[1]) });
     socket.on('error', () => {});
     socket.write('GET / HTTP/1.1\r\n\r\n');
@@ -185,7 +185,7 @@ describe('a proxy', () => {
 });
 
 describe('the schedule', () => {
-  test('is the same for the same seed, another for another, and has every class', () => {
+  test('is determined by its seed, and has every fault class', () => {
     const drawn = (seed: string) => drawSchedule(seed, CHAOS_CLASS_NAMES, 60_000_000, 2_000_000);
     expect(drawn('a')).toEqual(drawn('a'));
     expect(drawn('a')).not.toEqual(drawn('b'));
@@ -202,7 +202,7 @@ describe('a scenario file', () => {
   const refusals = (...faults: object[]): string[] =>
     refusalsOf(defineScenario({ name: 's', faults: faults as [] }));
 
-  test('that both worlds can play is taken', () => {
+  test('that both the simulator and chaos can run is accepted', () => {
     const both = [
       { at: '1s', crash: 'leader', restart: '500ms' },
       { at: '2s', partition: 'bridge', for: '1s' },
@@ -245,7 +245,7 @@ describe('a scenario file', () => {
   });
 });
 
-describe('the judge', () => {
+describe('the history check', () => {
   const event = (process: number, type: HistoryEvent['type'], f: string, value: unknown) => ({
     process,
     type,
@@ -267,7 +267,7 @@ describe('the judge', () => {
     isInterrupted: false,
   };
 
-  test('passes what is true', () => {
+  test('passes a correct history', () => {
     expect(checkRun(honest)).toMatchObject({ verdict: 'pass', exit: 0, linearizable: true });
   });
 
@@ -305,10 +305,7 @@ describe('the judge', () => {
   });
 });
 
-/**
- * Says that a write was done, also one that was refused: what a protocol does that acknowledges
- * before it has committed.
- */
+/** Acknowledges even refused writes, like a protocol that answers before it has committed. */
 async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<Store | null> {
   const store = await open(...where);
   if (store === null) return null;
@@ -320,7 +317,7 @@ async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<
   return store;
 }
 
-test('a protocol that acknowledges what was refused is found out', async () => {
+test('a protocol that acknowledges refused writes is detected', async () => {
   const drawn = chaosPlan(
     flagScenario({ members: 3, clients: 8, rate: 400, milliseconds: 2000, state: 'memory' }),
     'hasty',
@@ -344,8 +341,8 @@ test('a protocol that acknowledges what was refused is found out', async () => {
   expect(result.sentence).toMatch(/not linearizable, on "(raftify|kept)/);
 });
 
-test('a member that was told to stop and runs on is a finding, and is put to an end', async () => {
-  const told: string[] = [];
+test('a member that ignores a stop is a finding, and is killed', async () => {
+  const reported: string[] = [];
   const cluster = await ChaosCluster.plan({
     plan: chaosPlan(
       flagScenario({ members: 1, clients: 1, rate: 1, milliseconds: 1000, state: 'memory' }),
@@ -354,23 +351,23 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
     apis: [],
     data: path.join(place, 'stay/data'),
     logs: path.join(place, 'stay/logs'),
-    log: (sentence) => told.push(sentence),
+    log: (sentence) => reported.push(sentence),
     stopWithin: 0,
   });
   try {
     await cluster.start();
     const [member] = cluster.members;
     cluster.restartGracefully(member!);
-    // Nobody ends within no time; the next process of it runs.
+    // No process can exit in zero time; its next process runs.
     await expect.poll(() => cluster.findings).toEqual(['n1 was told to stop, and runs 0 s later']);
-    expect(told).toContain(cluster.findings[0]);
+    expect(reported).toContain(cluster.findings[0]);
     await expect.poll(() => member!.status).toBe('up');
   } finally {
     await cluster.stop();
   }
 });
 
-test('a few seconds of kills and partitions pass through every protocol, and leave what is needed to judge again', async () => {
+test('a few seconds of kills and partitions pass through every protocol, and leave the files needed to check again', async () => {
   const { code, stdout, stderr } = await seedraft(
     'chaos',
     '--for',
@@ -435,7 +432,7 @@ function onlyFile(parent: string, name: string): string {
   return path.join(place, parent, folder!, name);
 }
 
-/** Command lines of all processes: a member's bears its data directory. */
+/** Returns the command lines of all processes. A member's includes its data directory. */
 function list(): Promise<{ stdout: string }> {
   return new Promise((resolve) => {
     execFile('ps', ['-eo', 'args'], (_, stdout) => resolve({ stdout }));

@@ -1,5 +1,6 @@
 /**
- * Flags: what is accepted means what it says, what is not names the flag and says what it takes.
+ * Proves that valid flags are parsed correctly, and that the error for an invalid one names the
+ * flag and what it accepts.
  */
 import { describe, expect, test } from 'vitest';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
@@ -17,7 +18,7 @@ test.each([
   ['250ms', 250],
   ['1.5d', 129_600_000],
   ['250us', 1],
-])('--for %s', (text, milliseconds) => {
+])('--for %s is parsed', (text, milliseconds) => {
   expect(parseTime('--for', text)).toBe(milliseconds);
 });
 
@@ -47,7 +48,7 @@ test('--workers and --seeds have defaults', () => {
   expect(seedRange('5..14', '2/2')).toEqual({ first: 10, last: 14 });
 });
 
-test('rules stand in the order in which people meet them', () => {
+test('rules are listed in the order in which users meet them', () => {
   const ids = RULE_DEFINITIONS.map(({ id }) => id);
   expect(ids.slice(0, 2)).toEqual(['S1', 'S2']);
   expect(ids.slice(ids.indexOf('S28')).join(' ')).toMatch(/^S28 S29( S3\d)* LIN L1 /);
@@ -59,7 +60,7 @@ test.each([
   ['figure-8', 'paper/figure-8'],
   ['deaf', 'elections/deaf-leader'],
   ['elections/def-leader', 'elections/deaf-leader'],
-])('%s is near %s', (written, meant) => {
+])('%s is recognised as a misspelling of %s', (written, meant) => {
   const known = ['calm', 'paper/figure-7', 'paper/figure-8', 'elections/deaf-leader'];
   expect(nearestNames(written, known)[0]).toBe(meant);
   expect(nearestNames('xyz', known)).toEqual([]);

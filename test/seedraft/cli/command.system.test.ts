@@ -83,7 +83,7 @@ describe('fuzz', () => {
     expect(half.stdout).toContain('seeds 1..3 are in none of the files');
   });
 
-  test('a failure: its rule, its folder, and a line that replays it when pasted', async () => {
+  test('reports a failure with its rule, its folder and a command that replays it', async () => {
     const failed = await seedraft(
       'fuzz',
       'wrong.yaml',
@@ -161,7 +161,7 @@ describe('run and replay', () => {
   });
 });
 
-test('a mistake names its place, ends with 64 and writes nothing', async () => {
+test('a usage error names its location, exits with 64 and writes nothing', async () => {
   const before = readdirSync(place);
   const ghost = await seedraft('fuzz', 'ghost.yaml', '--seeds', '1', '--out', 'never');
   expect(ghost.code).toBe(64);

@@ -1,6 +1,6 @@
 /**
- * The scripts of `seedraft completion`, in bash as it asks them: they offer what the program has at
- * that place.
+ * Proves that the script of `seedraft completion`, run in bash, offers the right words at each
+ * position.
  */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
@@ -17,6 +17,6 @@ test.each([
 ])('%j', (words, offered) => {
   const ask = `${script}
 COMP_WORDS=(seedraft "$@"); COMP_CWORD=$#; _seedraft; echo "\${COMPREPLY[*]}"`;
-  const said = execFileSync('bash', ['-c', ask, 'bash', ...words], { encoding: 'utf8' });
-  expect(said).toBe(`${offered}\n`);
+  const output = execFileSync('bash', ['-c', ask, 'bash', ...words], { encoding: 'utf8' });
+  expect(output).toBe(`${offered}\n`);
 });

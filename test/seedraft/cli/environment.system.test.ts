@@ -1,6 +1,6 @@
 /**
- * A machine that does not let a command work is no fault of the program: one sentence names the
- * place and the remedy, and the exit code is that of a usage error.
+ * Proves that a failure of the environment is reported as a usage error, with one message that
+ * names the path and a remedy.
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -17,20 +17,23 @@ async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...a
 }
 
 // Not even root makes folders there.
-test.skipIf(!existsSync('/sys/kernel'))('cluster up where nobody may write', async () => {
-  const { code, said } = await seedraft('/sys', {}, 'cluster', 'up');
-  expect(code).toBe(EXIT.usage);
-  expect(said).toMatch(
-    /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
-  );
-  const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
-  const other = await seedraft('/', { TMPDIR: '/nowhere' }, 'cluster', 'up', '--directory', own);
-  rmSync(own, { recursive: true });
-  expect(other.code).toBe(EXIT.usage);
-  expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
-});
+test.skipIf(!existsSync('/sys/kernel'))(
+  'cluster up reports a directory that is not writable',
+  async () => {
+    const { code, said: output } = await seedraft('/sys', {}, 'cluster', 'up');
+    expect(code).toBe(EXIT.usage);
+    expect(output).toMatch(
+      /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
+    );
+    const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
+    const other = await seedraft('/', { TMPDIR: '/nowhere' }, 'cluster', 'up', '--directory', own);
+    rmSync(own, { recursive: true });
+    expect(other.code).toBe(EXIT.usage);
+    expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
+  },
+);
 
-test('what the system says becomes a sentence; anything else stays a fault of the program', async () => {
+test('a system error becomes a message; any other error stays an internal error', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };

@@ -1,6 +1,6 @@
 /**
- * `seedraft init` as a process: all of its files or none, whatever is in the way, and what was
- * there stays. That they work is tried with the examples.
+ * Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones.
+ * The tests of the examples run the generated files.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -47,7 +47,7 @@ describe('a package of a larger repository', () => {
     return (name: string) => readFileSync(path.join(top, name), 'utf8');
   };
 
-  test("has its workflow at the top, with the project's package manager and Node", () => {
+  test('gets its workflow at the repository root, with the package manager and Node of the project', () => {
     const read = inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
     const { jobs } = parse(read('.github/workflows/seedraft-apps-shop.yml'));
     expect(jobs.fuzz.defaults.run).toEqual({ 'working-directory': 'apps/shop' });
@@ -67,7 +67,7 @@ describe('a package of a larger repository', () => {
     expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
   });
 
-  test('has a job of GitLab where the repository is there', () => {
+  test('gets a GitLab job if the repository is hosted there', () => {
     const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
     const own = inRepository({ '.git/config': config, 'yarn.lock': '' });
     expect(parse(own('.gitlab-ci.yml')).seedraft.script).toEqual([
@@ -99,7 +99,7 @@ const ALL = [
   'seedraft.test.ts',
 ];
 
-/** What is in the way, what is said of it, and how it is put out of the way. */
+/** Each obstacle, its expected message, and how to remove it. */
 const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: string) => void][] = [
   [
     'a file where a folder goes',
@@ -128,7 +128,7 @@ const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: st
 ];
 
 describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
-  test('is said, and nothing is written until it is gone', () => {
+  test('is reported, and nothing is written until it is removed', () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     put(folder);
     const before = namesIn(folder);
@@ -152,7 +152,7 @@ test("writes the README's machine, and leaves a .gitignore as it is", () => {
 });
 
 test.skipIf(process.platform !== 'linux')(
-  'what fails on the way leaves nothing behind, and what was there stays',
+  'a failed init leaves no new files, and keeps existing ones',
   () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     mkdirSync(path.join(folder, 'scenarios'));

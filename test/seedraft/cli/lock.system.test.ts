@@ -1,6 +1,6 @@
 /**
- * `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its
- * exit code passed on, and who is elected.
+ * Proves that `seedraft lock` and `seedraft elect`, against a real cluster, run one command at a
+ * time, pass on its exit code, and show the elected candidate.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,11 +21,11 @@ afterAll(() => cluster.stop());
 
 function start(...args) {
   const child = spawn(process.execPath, [BIN, ...args], { env });
-  const said = { out: '', err: '' };
-  child.stdout.on('data', (bytes) => (said.out += bytes));
-  child.stderr.on('data', (bytes) => (said.err += bytes));
-  const ended = once(child, 'close').then(([code]) => ({ code, ...said }));
-  return { child, said, ended };
+  const output = { out: '', err: '' };
+  child.stdout.on('data', (bytes) => (output.out += bytes));
+  child.stderr.on('data', (bytes) => (output.err += bytes));
+  const ended = once(child, 'close').then(([code]) => ({ code, ...output }));
+  return { child, said: output, ended };
 }
 
 test('the command runs under the lock, and its exit code is passed on', async () => {
@@ -42,7 +42,7 @@ test('the command runs under the lock, and its exit code is passed on', async ()
   expect(Number(out)).toBeGreaterThan(Number(holder.said.out));
 });
 
-test('the value of who is elected is shown, until its command has ended', async () => {
+test('the value of the elected candidate is shown until its command ends', async () => {
   const elected = start('elect', 'boss', 'a:80', '--', 'cat');
   await expect.poll(async () => (await start('elect', 'boss').ended).out).toBe('a:80\n');
   elected.child.kill('SIGTERM');

@@ -33,7 +33,7 @@ const command = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
 const TIMING = ['--election-timeout', '300ms', '--heartbeat-interval', '60ms'];
 const ALONE = [...TIMING, '--http-listen', 'off'];
 
-/** What `serve` said, and the process. */
+/** The output of `serve`, and its process. */
 async function serve(
   flags: readonly string[],
 ): Promise<{ member: ProcessMember; lines: string[] }> {
@@ -89,7 +89,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
 const eventually = (what: string, holds: () => Promise<boolean>) =>
   until(what, () => holds().catch(() => false));
 
-test('a backup of a running cluster, checked; then a new cluster with that very state', async () => {
+test('a backup of a running cluster is verified, and restores a new cluster with the same state', async () => {
   const old = await threeMembers('old');
   await filled(clientsOf(old), 300);
   const asked = ['--endpoints', clientsOf(old).join(',')];
@@ -116,7 +116,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   }));
   const members = addresses.map(({ peer, client }, at) => `${at + 1}=${peer}/${client}`).join(',');
   const names = new Set<string>();
-  const figuresAt = new Set<string>();
+  const metricsAddresses = new Set<string>();
   const started: Promise<unknown>[] = [];
   for (const id of ['1', '2', '3']) {
     const flags = ['--data', `new/n${id}`, '--members', members, '--id', id, '--json'];
@@ -125,7 +125,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
     const shown = JSON.parse(made.stdout);
     expect(shown).toMatchObject({ index, stateDigest, id: Number(id) });
     names.add(shown.clusterId);
-    figuresAt.add(/ --http-listen (127\.0\.0\.1:\d+)$/.exec(shown.start)?.[1] ?? 'nowhere');
+    metricsAddresses.add(/ --http-listen (127\.0\.0\.1:\d+)$/.exec(shown.start)?.[1] ?? 'nowhere');
     if (id === '1') {
       const again = await command('restore', 'a.backup', ...flags);
       expect(again).toMatchObject({ code: 64 });
@@ -137,9 +137,9 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   }
   await Promise.all(started);
   expect(names.size).toBe(1);
-  // All on one machine: each line that starts a member names another port for its figures.
-  expect(figuresAt.size).toBe(3);
-  for (const at of figuresAt) expect(members).not.toContain(at);
+  // On one machine, each start command names a different metrics port.
+  expect(metricsAddresses.size).toBe(3);
+  for (const at of metricsAddresses) expect(members).not.toContain(at);
   const [name] = [...names];
   expect(name).toMatch(/^old-restored-[0-9a-f]{8}$/);
 
@@ -206,8 +206,8 @@ test.each(['memory', 'disk'])(
       expect(await client.kv().get(`k${i}`)).toMatchObject({ value: `v${i}` });
     await client.kv().put('after', 'all');
 
-    // An old member comes back at the address where the new ones know nobody; it speaks to the
-    // survivor, which will not hear it.
+    // An old member returns at an address that the new ones do not know. It contacts the survivor,
+    // which rejects it.
     const back = await serve([
       '--data',
       copyOfSecond,
@@ -247,7 +247,7 @@ test.each(['memory', 'disk'])(
       expect(members.map(({ id }) => id)).toEqual([1, 4, 5]);
       return voters.length === 3 && new Set(all.map((one) => one.stateDigest)).size === 1;
     });
-    // Now it stands the loss of one again.
+    // The cluster tolerates the loss of one member again.
     alone.member.signal('SIGKILL');
     await alone.member.exited;
     await client.close({ within: 0 });

@@ -1,8 +1,7 @@
 /**
- * Members come back at other addresses, with their data: one by one under load, and all at once.
- * Nobody tells the cluster; the others, the log and clients learn each address from the member
- * itself. With all of them moved, they find each other by names, or one is told where the others
- * are.
+ * Proves that members can restart at new addresses with their data, one by one under load or all at
+ * once. Peers, the log and clients learn each address from the member itself. If all move, they
+ * find each other by host name, or one is given the addresses of the others.
  */
 import dns from 'node:dns';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -23,10 +22,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/**
- * Writes, one after the other. Ends with the number of writes, and with what the longest of them
- * took, ms.
- */
+/** Writes sequentially. Returns the number of writes and the longest latency in milliseconds. */
 function load(client: Client) {
   const seen = { writes: 0, longest: 0 };
   let isOver = false;
@@ -51,9 +47,9 @@ function load(client: Client) {
   return { seen, goesOn, end };
 }
 
-test('moved one by one, and all at once', async () => {
+test('members can move to new addresses one by one, and all at once', async () => {
   const base = await freePorts(90);
-  /** Of the `home`th home of a member: for members, clients and figures. */
+  /** Returns a member's peer, client and metrics addresses at its `home`th location. */
   const at = (id: number, home: number, kind: number) =>
     `127.0.0.1:${base + 30 * home + 10 * (id - 1) + kind}`;
   const flagsAt = (id: number, home: number) => [
@@ -67,7 +63,7 @@ test('moved one by one, and all at once', async () => {
   const start = (id: number, home: number, ...more: string[]): void => {
     running[id] = new ServedMember(['--data', `${id}`, ...flagsAt(id, home), ...more], folder);
   };
-  /** The log says that all three are at home there. */
+  /** Waits until the log has all three members at that location. */
   const known = (home: number) =>
     until(`all are known to be at home ${home}`, async () => {
       const statuses = await Promise.all(ids.map((id) => statusAt(at(id, home, 2))));
@@ -125,7 +121,7 @@ test('moved one by one, and all at once', async () => {
   await until('3 goes on', () => isReady(at(3, 2, 2)));
 });
 
-test('all at once, with names: members and a client find the new addresses', async () => {
+test('members and clients find the new addresses by host name when all members move at once', async () => {
   const base = await freePorts(30);
   const hosts = path.join(folder, 'hosts.json');
   vi.stubEnv('TEST_HOSTS', hosts);
@@ -139,7 +135,7 @@ test('all at once, with names: members and a client find the new addresses', asy
   const named = (id: number, kind: number) => `n${id}.test:${base + 10 * id + kind}`;
   const members = ids.map((id) => `${id}=${named(id, 0)}/${named(id, 1)}`).join();
   const from = (id: number, host: string, kind: number) => `${host}:${base + 10 * id + kind}`;
-  /** The same words at each start, but for the address of the machine. */
+  /** The same arguments at each start, except for the machine's address. */
   const startAllOn = async (host: string): Promise<void> => {
     writeFileSync(
       hosts,

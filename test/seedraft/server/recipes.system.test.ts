@@ -1,8 +1,7 @@
 /**
- * The lines of the manual's pages for operators, read from there and run as they stand, each recipe
- * on a cluster of its own with tokens, and TLS for members and clients. What an operator sets once,
- * for every command and member, is in the environment. Lines for S3 are proved where there is a
- * store.
+ * Runs the commands of the operator documentation verbatim, each recipe on its own cluster with
+ * tokens and TLS for members and clients. Settings shared by all commands and members are in the
+ * environment. S3 commands are covered by the S3 tests.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,9 +31,9 @@ const tokens = path.join(root, 'tokens');
 writeFileSync(tokens, 'read for-watching\nadmin for-operators\n');
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-/** Of the operator's shell. */
+/** The environment of the operator's shell. */
 const SHELL = { SEEDRAFT_TOKEN: 'for-operators', SEEDRAFT_TLS_CA: ca, NO_COLOR: '1' };
-/** Of every member's settings. */
+/** The environment of every member. */
 const MEMBER = {
   SEEDRAFT_PEER_CERT: certificate,
   SEEDRAFT_PEER_KEY: key,
@@ -81,7 +80,7 @@ async function here(line: string): Promise<string> {
   });
 }
 
-/** A documented line, or one like it for another host. */
+/** Runs a documented line, or its equivalent for another host. */
 async function run(line: string): Promise<string> {
   missed.delete(line);
   const words = (await here(line)).split(' ').slice(1);
@@ -119,13 +118,13 @@ async function greetingAt(endpoints: string): Promise<void> {
 describe('a cluster of three', () => {
   beforeEach(begin);
 
-  test('a disk is gone: an empty directory at the same address', async () => {
+  test('replaces a lost disk with an empty directory at the same address', async () => {
     await lose('c');
     for (const line of recipe('--join a:7401,b:7401 --data new-c')) await run(line);
     await members.get('c')!.said(/this member is a voter/);
   });
 
-  test('a disk is gone: a member on another host takes the place', async () => {
+  test('replaces a lost disk with a member on another host', async () => {
     await lose('c');
     const [join, list, replace] = recipe('member replace') as [string, string, string];
     await run(join);
@@ -135,7 +134,7 @@ describe('a cluster of three', () => {
     await expect.poll(() => run(list)).not.toMatch(/^3 /m);
   });
 
-  test('all members get other addresses', async () => {
+  test('moves all members to new addresses', async () => {
     await lose('a', 'b', 'c');
     const [moved, update] = recipe('--peers') as [string, string];
     await run(moved);
@@ -145,14 +144,14 @@ describe('a cluster of three', () => {
     const list = (): Promise<string> => run('seedraft member list --endpoints 10.1.0.1:7401');
     await expect.poll(list).toContain(await here('10.1.0.3:7401'));
     expect(await run(update)).toContain('member 3 is changed');
-    // Whoever leads goes on looking for what members say of themselves.
+    // Any leader keeps checking what members announce about themselves.
     const later = performance.now() + 1500;
     while (performance.now() < later) {
       expect(await list()).toContain(await here('clients.example.org:7401'));
     }
   });
 
-  test('two of three disks are gone for good', async () => {
+  test('recovers from the permanent loss of two disks', async () => {
     await lose('b', 'c');
     const [backup, ...rest] = recipe('force-configuration') as [string, ...string[]];
     await run(backup);
@@ -162,7 +161,7 @@ describe('a cluster of three', () => {
     await greetingAt('b:7401');
   });
 
-  test('all are gone: a new cluster from a backup', async () => {
+  test('recovers from the loss of all disks by restoring a backup', async () => {
     for (const line of recipe('backup monday.backup')) await run(line);
     await lose('a', 'b', 'c');
     const lines = recipe('seedraft restore');
@@ -172,14 +171,14 @@ describe('a cluster of three', () => {
     await greetingAt('a:7401,b:7401,c:7401');
   });
 
-  test('around an upgrade; three members become five', async () => {
+  test('is upgraded, and grows to five members', async () => {
     // The leader may not have heard of all versions yet.
     for (const line of recipe('level raise')) await until(line, () => run(line).catch(() => null));
     for (const line of recipe('member ticket')) {
-      const said = await run(line);
+      const output = await run(line);
       const host = / ticket (\w):/.exec(line)?.[1];
       if (host === undefined) continue;
-      const start = /Start it with:\n.* serve (.*)$/m.exec(said)![1]!;
+      const start = /Start it with:\n.* serve (.*)$/m.exec(output)![1]!;
       members.set(host, new ServedMember(start.split(' '), folder, MEMBER));
     }
     const list = () => run('seedraft member list --endpoints a:7401');
@@ -187,7 +186,7 @@ describe('a cluster of three', () => {
   });
 });
 
-test.skipIf(isMissing('redis-cli'))('the settings of docs/security.md', async () => {
+test.skipIf(isMissing('redis-cli'))('runs with the settings of docs/security.md', async () => {
   const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
   const [yaml, line] = ['yaml', 'sh'].map(
     (kind) => new RegExp(`^\`\`\`${kind}\\n([\\s\\S]*?)^\`\`\``, 'm').exec(page)![1]!,

@@ -1,6 +1,6 @@
 /**
- * What `serve` is told: which source wins, and that no mistake in any of them is taken for a
- * default. No process, no socket.
+ * Proves which source of a `serve` setting wins, and that an invalid value never falls back to a
+ * default. Uses no process or socket.
  */
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ const start = (flags: Record<string, string>) => {
 };
 
 describe('where a setting comes from', () => {
-  test('a flag beats the environment, which beats the file, which beats the default', () => {
+  test('a flag overrides the environment, which overrides the file, which overrides the default', () => {
     const all = {
       flags: { data: 'from-flag' },
       environment: { SEEDRAFT_DATA: 'from-environment' },
@@ -82,7 +82,7 @@ describe('where a setting comes from', () => {
   });
 });
 
-describe('a mistake names its place', () => {
+describe('an invalid setting is reported with its source', () => {
   test.each([
     [
       'a flag',
@@ -115,7 +115,7 @@ describe('a mistake names its place', () => {
     expect(() => merge(sources as Written)).toThrow(message);
   });
 
-  test('variables of other programs are no business of ours', () => {
+  test('environment variables of other programs are ignored', () => {
     expect(() => merge({ environment: { PATH: '/', SEEDRAFT_TOKEN: 't' } })).not.toThrow();
   });
 });
@@ -138,14 +138,14 @@ describe('settings that belong together', () => {
     expect(() => start(flags as Record<string, string>)).toThrow(message);
   });
 
-  test('with --join beside it, --bootstrap begins the cluster only where none has begun, and whoever is not listed joins', () => {
+  test('with --join, --bootstrap creates the cluster only if none exists, and unlisted members join', () => {
     const flags = { bootstrap: 'true', cluster: 'c', members: '1=a:1/a:2,2=b:1/b:2', join: 'a:2' };
-    const wish = { endpoints: ['a:2'], promote: true };
+    const joinRequest = { endpoints: ['a:2'], promote: true };
     expect(start({ ...flags, id: '2' }).start).toMatchObject({
       how: 'bootstrap',
-      unlessBegun: wish,
+      unlessBegun: joinRequest,
     });
-    expect(start({ ...flags, id: '3' }).start).toEqual({ how: 'join', ...wish });
+    expect(start({ ...flags, id: '3' }).start).toEqual({ how: 'join', ...joinRequest });
   });
 
   test('a cluster of one needs no list', () => {
@@ -159,7 +159,7 @@ describe('settings that belong together', () => {
     });
   });
 
-  test('off loopback a member does not stand open to strangers unless told so', () => {
+  test('off loopback, a member accepts no unauthenticated access unless that is allowed explicitly', () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-settings-'));
     const secret = path.join(folder, 'secret');
     const tokens = path.join(folder, 'tokens');
@@ -209,14 +209,14 @@ describe('a file as it was typed', () => {
     ['name', '*.example.org'],
     ['peer-listen', '[::1]:7400'],
     ['name', '@home'],
-  ])('%s: %s is refused with the quotes that mend it', (name, value) => {
+  ])('%s: %s is refused, with the quoting that fixes it', (name, value) => {
     const reading = () => merge({ file: `id: 1\n${name}: ${value} # why\n` });
     expect(reading).toThrow(/^member\.yaml:2:\d+: /);
     expect(reading).toThrow(`put it in quotes: '${value}'`);
     expect(merge({ file: `${name}: '${value}'` }).given).toContain(name);
   });
 
-  test('every setting that the documentation shows with a value is taken', () => {
+  test('every setting that the documentation shows with a value is accepted', () => {
     const top = new URL('../../../', import.meta.url);
     const pages = readdirSync(new URL('docs', top)).filter((name) => name.endsWith('.md'));
     const text = pages.map((name) => readFileSync(new URL(`docs/${name}`, top), 'utf8')).join('');

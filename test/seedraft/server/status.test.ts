@@ -1,7 +1,7 @@
 /**
- * What `seedraft status` makes of one look at every member: of a silent one only what the others
- * know is shown, the rest is unknown; and the sentences below are about what is wrong, whether the
- * cluster goes on, and what helps.
+ * Proves how `seedraft status` combines the members' answers. For a silent member it shows only
+ * what the others know. The advice below the table says what is wrong, whether the cluster still
+ * works, and what helps.
  */
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
@@ -52,7 +52,7 @@ const nobody = () => null;
 
 const three = [member(1), member(2), member(3)];
 
-test('a dead member keeps its name and vote, also when nobody leads; how it is started again stands below', () => {
+test('a dead member keeps its name and vote, even without a leader, and the advice says how to restart it', () => {
   const leads = status(1, three, { role: 'leader' });
   const one = combineAnswers([answers(leads), answers(status(2, three)), refused('h:13')]);
   expect(one.rows[2]).toMatchObject({
@@ -72,7 +72,7 @@ test('a dead member keeps its name and vote, also when nobody leads; how it is s
   expect(advice(two, nobody).at(-1)).toMatch(/^1 of 3 voters answers, no majority: .* 1 more is/);
 });
 
-test('a leader within seconds is promised only while no member says why there is none', () => {
+test('a new leader is predicted only while no member reports why there is none', () => {
   const promise = /a leader will be elected within seconds/;
   const all = three.map(({ id }) => answers(status(id, three)));
   expect(advice(combineAnswers(all), nobody).join()).toMatch(promise);
@@ -82,14 +82,14 @@ test('a leader within seconds is promised only while no member says why there is
   const sentence = 'no leader is known, though a majority of the voters is connected';
   const problems = [{ code: 'NO_LEADER', subject: '', sentence, since: 0 }];
   const stuck = answers(status(1, three, { problems }));
-  const said = advice(combineAnswers([stuck, ...all.slice(1)]), nobody);
-  expect(said).toEqual([`n1 reports: ${sentence}`]);
+  const output = advice(combineAnswers([stuck, ...all.slice(1)]), nobody);
+  expect(output).toEqual([`n1 reports: ${sentence}`]);
   const unwilling = [{ code: 'PEER_REFUSED', subject: '2', sentence: 'its certificate', since: 0 }];
   const apart = answers(status(1, three, { problems: unwilling }));
   expect(advice(combineAnswers([apart, ...all.slice(1)]), nobody).join()).not.toMatch(promise);
 });
 
-test('what is said of silent members and of the majority is not said again by each member', () => {
+test('advice about silent members and the majority is not repeated for each member', () => {
   const problems = [
     { code: 'PEER_UNREACHABLE', subject: '3', sentence: 'n3 cannot be reached', since: 0 },
     { code: 'PEER_UNREACHABLE', subject: '1', sentence: 'n1 cannot be reached', since: 0 },
@@ -112,7 +112,7 @@ test('a member that joined without a name is called by its id', () => {
   expect(title(seen)).toBe('cluster c: n5 leads in term 3');
 });
 
-test('when all is well nothing is said', () => {
+test('a healthy cluster gets no advice', () => {
   const leads = status(1, three, { role: 'leader' });
   const all = combineAnswers([
     answers(leads),
@@ -122,27 +122,27 @@ test('when all is well nothing is said', () => {
   expect(advice(all, nobody)).toEqual([]);
 });
 
-test('the feature level is told with what keeps it from rising', () => {
-  const told = (facts: Partial<MemberStatus>) =>
+test('the feature level is shown with what keeps it from rising', () => {
+  const reported = (facts: Partial<MemberStatus>) =>
     levelLine(combineAnswers([answers(status(1, three, { role: 'leader', ...facts }))]));
   const heldBack = 'n3 still runs 0.1.0';
-  expect(told({})).toBeNull();
-  expect(told({ level: 1, highestLevel: 2, heldBack })).toMatch(
+  expect(reported({})).toBeNull();
+  expect(reported({ level: 1, highestLevel: 2, heldBack })).toMatch(
     /level 1; 2 is not possible yet: n3 still/,
   );
-  expect(told({ level: 1, highestLevel: 2, heldBack: null })).toBe(
+  expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toBe(
     'feature level 1 (this version supports 2)',
   );
-  expect(told({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
+  expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
-test('a leader of an older term is none', () => {
+test('a leader of an older term is not shown as leader', () => {
   const old = status(1, three, { role: 'leader', term: 2 });
   const seen = combineAnswers([answers(old), answers(status(2, three, { role: 'leader' }))]);
   expect(seen.leader?.id).toBe(2);
 });
 
-test('a member that answers at several addresses is there once; one whose told address is unreachable counts by another', () => {
+test('a member with several addresses is listed once, and is reached at another if its advertised one fails', () => {
   const own = status(1, three, { role: 'leader' });
   const seen = combineAnswers([
     refused('h:11'),
@@ -157,7 +157,7 @@ test('a member that answers at several addresses is there once; one whose told a
   expect(combineAnswers([answers(own), { address: 'x:1', status: own }]).rows).toHaveLength(3);
 });
 
-test('an id that nobody has taken is not started; a removed member is told from an unknown address', () => {
+test('an unclaimed id is shown as not started; a removed member is distinguished from an unknown address', () => {
   const reserved = member(4, { role: 'learner', incarnation: '', clientAddress: '' });
   const leads = status(5, [...three.slice(1), reserved, member(5)], { role: 'leader' });
   const seen = combineAnswers([answers(leads), answers(status(1, three)), refused('x:9')]);
@@ -169,10 +169,10 @@ test('an id that nobody has taken is not started; a removed member is told from 
     [1, true],
     [0, true],
   ]);
-  const said = advice(seen, nobody).join('\n');
-  expect(said).toMatch(/n4 has an id but has never been started: .*member remove 4/);
-  expect(said).toMatch(/n1 was removed from the cluster: stop it/);
-  expect(said).toMatch(/the member at x:9 does not answer/);
+  const output = advice(seen, nobody).join('\n');
+  expect(output).toMatch(/n4 has an id but has never been started: .*member remove 4/);
+  expect(output).toMatch(/n1 was removed from the cluster: stop it/);
+  expect(output).toMatch(/the member at x:9 does not answer/);
 });
 
 test('while voters change, a majority of both halves must answer', () => {
@@ -187,17 +187,17 @@ test('while voters change, a majority of both halves must answer', () => {
   ).toBe(true);
 });
 
-test('what a member says of its disk, or of a founding, is passed on', () => {
+test('problems that a member reports with its disk or with bootstrap are shown', () => {
   const ill = status(1, three, {
     damaged: 'entries 3 to 5 are missing.',
     founding: 'waits for n2',
   });
   expect(advice(combineAnswers([answers(ill)]), nobody).join('\n')).toMatch(
-    /n1 is damaged: entries 3 to 5 are missing\.\nn1 waits for the first members: waits for n2/,
+    /n1 is damaged: entries 3 to 5 are missing\.\nn1 waits for the initial members: waits for n2/,
   );
 });
 
-test('one member alone says what keeps it from voting, and nothing of it afterwards', () => {
+test('a lone member reports what prevents it from voting, and stops reporting it afterwards', () => {
   const founding = 'waits for n3 at h:3';
   expect(statusText(status(1, three, { founding }))).toMatch(/^founding +waits for n3 at h:3$/m);
   expect(statusText(status(1, three))).not.toMatch(/founding/);

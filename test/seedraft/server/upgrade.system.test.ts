@@ -39,7 +39,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 type Connect = (options: Parameters<typeof connect>[0]) => Promise<Client>;
 
-/** What clients asked and were told, until `stop`. */
+/** Records client requests and replies until `stop`. */
 class Load {
   readonly history: HistoryEvent[] = [];
   acknowledged = 0;
@@ -77,7 +77,7 @@ class Load {
         this.#note(process, 'ok', isPut ? 'put' : 'get', isPut ? null : found);
         if (isPut) this.acknowledged += 1;
       } catch (error) {
-        // Of the other version it is another class of the same shape.
+        // The other version has its own class of the same shape.
         const isFailed = (error as SeedraftError).outcome === 'not applied';
         this.#note(process, isFailed ? 'fail' : 'info', isPut ? 'put' : 'get', null);
         process = ++this.#processes;
@@ -112,7 +112,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
 }
 
 test.each(VERSIONS)(
-  'a cluster of %s is upgraded and taken back, one member at a time',
+  'a cluster of %s is upgraded and rolled back, one member at a time',
   async (version) => {
     const released = builds[version];
     const old = path.join(released!, BIN);
@@ -153,10 +153,10 @@ test.each(VERSIONS)(
     await restart(members[0]!, CURRENT);
     await restart(members[1]!, CURRENT);
     const operate = async (...words: string[]): Promise<string> => {
-      const told = await command(CURRENT, ...words, '--endpoints', endpoints.join()).catch(
+      const reported = await command(CURRENT, ...words, '--endpoints', endpoints.join()).catch(
         stderrOf,
       );
-      return told.trim();
+      return reported.trim();
     };
     const HELD_BACK = 'n3 still runs 0.1.0';
     await expect.poll(() => operate('status')).toContain(`2 is not possible yet: ${HELD_BACK}`);

@@ -1,7 +1,4 @@
-/**
- * Lines to paste: a shell reads back the words that were meant, and a path is as short as it can
- * be.
- */
+/** Proves that printed commands are quoted correctly for a shell, and use the shortest path. */
 import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,
@@ -21,7 +18,7 @@ import { shellWord, shownPath } from '../../../packages/seedraft/src/support/she
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 
-test('a shell reads the words back', () => {
+test('a shell parses quoted arguments back unchanged', () => {
   const words = [
     'plain/a-b_1.0',
     'two words',
@@ -64,18 +61,21 @@ test.each([
   const script = `import { commandLine, withLocalCommands } from ${JSON.stringify(shell)};
     console.log(commandLine('run', 'calm') + withLocalCommands(': see \`npx seedraft status\`'));`;
   const words = ['--input-type=module', '-e', script];
-  const said = execFileSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
+  const output = execFileSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
   rmSync(folder, { recursive: true });
-  expect(said).toBe(`${command} run calm: see \`${command} status\`\n`);
+  expect(output).toBe(`${command} run calm: see \`${command} status\`\n`);
 });
 
 /**
- * `npx seedraft status` is what members and clients write, since they do not know how they were
- * installed; the command writes what works here.
+ * Members and clients write `npx seedraft status`, since they do not know how they were installed.
+ * The command line prints the form that works here.
  */
 test('every message names a command so that it can be pasted', async () => {
-  const verbs = (await program(undefined)).commands.map((verb) => verb.name()).join('|');
-  const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${verbs})\\b.*`, 'g');
+  const commands = (await program(undefined)).commands.map((command) => command.name()).join('|');
+  const unusable = new RegExp(
+    `.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${commands})\\b.*`,
+    'g',
+  );
   const ownForm = /.*npx seedraft.*/g;
   const found = sources().flatMap((file) => {
     const code = readFileSync(path.join(TOP, file), 'utf8').replaceAll(COMMENTS, '');
@@ -88,7 +88,12 @@ test('every message names a command so that it can be pasted', async () => {
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm;
 /** These write for another place: a CI service, a checkout, and the two functions themselves. */
-const ELSEWHERE = ['init/pipelines.ts', 'run-folder/read.ts', 'src/shell.ts', 'raftify-config.ts'];
+const ELSEWHERE = [
+  'init/pipelines.ts',
+  'run-folder/read.ts',
+  'support/shell.ts',
+  'raftify-config.ts',
+];
 
 function sources() {
   return ['packages', 'sim/src']

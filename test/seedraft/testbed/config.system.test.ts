@@ -1,9 +1,9 @@
 /**
- * A user's seedraft.config.ts under the command, as a process: found, bundled, run in workers; a
- * planted bug becomes a story; replay takes only the config that the run was of, and names the line
- * that works; every mistake in a config is exit 64 with its file and place. A machine that never
- * returns is given up and named. Results of a protocol are judged by whoever merges them as by
- * whoever ran them.
+ * Proves for a user's seedraft.config.ts, through the command: it is found, bundled and run in
+ * workers; a planted bug is explained; replay accepts only the run's own config, and names the
+ * command that works; and every config error exits with 64 and its location. A state machine that
+ * never returns is abandoned and named. Merged results of a protocol get the same verdict as a
+ * single run.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,8 +31,7 @@ afterAll(() => rmSync(place, { recursive: true }));
 const seedraft = (cwd: string, ...args: string[]): Promise<Exited> => runSeedraft({ cwd }, ...args);
 
 /**
- * The class of the error that the config of each folder ends in, and what it says; all in one
- * process.
+ * Loads the config of each folder in one process, and returns the class and message of each error.
  */
 async function loadConfigs(...folders: string[]): Promise<unknown[]> {
   const program = fileURLToPath(new URL('load-configs.mjs', import.meta.url));
@@ -78,11 +77,11 @@ describe('a machine with a planted bug', () => {
     line = /^Replay it: +(.+)$/m.exec(failed.stdout)?.[1] ?? '';
   });
 
-  test('fails with a story and a line that replays it', async () => {
+  test('fails with an explanation and a command that replays it', async () => {
     expect(failed.code, failed.stdout + failed.stderr).toBe(10);
     expect(failed.stdout).toMatch(/SAFETY VIOLATION: leader crashes, seed \d/);
     expect(failed.stdout).toMatch(/^Events before it:$/m);
-    // A comment is no other machine; another answer is.
+    // A comment does not make it a different machine; a changed answer does.
     appendFileSync(path.join(folder, 'counter.ts'), '// nothing\n');
     const replayed = await runProgram('sh', ['-c', line], { cwd: folder });
     expect(replayed.code).toBe(10);
@@ -114,7 +113,7 @@ describe('a machine that never returns', () => {
     return folder;
   };
 
-  test('is given up and named with its line; what was counted before stays what it is', async () => {
+  test('is aborted and reported with its line, and earlier results are kept', async () => {
     const folder = hanging('sometimes', 25);
     const fuzz = (...flags: string[]): Promise<Exited> =>
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', '--verbose', ...flags);
@@ -172,7 +171,7 @@ describe('a campaign of a protocol, merged', () => {
     return folder;
   };
 
-  test('fails for a message that was never exercised, though no shard could judge that', async () => {
+  test('fails for a message that was never exercised, though no single shard could tell', async () => {
     const folder = booking('silent', {});
     const file = path.join(folder, CONFIG);
     const text = readFileSync(file, 'utf8');
@@ -198,11 +197,11 @@ describe('a campaign of a protocol, merged', () => {
     expect((await seedraft(folder, 'fuzz', 'swarm', ...flags)).code).toBe(10);
     const small = ['--config', CONFIG, '--runs', '20'];
     const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-13', ...small);
-    const [, told = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
-    expect(told).toBe('runs/swarm-seed-13/shrunk/swarm-atomicity.test.ts');
-    const written = readFileSync(path.join(folder, told), 'utf8');
+    const [, reported = ''] = /^As a test: +(\S+) /m.exec(shrunk.stdout) ?? [];
+    expect(reported).toBe('runs/swarm-seed-13/shrunk/swarm-atomicity.test.ts');
+    const written = readFileSync(path.join(folder, reported), 'utf8');
     const [, imported = ''] = /^import config from "(.*)";$/m.exec(written) ?? [];
-    expect(path.resolve(folder, path.dirname(told), imported)).toBe(path.join(folder, CONFIG));
+    expect(path.resolve(folder, path.dirname(reported), imported)).toBe(path.join(folder, CONFIG));
     const merged = await seedraft(folder, 'corpus', 'merge', '13.ndjson', '--verbose');
     expect([merged.code, merged.stderr]).toEqual([10, '']);
     expect(merged.stdout).toContain('No participant is told to commit what another');
@@ -212,8 +211,8 @@ describe('a campaign of a protocol, merged', () => {
   });
 });
 
-describe('a config of any ending, for modules of any kind', () => {
-  /** Its machine counts wrongly as soon as it is asked: that it was loaded cannot be missed. */
+describe('a config with any extension, for any module format', () => {
+  /** Its machine miscounts from the first command, which proves that it was loaded. */
   const loaded = /^FAIL |threw Error: this one was loaded/;
   const body = (head: string, tail: string): string => `${head}
 const machine = () => ({
@@ -233,7 +232,7 @@ ${tail} { machine, workload, model };
     ...(['ts', 'mts', 'cts', 'js', 'mjs'] as const).map((one) => [one, ES] as [string, string]),
     ...(['js', 'cjs'] as const).map((one) => [one, COMMON] as [string, string]),
   ];
-  test('its ending may be in capitals', async () => {
+  test('its extension may be in capitals', async () => {
     const folder = mkdtempSync(path.join(place, 'capitals-'));
     writeFileSync(path.join(folder, 'COUNTER.TS'), ES);
     const words = ['run', 'calm', '--seed', '1', '--config', 'COUNTER.TS'];
@@ -267,11 +266,11 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       writeFileSync(path.join(folder, `seedraft.config.${ending}`), text);
       return folder;
     });
-    const said = await loadConfigs(...folders, withFiles());
-    expect(said).toEqual(Array(8).fill(['Error', 'this one was loaded']));
+    const output = await loadConfigs(...folders, withFiles());
+    expect(output).toEqual(Array(8).fill(['Error', 'this one was loaded']));
   });
 
-  describe('in a workspace', () => {
+  describe('a config in a workspace', () => {
     /**
      * A repository whose package `shop` has the config, and its other packages in node_modules, as
      * package managers link them.
@@ -302,13 +301,13 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       write('packages/shop/tsconfig.json', JSON.stringify({ compilerOptions: { paths } }));
       write('packages/shop/src/words.ts', 'export const say = (all: string[]) => all.join();');
       const imports = names.map((name, at) => `import { word as w${at} } from '@own/${name}';`);
-      const said = `say([${names.map((_, at) => `w${at}`).join()}])`;
+      const output = `say([${names.map((_, at) => `w${at}`).join()}])`;
       write(
         'packages/shop/seedraft.config.ts',
         [
           "import { say } from '~/words';",
           ...imports,
-          ES.replace("'this one was loaded'", said),
+          ES.replace("'this one was loaded'", output),
         ].join('\n'),
       );
       return path.join(folder, 'packages/shop');
@@ -337,7 +336,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       expect(stdout + stderr).toContain('threw Error: main,module,conditions,chosen,inner,main');
     });
 
-    test('an import that leads nowhere has its cause and a remedy', async () => {
+    test('an unresolved import is reported with its cause and a remedy', async () => {
       const packages = {
         unbuilt: { manifest: { exports: { '.': { '@own/source': source, default: built } } } },
         closed: { manifest: { exports: { './word': './src/word.ts' } } },
@@ -383,7 +382,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
   });
 });
 
-describe('a mistake in a config is exit 64 and has a place', () => {
+describe('an error in a config exits with 64 and names its location', () => {
   const wrong = (name: string, config: string): string => {
     const folder = project(name, 'counter', {});
     writeFileSync(path.join(folder, 'seedraft.config.ts'), config);
@@ -405,8 +404,8 @@ describe('a mistake in a config is exit 64 and has a place', () => {
     ['shape', `${HEAD}export default { machine, model };`, /workload must be a function/],
   ];
   test('when it is loaded', async () => {
-    const said = await loadConfigs(...LOADED.map(([name, config]) => wrong(name, config)));
-    expect(said).toEqual(
+    const output = await loadConfigs(...LOADED.map(([name, config]) => wrong(name, config)));
+    expect(output).toEqual(
       LOADED.map(([, , message]) => ['UsageError', expect.stringMatching(message)]),
     );
   });
@@ -434,7 +433,7 @@ describe('a mistake in a config is exit 64 and has a place', () => {
     expect([code, stdout + stderr]).toEqual([64, expect.stringMatching(message)]);
   });
 
-  test('an own workload without a config', async () => {
+  test('a custom workload without a config', async () => {
     const folder = wrong('without', '');
     writeFileSync(path.join(folder, 'own.yaml'), 'name: own\nworkload: { kind: own }\n');
     const { code, stderr } = await seedraft(

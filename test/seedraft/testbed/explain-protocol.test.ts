@@ -1,7 +1,7 @@
 /**
- * `explain` of a protocol of one's own: two-phase commit with a planted bug is explained by the
- * very events that make it, and by no other transaction's; a recording is what the run was, in the
- * protocol's own words, and changes nothing; other kinds of failure have their past too.
+ * Proves `explain` for a custom protocol: a planted bug in two-phase commit is explained by the
+ * events that cause it, and by no other transaction's. A recording matches the run, uses the
+ * protocol's own terms and does not affect the run. Other kinds of failure have a causal past too.
  */
 import {
   cutRecording,
@@ -43,7 +43,7 @@ describe('a recording of a protocol', () => {
     expect(result.sentence).toBe('n2 is told to Abort transaction 2, and n3 was told to Commit it');
   });
 
-  test('is in its own words, with every end of a message', () => {
+  test("uses the protocol's own terms, and has the outcome of every message", () => {
     const { header, messages, events } = recording;
     expect(header.protocol).toEqual({
       name: 'two-phase commit',
@@ -80,7 +80,7 @@ describe('a recording of a protocol', () => {
     });
   });
 
-  test('packed, unpacked and cut is the same', () => {
+  test('is unchanged by packing, unpacking and cutting', () => {
     expect(unpackRecording(JSON.parse(JSON.stringify(packRecording(recording))))).toEqual(
       JSON.parse(JSON.stringify(recording)),
     );
@@ -91,7 +91,7 @@ describe('a recording of a protocol', () => {
   });
 });
 
-test('a write that a crash met was kept or undone, as the disk says', () => {
+test('shows whether a write in flight at a crash was kept or lost', () => {
   const fatesOf = (disk: 'kept' | 'dropped') => {
     const crash = { target: 'n2', disk, when: 'persist-pending', restart: '10ms' } as const;
     const { events } = recorded(soundProtocol, {
@@ -100,8 +100,8 @@ test('a write that a crash met was kept or undone, as the disk says', () => {
       liveness: false,
       faults: [200, 600, 1000].map((at) => ({ at: `${at}ms`, crash })),
     });
-    const deeds = events.flatMap(({ did }) => did);
-    return new Set(deeds.flatMap((deed) => (deed.type === 'write' ? [deed.fate] : [])));
+    const actions = events.flatMap(({ did }) => did);
+    return new Set(actions.flatMap((deed) => (deed.type === 'write' ? [deed.fate] : [])));
   };
   expect(fatesOf('kept')).toEqual(new Set(['durable', 'kept']));
   expect(fatesOf('dropped')).toEqual(new Set(['durable', 'undone']));
@@ -109,19 +109,19 @@ test('a write that a crash met was kept or undone, as the disk says', () => {
 
 describe('the planted bug', () => {
   test('is explained by its own events', () => {
-    const told = whys(recording).join('\n');
-    expect(told).toMatch(
+    const reported = whys(recording).join('\n');
+    expect(reported).toMatch(
       /n1 answers operation 2: "booked"; n1 begins to write {"2":"commit"}, which was lost when it went down; n1 sends Commit to n2 \(lost on the way\), n3/,
     );
-    expect(told).toMatch(/disk-error: the next write of n1 fails/);
-    expect(told).toMatch(/n3 receives Commit {"tx":2} from n1/);
-    expect(told).toMatch(/n1 starts from its disk/);
-    expect(told).toMatch(/n1 receives Ask {"tx":2} from n2; n1 sends Abort to n2/);
+    expect(reported).toMatch(/disk-error: the next write of n1 fails/);
+    expect(reported).toMatch(/n3 receives Commit {"tx":2} from n1/);
+    expect(reported).toMatch(/n1 starts from its disk/);
+    expect(reported).toMatch(/n1 receives Ask {"tx":2} from n2; n1 sends Abort to n2/);
     expect(whys(recording).at(-1)).toMatch(/^here the rule is broken: n2 receives Abort {"tx":2}/);
-    expect(told).not.toMatch(/"tx":[013-9]/);
+    expect(reported).not.toMatch(/"tx":[013-9]/);
   });
 
-  test('in words: the rule, a paragraph, a table', () => {
+  test('is printed as the rule, a paragraph and a table', () => {
     const text = explanationText(explain(recording, false), true);
     expect(text).toMatch(/^.*FAIL.* n2 is told to Abort transaction 2/);
     expect(text).toMatch(/atomicity: hasty, seed 13~39/);
@@ -146,7 +146,7 @@ describe('the planted bug', () => {
 describe('other failures', () => {
   const short = { cluster: { voters: 3 }, workload: { for: '1s' }, liveness: false } as const;
 
-  test('of the model: by the operations that it names', () => {
+  test('a model violation is explained by the operations that it names', () => {
     const model = {
       ...soundProtocol.model!,
       name: 'nobody gets anything',
@@ -158,7 +158,7 @@ describe('other failures', () => {
     expect(whys(judged).join('\n')).toMatch(/c\d+ learns from n\d of operation \d+/);
   });
 
-  test('of a member that throws: by what it was given', () => {
+  test('an exception in a member is explained by its input', () => {
     const member: Protocol['member'] = (ports) => {
       const real = soundProtocol.member(ports);
       return {
@@ -177,7 +177,7 @@ describe('other failures', () => {
     expect(whys(broken).join('\n')).toMatch(/n1 sends Commit to n2/);
   });
 
-  test('of recovery: by who stood where, and who waits', () => {
+  test("a recovery failure is explained by each member's state and pending requests", () => {
     const mute: Protocol['member'] = () => ({ step: () => undefined, state: () => ({ mute: 1 }) });
     const stuck = recorded({ ...soundProtocol, member: mute }, { ...short, liveness: true });
     expect(stuck.header).toMatchObject({ verdict: 'liveness', rule: 'recovers' });
@@ -186,7 +186,7 @@ describe('other failures', () => {
     expect(text).toMatch(/c\d+ +since #\d+ +waits for operation \d+ \(\w+\), last asked of n\d/);
   });
 
-  test('whose messages say nothing of what it is about: by all that was done', () => {
+  test('a failure whose message names no subject is explained by all events', () => {
     const rule = {
       name: 'silence',
       definition: 'Nobody asks.',
@@ -277,11 +277,11 @@ describe('gossip: members send their whole state again and again', () => {
     const [first, ...more] = whys(broken);
     expect(first).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     expect(more.join('\n')).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
-    const told = explanationText(explain(broken, false), true).replaceAll('\n', ' ');
-    expect(told).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
+    const reported = explanationText(explain(broken, false), true).replaceAll('\n', ' ');
+    expect(reported).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
   });
 
-  test('then each member hears of them once, and all other gossip is one line with a count', () => {
+  test('each member is shown receiving them once, and other gossip is one line with a count', () => {
     for (const value of [one, other]) {
       const heard = whys(broken).filter((why) => new RegExp(`first hears of .*${value}`).test(why));
       expect(heard).toHaveLength(2);

@@ -1,7 +1,7 @@
 /**
- * `seedraft explain`: planted bugs are explained by the very events that make them (each built with
- * its bug, played by a schedule that finds it); a golden explanation, word for word; a log that
- * satisfies what ShiViz demands of vector clocks; refusals that say what to do.
+ * Proves for `seedraft explain`: each planted bug, played by a schedule that finds it, is explained
+ * by the events that cause it; one explanation matches a golden text; logs have the vector clocks
+ * that ShiViz needs; and refusals name a remedy.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 interface Setting {
   readonly bytes?: boolean;
-  /** Which bit rots is the seed's to say. */
+  /** The seed decides which bit is corrupted. */
   readonly seed?: string;
 }
 
@@ -38,9 +38,9 @@ function planOf(schedule: string, voters: number, { bytes = false, seed = '1' }:
 }
 
 /** The simulator with one bug in it, built once. */
-const houses = new Map<string, Promise<{ record: typeof record }>>();
+const builds = new Map<string, Promise<{ record: typeof record }>>();
 
-async function houseWith(id: string): Promise<{ record: typeof record }> {
+async function simulatorWith(id: string): Promise<{ record: typeof record }> {
   const file = path.join(place, `${id}.mjs`);
   const bug = MUTANTS.filter((one) => one.id === id);
   await buildWith(bug, 'sim/src/index.ts', file);
@@ -53,9 +53,9 @@ async function planted(
   voters: number,
   setting: Setting = {},
 ): Promise<Recording> {
-  const house = houses.get(id) ?? houseWith(id);
-  houses.set(id, house);
-  return (await house).record(planOf(schedule, voters, setting)).recording;
+  const pending = builds.get(id) ?? simulatorWith(id);
+  builds.set(id, pending);
+  return (await pending).record(planOf(schedule, voters, setting)).recording;
 }
 
 const UNSYNCED = `
@@ -108,7 +108,7 @@ const whysOf = (recording: Recording): readonly string[] => [
 ];
 
 describe('a planted bug', () => {
-  test('acknowledged before it was durable: word for word', async () => {
+  test('an acknowledgement before durability has exactly the expected explanation', async () => {
     const recording = await planted('M8', UNSYNCED, 3);
     expect(recording.header).toMatchObject({ rule: 'S11', isJudgedAtEnd: false });
     // Where colours are forced on (CI), they are not part of the words.
@@ -133,7 +133,7 @@ describe('a planted bug', () => {
     `);
   });
 
-  test('two votes in a term: both, and that the second is one', async () => {
+  test('a double vote is explained by both votes, with the second one marked', async () => {
     const recording = await planted('M3', TWO_VOTES, 3);
     expect(recording.header).toMatchObject({ rule: 'S10', about: { terms: [1] } });
     const whys = whysOf(recording);
@@ -145,7 +145,7 @@ describe('a planted bug', () => {
     expect(whys).toHaveLength(3);
   });
 
-  test('damage to a disk: what happened to it, in a step that no member saw', async () => {
+  test('disk damage is explained in a step that no member observed', async () => {
     const recording = await planted('M30', ROTTEN, 3, { bytes: true, seed: '5' });
     expect(recording.header).toMatchObject({ rule: 'S11' });
     expect(whysOf(recording).slice(-3)).toEqual([
@@ -159,7 +159,7 @@ describe('a planted bug', () => {
     );
   });
 
-  test('an entry of an old term: both elections, and the way of the entry', async () => {
+  test('a commit from an old term is explained by both elections and the path of the entry', async () => {
     const recording = await planted('M5', FIGURE_8, 2);
     expect(recording.header).toMatchObject({ rule: 'S7' });
     const whys = whysOf(recording).join('\n');
@@ -172,8 +172,8 @@ describe('a planted bug', () => {
 });
 
 /**
- * As ShiViz does: the first line reads the others, clocks count up by one a host, and whatever a
- * clock knows of has a clock before it.
+ * Validates a log as ShiViz does: the first line is the pattern for the others, each host's clock
+ * counts up by one, and every event that a clock refers to comes earlier.
  */
 function problemsOf(log: string): readonly string[] {
   const [expression = '', separator, ...lines] = log.split('\n');
@@ -218,7 +218,7 @@ describe('for other tools', () => {
     expect(problemsOf(log.replace('"n1":3', '"n1":4'))).not.toEqual([]);
   });
 
-  test('one event a line, with causes among them', async () => {
+  test('a log has one event per line, with its causes', async () => {
     const explained = explain(await planted('M8', UNSYNCED, 3), true);
     const lines = explanationNdjson(explained)
       .split('\n')
@@ -236,7 +236,7 @@ describe('the command', () => {
     'name: short\nworkload: { for: 300ms }\nliveness: false\n',
   );
 
-  test('says what it needs', async () => {
+  test('reports missing arguments', async () => {
     const [unknown, seedless, dull] = await Promise.all([
       seedraft('explain', 'short.yaml', '--seed', '1', '--format', 'html'),
       seedraft('explain', 'short.yaml'),

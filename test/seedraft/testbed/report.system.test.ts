@@ -1,6 +1,6 @@
 /**
- * `seedraft report` and the pages that failures leave: where they are written, what is said about
- * them, and what is refused.
+ * Proves where `seedraft report` and failing runs write their pages, what they print about them,
+ * and what is refused.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -61,10 +61,10 @@ test('a failing run leaves a page in its folder, and report draws it again', asy
 
   const drawn = await node(BIN, 'report', 'runs/never-seed-1', '--json');
   expect(drawn.code).toBe(0);
-  const told = JSON.parse(drawn.out);
-  expect(told).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
-  expect(told.bytes).toBeLessThan(1_000_000);
-  expect(reportIn(file).runs[0]?.recording.events.length).toBe(told.runs[0].events);
+  const reported = JSON.parse(drawn.out);
+  expect(reported).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
+  expect(reported.bytes).toBeLessThan(1_000_000);
+  expect(reportIn(file).runs[0]?.recording.events.length).toBe(reported.runs[0].events);
 });
 
 test('a scenario and a seed are drawn too, to the file that was named', async () => {

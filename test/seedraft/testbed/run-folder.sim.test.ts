@@ -1,7 +1,6 @@
 /**
- * Run folders: what is written is read back, and whatever was done to a folder since (cut, edited,
- * made by another build, garbage of every kind) is a UsageError that names the file; nothing is
- * ever written over.
+ * Proves that run folders are read back as written, that a truncated, edited, foreign or corrupt
+ * folder is a UsageError naming the file, and that nothing is overwritten.
  */
 import {
   cpSync,
@@ -69,7 +68,7 @@ function refusalOf(folder: string): string {
 
 const at = (file: string): string => path.join(copy, file);
 
-/** Rewrites run.json, with the checksums that whoever does this on purpose would give it. */
+/** Rewrites run.json with valid checksums, as a deliberate edit would. */
 function forge(change: (record: Record<string, unknown>) => void): void {
   const { checksum: _, ...record } = JSON.parse(readFileSync(at('run.json'), 'utf8'));
   change(record);
@@ -83,7 +82,7 @@ function forgePart(file: string, contents: string): void {
   });
 }
 
-test('what is written is read back', () => {
+test('a run folder reads back as it was written', () => {
   const read = readRunFolder(whole);
   expect(read.plan).toEqual(plan);
   expect(read.record).toMatchObject({ hash: result.hash, verdict: 'pass', source: 'short.yaml' });
@@ -120,8 +119,8 @@ test.prop([text, text])(
   },
 );
 
-describe('nowhere to write', () => {
-  test('is said before anything runs, and makes nothing', () => {
+describe('an unwritable output folder', () => {
+  test('is reported before anything runs, and creates nothing', () => {
     const file = path.join(place, 'file');
     writeFileSync(file, '');
     expect(() => assertWritable(file)).toThrow(`--out ${file}: ${file} is not a folder`);
@@ -133,7 +132,7 @@ describe('nowhere to write', () => {
 });
 
 describe('refused', () => {
-  test('what is not a folder', () => {
+  test('a path that is not a folder', () => {
     expect(refusalOf(path.join(place, 'nowhere'))).toContain('does not exist');
     expect(refusalOf(path.join(whole, 'run.json'))).toContain('is a file');
     mkdirSync(path.join(place, 'empty'), { recursive: true });
@@ -259,7 +258,7 @@ describe('a plan.json that is JSON, but no plan', () => {
     expect(read.ok ? '' : read.problem).toMatch(problem);
   });
 
-  test('while a plan is one', () => {
+  test('a valid plan is accepted', () => {
     expect(readPlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Seed ranges and shards: what is written is what is run, and the shards of a range are the range,
- * each seed once.
+ * Proves that seed ranges are parsed as written, and that shards cover each seed of a range exactly
+ * once.
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -49,7 +49,7 @@ describe('a seed range', () => {
 });
 
 test.prop([fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 1, max: 300 }), fc.nat(40)])(
-  'shards lie side by side, and differ by one seed at most',
+  'shards are adjacent, and differ in size by at most one seed',
   (first, count, spare) => {
     const range = { first, last: first + count - 1 + spare };
     const shards = Array.from({ length: count }, (_, n) => shardOf(range, n + 1, count));

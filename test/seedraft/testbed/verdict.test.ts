@@ -1,4 +1,7 @@
-/** How a campaign ends: one exit code, the worst first, and never a pass for what was not shown. */
+/**
+ * Proves that a campaign ends with one exit code, the worst that applies, and never passes what it
+ * did not show.
+ */
 import {
   defineScenario,
   EVERYTHING,
@@ -84,7 +87,7 @@ describe('vacuity', () => {
   const story = defineScenario({ name: 'story', cluster: { voters: 3 } });
   const enough = resultOf({ verdicts: many(VACUITY_RUNS, 'pass') });
 
-  test('is judged only where something leaves everything to the seed', () => {
+  test('is checked only where a scenario leaves everything to the seed', () => {
     expect(isFullyRandom(swarm)).toBe(true);
     expect(isFullyRandom(defineScenario({ name: 'disks', swarm: ['disk'] }))).toBe(false);
     const pinned = defineScenario({ name: 'p', swarm: 'all', workload: { clients: 2 } });
@@ -97,7 +100,7 @@ describe('vacuity', () => {
     });
   });
 
-  test('is judged after enough runs, and says each gap', () => {
+  test('is checked after enough runs, and reports each gap', () => {
     const few = resultOf({ verdicts: many(2 * VACUITY_RUNS - 2, 'pass') });
     const half = checkVacuity(1, 2, few.tally, EVERYTHING);
     expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, isEnforced: false });
@@ -106,7 +109,7 @@ describe('vacuity', () => {
     expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
   });
 
-  test("demands a cluster's faults only of so many runs that chance misses none", () => {
+  test('requires cluster faults only after enough runs that none is missed by chance', () => {
     const gapsOf = (units: number) =>
       checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
     expect(gapsOf(RARE_RUNS - 1).join()).not.toContain('the fault');
@@ -114,7 +117,7 @@ describe('vacuity', () => {
     expect(gapsOf(RARE_RUNS)).not.toContain('the fault crash never occurred');
   });
 
-  test('demands of a machine of your own only what seeds draw for it', () => {
+  test('requires of a custom machine only the faults that seeds draw for it', () => {
     const drawn = new Set<string>();
     for (let seed = 1; seed <= 200; seed += 1) {
       const plan = scenarioToPlan(swarm, `${seed}`, { own: true });

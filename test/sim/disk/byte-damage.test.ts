@@ -1,7 +1,7 @@
 /**
- * Small directories, damaged in every possible place: every byte flipped, every log cut at every
- * byte, every file lost, every crash point of a fixed life. Nothing acknowledged may be missing
- * without a word.
+ * Proves that no acknowledged data is lost silently from a small directory, with every byte
+ * flipped, every log cut at every byte, every file lost, and a crash at every point of a fixed
+ * history.
  */
 import type { RecoveredMember } from 'seedraft/replica';
 import { createByteDisk } from 'seedraft/sim';
@@ -49,14 +49,12 @@ function liveALittle(seed: number): { disk: ByteDisk; host: TestHost; acknowledg
 }
 
 /** The verdict on the directory as it is, without opening it. */
-function judge(disk: ByteDisk) {
+function verdictOf(disk: ByteDisk) {
   return recover(scanLevelDirectory(disk.files));
 }
 
-/**
- * Fails unless everything is there, or what is missing is said with the newest hard state known.
- */
-function expectNoSilentLoss(verdict: ReturnType<typeof judge>, what: string): string {
+/** Fails unless everything is recovered, or the loss is reported with the newest hard state. */
+function expectNoSilentLoss(verdict: ReturnType<typeof verdictOf>, what: string): string {
   if (verdict.outcome === 'damaged' || verdict.outcome === 'refused') {
     return verdict.sentence.length > 20 ? verdict.outcome : 'no sentence';
   }
@@ -79,39 +77,42 @@ function tally(): { note(outcome: string): void; of: Map<string, number> } {
   return { of, note: (outcome) => of.set(outcome, (of.get(outcome) ?? 0) + 1) };
 }
 
-describe('every place of a small directory', () => {
-  it('each byte flipped: never a silent loss, and the rest of the directory is enough in many places', () => {
+describe('damage at every position of a small directory', () => {
+  it('a flipped byte never causes silent loss, and is often recovered from the rest of the directory', () => {
     const { disk } = liveALittle(2);
     const seen = tally();
-    expectNoSilentLoss(judge(disk), 'untouched');
+    expectNoSilentLoss(verdictOf(disk), 'untouched');
     for (const name of disk.files.list()) {
       const size = disk.files.size(name);
       for (let offset = 0; offset < size; offset += 1) {
-        // Between the slots of the witness there is nothing.
+        // The bytes between the slots of the WITNESS file are unused.
         if (name === TAIL_MARKER_FILE && offset % 4096 >= 160) continue;
         const mask = 1 << (offset % 8);
         disk.files.flip(name, offset, mask);
-        seen.note(expectNoSilentLoss(judge(disk), `${name} byte ${offset}`));
+        seen.note(expectNoSilentLoss(verdictOf(disk), `${name} byte ${offset}`));
         disk.files.flip(name, offset, mask);
       }
     }
-    expect(judge(disk).outcome).toBe('intact');
+    expect(verdictOf(disk).outcome).toBe('intact');
     expect(seen.of.get('repairable')).toBeGreaterThan(100);
   });
 
-  it('each file lost: never a silent loss', () => {
+  it('a lost file never causes silent loss', () => {
     const outcomes = new Map<string, string>();
     for (const lost of liveALittle(1).disk.files.list()) {
       const { disk } = liveALittle(1);
       disk.files.remove(lost);
-      outcomes.set(lost.replace(/\d+/, 'n'), expectNoSilentLoss(judge(disk), `without ${lost}`));
+      outcomes.set(
+        lost.replace(/\d+/, 'n'),
+        expectNoSilentLoss(verdictOf(disk), `without ${lost}`),
+      );
     }
     expect(outcomes.get('CURRENT')).toBe('repairable');
     expect(outcomes.get('MANIFEST-n')).toBe('repairable');
     expect(outcomes.get(TAIL_MARKER_FILE)).toBe('damaged');
   });
 
-  it('each log cut at each byte: never a silent loss', () => {
+  it('a log truncated at any byte never causes silent loss', () => {
     const logs = liveALittle(1)
       .disk.files.list()
       .filter((name) => name.endsWith('.log'));
@@ -121,14 +122,14 @@ describe('every place of a small directory', () => {
       const size = disk.files.size(log);
       for (let kept = size - 1; kept >= 0; kept -= 1) {
         disk.files.truncate(log, kept);
-        // A cut in the middle of what is otherwise whole: only the witness can tell.
-        const outcome = expectNoSilentLoss(judge(disk), `${log} cut to ${kept}`);
+        // The log is cut but otherwise intact: only the WITNESS file reveals that.
+        const outcome = expectNoSilentLoss(verdictOf(disk), `${log} cut to ${kept}`);
         expect(outcome).not.toBe('intact');
       }
     }
   });
 
-  it('an older log lost while a newer one is there', () => {
+  it('the loss of an older log is detected while a newer one exists', () => {
     const { disk, host } = liveALittle(1);
     disk.recover();
     let next = 18;
@@ -141,25 +142,25 @@ describe('every place of a small directory', () => {
       disk.crash('kept');
       host.crash();
       disk.files.remove(logs[0]!);
-      expect(judge(disk).outcome).not.toBe('intact');
+      expect(verdictOf(disk).outcome).not.toBe('intact');
       return;
     }
     throw new Error('no switch of logs was seen');
   });
 
-  it('a sector that cannot be read, anywhere', () => {
+  it('an unreadable sector is handled at any position', () => {
     for (let seed = 1; seed <= 30; seed += 1) {
       const { disk } = liveALittle(seed);
       expect(disk.inject({ kind: 'read-error' })).toBe(true);
-      expectNoSilentLoss(judge(disk), `seed ${seed}`);
+      expectNoSilentLoss(verdictOf(disk), `seed ${seed}`);
     }
   });
 });
 
-describe('every crash point of a fixed life', () => {
+describe('every crash point of a fixed history', () => {
   /**
-   * Persists, snapshots and background work, crashing after `steps` events; null once the life is
-   * over before.
+   * Runs persists, snapshots and background work, and crashes after `steps` events. Returns null if
+   * the history ends earlier.
    */
   function dieAfter(steps: number, seed: number, how: 'kept' | 'dropped' | 'torn') {
     const host = new TestHost(seed);
@@ -196,7 +197,7 @@ describe('every crash point of a fixed life', () => {
   }
 
   for (const how of ['kept', 'dropped', 'torn'] as const) {
-    it(`${how}: intact, at or after what was acknowledged, and it goes on from there`, () => {
+    it(`${how}: recovery is intact, includes all acknowledged writes, and can continue`, () => {
       let points = 0;
       for (let seed = 1; seed <= (how === 'torn' ? 6 : 1); seed += 1) {
         for (let steps = 0, isLast = false; !isLast; steps += 1) {
@@ -215,7 +216,7 @@ describe('every crash point of a fixed life', () => {
   }
 });
 
-describe('what recovery hands on', () => {
+describe('the result of recovery', () => {
   it('a torn tail is cut, so that the next recovery sees none', () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const host = new TestHost(seed);
@@ -224,22 +225,22 @@ describe('what recovery hands on', () => {
       disk.persist(write(1, 1, entries(1, 30, 1, 100)));
       disk.crash('torn');
       host.crash();
-      const first = judge(disk);
+      const first = verdictOf(disk);
       if (first.outcome !== 'intact' || first.cut === null) continue;
       disk.recover();
       disk.crash('kept');
-      const second = judge(disk);
+      const second = verdictOf(disk);
       expect(second).toMatchObject({ outcome: 'intact', cut: null });
       return;
     }
     throw new Error('no tear was drawn');
   });
 
-  it('names file, offset and what is missing', () => {
+  it('a damage report names the file, the offset and the missing data', () => {
     const { disk } = liveALittle(1);
     const log = disk.files.list().find((name) => name.endsWith('.log'))!;
     disk.files.truncate(log, 0);
-    const verdict = judge(disk);
+    const verdict = verdictOf(disk);
     if (verdict.outcome !== 'repairable') throw new Error(verdict.outcome);
     expect(verdict.sentence).toMatch(
       /; entr(y|ies) .*17 missing: the log is known up to \d+ of 17$/,

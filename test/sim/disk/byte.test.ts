@@ -1,4 +1,7 @@
-/** The disk of bytes: the suite that every engine must pass, and the faults that are not damage. */
+/**
+ * Runs the storage compliance suite on the byte-level disk, and tests its faults other than
+ * corruption.
+ */
 import type { RecoveredMember } from 'seedraft/replica';
 import type { Disk } from 'seedraft/sim';
 import { createByteDisk } from 'seedraft/sim';
@@ -75,7 +78,7 @@ describe('byte disk', () => {
     expect([...found].sort()).toEqual([1, 9]);
   });
 
-  it('a stall and slowness delay, nothing more', () => {
+  it('stalls and slowness only delay operations', () => {
     const { disk, host } = create(4);
     disk.inject({ kind: 'slow', factor: 10 });
     disk.persist(write(1, 1, entries(1, 1, 1)));
@@ -86,7 +89,7 @@ describe('byte disk', () => {
     expect(host.take().at(-1)).toEqual({ type: 'persisted', seq: 1 });
   });
 
-  it('short reads are read on from', () => {
+  it('short reads are continued', () => {
     const { disk, host, powerLoss } = create(5);
     disk.persist(write(1, 1, entries(1, 50, 1)));
     host.run();

@@ -1,6 +1,6 @@
 /**
- * What a healed core's surroundings keep to: come what may within it, a heartbeat is in time; and
- * wherever there is room, something may vary.
+ * Proves that within the timing limits of a healed core every heartbeat arrives in time, and that
+ * the limits leave room for variation where possible.
  */
 
 import fc from 'fast-check';
@@ -17,9 +17,9 @@ const timeouts = (heartbeatInterval: number, room: number, span: number): RaftCo
 });
 
 /**
- * The slow obvious twin: the longest gap between two heartbeats, in microseconds of the fast clock
- * of a follower. The leader's clock is slow, the first heartbeat meets no delay, the second every
- * one: a turn of the leader, the way, a turn of the follower.
+ * The reference calculation: the longest gap between two heartbeats, in microseconds of a
+ * follower's fast clock. The leader's clock is slow, the first heartbeat has no delay, and the
+ * second has every delay: a turn of the leader, the network, and a turn of the follower.
  */
 function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: HealedLimits): number {
   const slow = 1 - drift / 1_000_000;
@@ -28,8 +28,8 @@ function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Heale
   return (sent + latency + (latency - latency / 2) + latency) * fast;
 }
 
-describe('the room between heartbeat and election timeout', () => {
-  it('is never overdrawn: with clocks apart, the slowest messages and turns, and clocks read in whole milliseconds', () => {
+describe('the slack between heartbeat and election timeout', () => {
+  it('is never exceeded, even with clock drift, the slowest messages and turns, and millisecond clocks', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20_000 }),
@@ -45,15 +45,15 @@ describe('the room between heartbeat and election timeout', () => {
     );
   });
 
-  it('leaves clocks their whole bound and messages a share of the timeouts where it is wide', () => {
+  it('allows the full clock drift and a share of the timeouts for messages when it is wide', () => {
     expect(healedLimits(timeouts(200, 800, 1_000))).toEqual({ drift: 50_000, latency: 50_000 });
   });
 
-  it('is what swarm seed 13602 lacked', () => {
+  it('is sufficient for swarm seed 13602 (regression)', () => {
     expect(healedLimits(timeouts(1_379, 2, 1_174))).toEqual({ drift: 181, latency: 125 });
   });
 
-  it('bears nothing when it is no wider than the reading of a clock', () => {
+  it('allows nothing when it is no wider than the clock resolution', () => {
     expect(healedLimits(timeouts(50, 1, 50))).toBeNull();
   });
 });

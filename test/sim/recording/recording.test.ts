@@ -1,7 +1,7 @@
 /**
- * A recording is what the run was: the same hash as unrecorded, states that equal the members' own
- * at any event, a sender before every arrival, causes before their events, and an end for every
- * loss.
+ * Proves that a recording matches its run: the same hash as without recording, the members' own
+ * states at any event, a sender before every arrival, causes before their effects, and an outcome
+ * for every lost message.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
@@ -157,14 +157,14 @@ describe.each(PLANS)('%s', (_, plan) => {
   const plain = run(plan);
   const { result, recording } = record(plan);
 
-  test('recording changes nothing', () => {
+  test('recording does not change the run', () => {
     expect(result.hash).toBe(plain.hash);
     expect(recording.header).toMatchObject({ hash: plain.hash, eventCount: plain.events });
     expect(recording.events).toHaveLength(plain.events);
     expect(JSON.parse(JSON.stringify(recording))).toEqual(recording);
   });
 
-  test('states are those of the members', () => {
+  test('recorded states match those of the members', () => {
     const count = recording.events.length;
     const samples = [0, 1, 2, 0.1, 0.3, 0.5, 0.7, 0.9].map((at) =>
       at < 1 ? Math.floor(at * (count - 1)) : at,

@@ -1,7 +1,7 @@
 /**
- * The slow obvious twin of sim/src/explore: breadth first over whole states written out as JSON. No
- * symmetry, no hashing, no memory of steps already made, no shortcuts; and each member's clock
- * really runs, with the timeouts that its seed draws.
+ * The reference implementation for sim/src/explore: a breadth-first search over whole states as
+ * JSON. It has no symmetry reduction, hashing, memoised steps or other shortcuts, and each member's
+ * clock really runs, with the timeouts that its seed draws.
  */
 import {
   defaultConfig,
@@ -13,7 +13,7 @@ import {
 } from 'seedraft/core';
 import type { Bounds } from 'seedraft/sim';
 
-/** A member as the portrait shows it, whoever keeps it. */
+/** The comparable state of a member, independent of the explorer that holds it. */
 export interface Sitter {
   readonly raft: Raft;
   readonly disk: { readonly term: number; readonly vote: number; readonly log: readonly Entry[] };

@@ -1,4 +1,4 @@
-/** Proves: an excuse for a disk or a clock begins and ends with its reason. */
+/** Proves: a rule exemption for a disk or clock fault lasts exactly as long as its cause. */
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { leasesHold } from '../../sim/src/plan/drift.ts';
@@ -28,8 +28,10 @@ describe('a disk', () => {
   });
 });
 
-describe('lease reads are judged', () => {
-  /** The times, in ms, at which they are. The longest election timeout is 300 ms. */
+describe('lease reads are checked', () => {
+  /**
+   * Returns the times, in ms, at which they are checked. The longest election timeout is 300 ms.
+   */
   const judgedAt = (scenario) => {
     const plan = scenarioToPlan(defineScenario({ name: 'clocks', ...scenario }), '1');
     return [900, 1100, 1400, 2200, 2400].filter((at) => leasesHold(plan, at * 1000, at * 1000));
@@ -53,7 +55,7 @@ describe('lease reads are judged', () => {
     expect(judgedAt({ faults })).toEqual(times);
   });
 
-  test('never, if a clock is always beyond the bound', () => {
+  test('never, if a clock always exceeds the drift bound', () => {
     expect(judgedAt({ clocks: { n1: { drift: '50%' } } })).toEqual([]);
   });
 });

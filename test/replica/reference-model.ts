@@ -1,6 +1,6 @@
 /**
- * What a log comes to, the slow way: every entry from the first on, decoded by hand, sessions as
- * plain lists, no snapshot, no cleverness. The twin of packages/replica/src/{state,sessions}.ts.
+ * The reference model for the replica's state and sessions. It replays every entry from the first,
+ * with its own decoding, sessions as plain lists, and no snapshots.
  */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
@@ -13,7 +13,7 @@ interface Session {
   results: { sequence: number; value: unknown }[];
 }
 
-export class ObviousModel {
+export class ReferenceModel {
   totals: Record<string, number> = {};
   sessions: Session[] = [];
   time = 0;

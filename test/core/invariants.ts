@@ -15,7 +15,7 @@ import type {
   Reply,
 } from 'seedraft/core';
 import { incomingVoters } from 'seedraft/core';
-import { type Hand, holds, type Member } from './hand.ts';
+import { holds, type ManualCluster, type Member } from './manual-cluster.ts';
 
 const text = new TextDecoder();
 
@@ -85,12 +85,12 @@ function isSafeStep(from: Configuration, to: Configuration): boolean {
   return moved.length <= 1;
 }
 
-export class Laws {
+export class Invariants {
   readonly happened = new Map<Happened, number>();
   /** committed[i - 1] is the entry at index i. */
   readonly committed: Committed[] = [];
   readonly open = new Map<number, Request>();
-  hand: Hand | null = null;
+  cluster: ManualCluster | null = null;
   readonly #leaders = new Map<number, MemberId>();
   /** By "index@term": what it holds, and the term before it. */
   readonly #entries = new Map<string, string>();
@@ -220,7 +220,7 @@ export class Laws {
   #elected(member: Member): void {
     const { configuration, currentTerm } = member.raft!;
     const votes = (id: MemberId) => {
-      const { hardState } = this.hand!.member(id).disk;
+      const { hardState } = this.cluster!.member(id).disk;
       const votesNow = hardState.term === currentTerm && hardState.votedFor === member.id;
       return votesNow || this.#votes.get(`${id} in ${currentTerm}`) === member.id;
     };
@@ -288,7 +288,7 @@ export class Laws {
     const { index, term, kind } = entry;
     if (before.role !== 'leader')
       throw new Error(`n${member.id} commits ${index} and leads nobody`);
-    const has = (id: MemberId) => holds(this.hand!.member(id).disk, index, term);
+    const has = (id: MemberId) => holds(this.cluster!.member(id).disk, index, term);
     if (!isQuorum(before.configuration, has)) {
       throw new Error(`n${member.id} commits ${index}@${term}, on too few disks`);
     }
@@ -351,7 +351,7 @@ export class Laws {
     if (matchIndex <= base) return;
     const entry = disk.entries.find(({ index }) => index === matchIndex);
     if (entry === undefined) throw new Error(`n${member.id} acknowledges ${matchIndex} undurably`);
-    const leader = this.hand!.member(to).raft;
+    const leader = this.cluster!.member(to).raft;
     if (leader?.role !== 'leader' || leader.currentTerm !== term) return;
     const theirs = leader.log.termAt(matchIndex);
     if (theirs !== undefined && theirs !== entry.term) {
@@ -416,8 +416,8 @@ function freeze(value: unknown): void {
  * At rest: any two logs that share an (index, term) are equal up to it (Figure 3), and so are the
  * state machines.
  */
-export function assertLogsMatch(hand: Hand): void {
-  const rafts = [...hand.members.values()].flatMap(({ raft }) => (raft === null ? [] : [raft]));
+export function assertLogsMatch(cluster: ManualCluster): void {
+  const rafts = [...cluster.members.values()].flatMap(({ raft }) => (raft === null ? [] : [raft]));
   for (const [i, one] of rafts.entries()) {
     for (const other of rafts.slice(i + 1)) {
       const first = Math.max(one.log.firstIndex, other.log.firstIndex);

@@ -1,7 +1,6 @@
 /**
- * Small mistakes made by machine: conditions, bounds, operators and dropped statements, as the
- * instrumenter of StrykerJS makes them. Each is a patch of one place, so that it is built and
- * hunted like a bug planted by hand.
+ * Generates mutations with StrykerJS's instrumenter: conditions, bounds, operators and dropped
+ * statements. Each is a patch of one location, so it is built and tested like a hand-planted bug.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -11,8 +10,8 @@ import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
 /**
- * Where mistakes are made. The simulator runs all of it but the folders of `store` that read files,
- * and `OUTSIDE`.
+ * The folders that are mutated. The simulator runs all of them, except `OUTSIDE` and the folders of
+ * `store` that read files.
  */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
@@ -22,10 +21,10 @@ export const SOURCE_FOLDERS = {
   wire: 'packages/wire/src',
   client: 'packages/client/src/engine',
 } as const;
-export type Room = keyof typeof SOURCE_FOLDERS;
+export type PackageName = keyof typeof SOURCE_FOLDERS;
 
-export interface Mistake extends Planted {
-  readonly room: Room;
+export interface Mutation extends Planted {
+  readonly room: PackageName;
   readonly line: number;
   readonly at: number;
   /** `value`: an expression that may be wrapped in a call. */
@@ -76,32 +75,32 @@ const LOGGER = {
 };
 
 /**
- * All mistakes in these rooms, in the order of files and lines. Ids stay the same while file, line
- * and mistake do.
+ * Returns all mutations in these packages, ordered by file and line. An id is stable while its
+ * file, line and mutation are.
  */
-export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
-  const found: Mistake[] = [];
+export async function mutationsIn(packages: readonly PackageName[]): Promise<Mutation[]> {
+  const found: Mutation[] = [];
   const ids = new Map<string, number>();
-  for (const room of rooms) {
-    const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[room]), {
+  for (const packageName of packages) {
+    const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[packageName]), {
       recursive: true,
       encoding: 'utf8',
     });
     for (const name of names.sort()) {
       if (!name.endsWith('.ts') || name === 'index.ts') continue;
-      const file = `${SOURCE_FOLDERS[room]}/${name}`;
+      const file = `${SOURCE_FOLDERS[packageName]}/${name}`;
       if (OUTSIDE.has(file) || READS_FILES.test(file)) continue;
-      for (const mistake of await mistakesOf(room, file)) {
-        const count = (ids.get(mistake.id) ?? 0) + 1;
-        ids.set(mistake.id, count);
-        found.push(count === 1 ? mistake : { ...mistake, id: `${mistake.id}-${count}` });
+      for (const mutation of await mutationsOf(packageName, file)) {
+        const count = (ids.get(mutation.id) ?? 0) + 1;
+        ids.set(mutation.id, count);
+        found.push(count === 1 ? mutation : { ...mutation, id: `${mutation.id}-${count}` });
       }
     }
   }
   return found;
 }
 
-async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
+async function mutationsOf(packageName: PackageName, file: string): Promise<Mutation[]> {
   const text = readFileSync(path.join(ROOT, file), 'utf8');
   const lines = text.split('\n');
   const starts = [0];
@@ -127,7 +126,7 @@ async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
       .digest('hex')
       .slice(0, 10);
     const title = `${shown[1]} becomes ${shown[2]}`;
-    return { id, title, room, file, line: start.line + 1, find, replace, at, kind };
+    return { id, title, room: packageName, file, line: start.line + 1, find, replace, at, kind };
   });
 }
 
@@ -137,15 +136,15 @@ function shorten(code: string): string {
 }
 
 /**
- * `count` of the mistakes, drawn by `seed`. A change of the code replaces only the mistakes that it
+ * Draws `count` mutations by `seed`. A change of the code replaces only the mutations that it
  * touches.
  */
-export function drawn(all: readonly Mistake[], count: number, seed: string): Mistake[] {
-  const rank = ({ id }: Mistake): string =>
+export function drawn(all: readonly Mutation[], count: number, seed: string): Mutation[] {
+  const rank = ({ id }: Mutation): string =>
     createHash('sha256').update(`${seed}/${id}`).digest('hex');
   return all
-    .map((mistake) => ({ mistake, rank: rank(mistake) }))
+    .map((mutation) => ({ mutation, rank: rank(mutation) }))
     .sort((one, other) => (one.rank < other.rank ? -1 : 1))
     .slice(0, count)
-    .map(({ mistake }) => mistake);
+    .map(({ mutation }) => mutation);
 }
