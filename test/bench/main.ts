@@ -1,7 +1,7 @@
 /**
- * `npm run bench [-- --json] [core|simulator|programs|check|store|client|machine]` measures each speed
- * beside another implementation or a baseline in the same run. It only prints, and never fails for
- * being slow.
+ * `npm run bench [-- --json] [core|simulator|programs|check|store|client|machine]` measures each
+ * speed beside another implementation or a baseline in the same run. It only prints, and never
+ * fails for being slow.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';

@@ -10,9 +10,9 @@ afterAll(() => folder.remove());
 
 test('a seat that was sold is offered again only by stale reads', async () => {
   const { code, text } = await folder.seedraft(['fuzz', '--seeds', '3..4']);
-  expect(text).toContain('2 passed, 0 failed');
+  expect(text).toContain('PASS no rule was violated; 2 runs, ');
   expect(code).toBe(0);
   const stale = await folder.seedraft(['fuzz', '--seeds', '3..4'], { READS: 'stale' });
-  expect(stale.text).toMatch(/SAFETY VIOLATION.*\n.* seat \d+ was sold to guest-\d, and then/);
+  expect(stale.text).toMatch(/^FAIL seat \d+ was sold to guest-\d, and then/m);
   expect(stale.code).toBe(10);
 });

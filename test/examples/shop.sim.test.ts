@@ -12,7 +12,7 @@ afterAll(() => folder.remove());
 
 test('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', '--seeds', '2..2']);
-  expect(found.text).toMatch(/SAFETY VIOLATION.*\n.* order \d-\d+ was charged 2 times/);
+  expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
   expect(found.code).toBe(10);
 
   // A number of runs, unlike the default time limit, gives the same result on a busy machine.
@@ -26,7 +26,7 @@ test('a double charge is found, shrunk to one fault, and explained', async () =>
   ]);
   expect(small.text).toMatch(/3 machines, \d clients?, 1 fault/);
   const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-  const { text } = await folder.seedraft(['explain', shrunk]);
+  const { text } = await folder.seedraft(['explain', shrunk, '--verbose']);
   const output = text.replace(/\s+/g, ' ');
   expect(output).toMatch(/4 machines\. At .* client-\d begins operation \d+ \(order/);
   expect(output.match(/bank-1 receives POST \/charges\/\S+ from shop-\d/g)?.length).toBeGreaterThan(

@@ -95,7 +95,14 @@ describe('a model', () => {
   });
 
   test('checks three full members: `seedraft fuzz members`', async () => {
-    const { code, text } = await folder.seedraft(['fuzz', 'members', 'members', '--seeds', '4..4']);
+    const { code, text } = await folder.seedraft([
+      'fuzz',
+      'members',
+      'members',
+      '--seeds',
+      '4..4',
+      '--verbose',
+    ]);
     expect(text).toMatch(/1 passed, 0 failed/);
     expect(Number(/; (\d+) acknowledged/.exec(text.replaceAll(',', ''))?.[1])).toBeGreaterThan(100);
     expect(code).toBe(0);
