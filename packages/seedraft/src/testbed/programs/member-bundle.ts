@@ -43,6 +43,11 @@ function serveOnly(main: string): Plugin {
         const manifest = () => JSON.stringify('{ "version": "0.1.0" }');
         return { contents: readFileSync(file, 'utf8').replace(MANIFEST, manifest) };
       });
+      // It needs the compiler.
+      build.onResolve({ filter: /\/load-machine\.[jt]s$/ }, ({ path: name }) => ({
+        path: name,
+        external: true,
+      }));
       build.onResolve({ filter: /^\.\/(verbs|commands)\// }, ({ path: name, kind }) =>
         kind !== 'dynamic-import' || /\/serve\./.test(name)
           ? undefined
