@@ -116,7 +116,7 @@ test.each([
     () => seatsWith({}, { timers: timers(() => {}) }),
     'exception',
     { operation: 'the timer sweep' },
-    /stays due: its run must change what its at returns\. /,
+    /stays due: its run must change what its at returns\.$/,
   ],
   [
     'a state that cannot be stored',

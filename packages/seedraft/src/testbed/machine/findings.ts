@@ -20,7 +20,7 @@ export function brokenInvariant(
   ];
 }
 
-export function thrownBy(operation: string, thrown: unknown): Found {
+export function thrownBy(operation: string, thrown: unknown, canReject = false): Found {
   if (thrown instanceof UnstorableError) {
     const problem = `After ${operation}, ${thrown.message}.`;
     return ['MACHINE.value', { problem, operation, path: thrown.path }];
@@ -39,7 +39,7 @@ export function thrownBy(operation: string, thrown: unknown): Found {
   const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : brief(thrown);
   const problem = `${operation} threw ${what}${at}.`;
   const advice = "To turn an operation down, return reject('CODE') before changing the state.";
-  return ['MACHINE.exception', { problem, advice, ...fields }];
+  return ['MACHINE.exception', { problem, ...fields, ...(canReject && { advice }) }];
 }
 
 /** The machine's own errors say what is wrong, and their place is of no use. */

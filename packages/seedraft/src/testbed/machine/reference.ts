@@ -144,7 +144,8 @@ export class Reference {
     } catch (thrown) {
       if (thrown instanceof MachineFailure) throw thrown;
       const version = isEarlier ? ' of the earlier version' : '';
-      this.fail(findings.thrownBy(this.#running() + version, thrown));
+      const canReject = this.#timer === null && this.#step !== null && 'request' in this.#step;
+      this.fail(findings.thrownBy(this.#running() + version, thrown, canReject));
     }
   }
 
