@@ -32,18 +32,8 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
           {rows.map(({ path, values: [one, other], isChanged }) => (
             <tr key={path} class={isChanged ? 'changed' : 'same'}>
               <th scope="row">{path}</th>
-              {isChanged ? (
-                <>
-                  <td>
-                    <del>{one}</del>
-                  </td>
-                  <td>
-                    <ins>{other}</ins>
-                  </td>
-                </>
-              ) : (
-                <td colSpan={2}>{one}</td>
-              )}
+              <td>{isChanged ? <del>{one}</del> : one}</td>
+              <td>{isChanged ? <ins>{other}</ins> : other}</td>
             </tr>
           ))}
         </tbody>
