@@ -278,7 +278,9 @@ describe('gossip: members send their whole state again and again', () => {
     expect(first).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     expect(more.join('\n')).toMatch(new RegExp(`begins operation .*"(${one}|${other})"`));
     const reported = explanationText(explain(broken, false), true).replaceAll('\n', ' ');
-    expect(reported).toMatch(/^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/);
+    expect(reported).toMatch(
+      /^.*? 3 members and 4 clients\. At \S+ s c\d begins operation \d+ \(set/,
+    );
   });
 
   test('each member is shown receiving them once, and other gossip is one line with a count', () => {

@@ -361,7 +361,7 @@ describe('LIN', () => {
 
   it('catches a stale read by the claimed order alone, and by search when no order is claimed', () => {
     const history = [write('a', 0, 1), write('b', 2, 2), read('a', 4, 1)];
-    expectViolation('LIN', 'but the model expects', () =>
+    expectViolation('LIN', 'the order that the log claims is impossible', () =>
       assertHistory(history, { blackBox: false }),
     );
     const silent = history.map(silenced);
