@@ -3,6 +3,7 @@
  * and not canonical: equal values may differ in them.
  */
 import { Decoder, Encoder } from 'cbor-x/index-no-eval';
+import { copyBytes } from 'seedraft/codec';
 import { isSafeCbor } from './scan.ts';
 import { assertStorable } from './storable.ts';
 
@@ -13,6 +14,14 @@ const OPTIONS = {
   tagUint8Array: false,
   copyBuffers: true,
 } as const;
+
+/** The decoder makes a DataView for each new source, which costs more than a small value. */
+const scratch = new Uint8Array(1024);
+
+/** cbor-x takes the end of the input, though its types do not say so. */
+interface BoundedDecoder {
+  decode(source: Uint8Array, end: number): unknown;
+}
 
 class Codec {
   readonly #compact: Encoder;
@@ -30,10 +39,14 @@ class Codec {
   encode(value: unknown, root: string): Uint8Array {
     const { hasNegativeZero } = assertStorable(value, root);
     // A copy, since the encoder returns a view of its own buffer.
-    return new Uint8Array((hasNegativeZero ? this.#floats : this.#compact).encode(value));
+    return copyBytes((hasNegativeZero ? this.#floats : this.#compact).encode(value));
   }
 
   decode(bytes: Uint8Array): unknown {
+    if (bytes.length <= scratch.length) {
+      scratch.set(bytes);
+      return (this.#decoder as BoundedDecoder).decode(scratch, bytes.length);
+    }
     // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
     return this.#decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   }
