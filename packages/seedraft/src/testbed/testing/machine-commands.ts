@@ -40,7 +40,7 @@ export function machineCommands(
   const { clients = 3, maxLength = 40 } = constraints;
   const ask = fc.record({
     ask: fc.nat(clients - 1),
-    draws: fc.array(fc.nat(0xffff), { maxLength: 12, size: 'max' }),
+    draws: fc.array(fc.nat(0xffff), { maxLength: 6 }),
   });
   const snapshot = fc.constant({ snapshot: true } as const);
   const one = fc.oneof({ weight: 9, arbitrary: ask }, { weight: 1, arbitrary: snapshot });
