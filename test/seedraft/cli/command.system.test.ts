@@ -172,14 +172,14 @@ test('a usage error names its location, exits with 64 and writes nothing', async
   expect(readdirSync(place)).toEqual(before);
 });
 
-test('--help fits on one screen and begins with the five main commands', async () => {
+test('--help fits on one screen and begins with the main commands', async () => {
   const { code, stdout } = await seedraft('--help');
   expect(code).toBe(0);
   const lines = stdout.trimEnd().split('\n');
   expect(lines.length).toBeLessThanOrEqual(24);
   const first = lines.slice(lines.indexOf('Start here:') + 1, lines.indexOf('More commands:') - 1);
   const names = first.map((line) => line.trim().split(/ {2,}/)[0]);
-  expect(names).toEqual(['init', 'fuzz', 'explain', 'cluster up', 'kv']);
+  expect(names).toEqual(['init', 'fuzz', 'explain', 'cluster up', 'call', 'kv']);
 });
 
 test('help of topics and commands', async () => {
