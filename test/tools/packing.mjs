@@ -37,17 +37,18 @@ const env = { ...process.env, PATH, NO_COLOR: '1', npm_config_loglevel: 'error' 
 const PROGRAM = `
 import { createNode } from 'seedraft';
 import { connect } from 'seedraft/client';
-import { Counter } from './seedraft.config.ts';
+import machine from './machine.ts';
 
 const node = await createNode({
   id: 1,
   address: '127.0.0.1:7101',
   clientAddress: '127.0.0.1:7201',
   data: 'data/n1',
-  machine: () => new Counter(),
+  machine,
 });
-const client = await connect({ endpoints: [node.clientAddress] });
-console.log(await client.command(['add', 'visits', 2]));
+const client = await connect({ endpoints: [node.clientAddress], machine });
+await client.commands.book({ seat: 3, guest: 'Ada' });
+console.log(await client.queries.free());
 await client.close();
 await node.stop();
 `;
@@ -271,7 +272,7 @@ async function testUsage() {
     writeFileSync(path.join(project, 'program.ts'), PROGRAM);
     const flags = ['--bundle', '--packages=external', '--platform=node', '--format=esm'];
     run(project, 'esbuild', 'program.ts', ...flags, '--outfile=program.mjs');
-    expectText(run(project, 'node', 'program.mjs'), /^2\n$/);
+    expectText(run(project, 'node', 'program.mjs'), /^49\n$/);
   });
   await step('the former names give the same modules', () => {
     const both = ['@seedraft/client/engine', 'seedraft/client/engine'];
