@@ -82,9 +82,10 @@ export class ProtocolLog {
     ]
       .slice(0, MAX_TOLD)
       .sort((one, other) => one.event - other.event);
+    const isHeld = members.some((one) => valueAt(this.#states.get(one)?.[1], path) !== undefined);
     return {
       details: [
-        this.#valuesText(members, path),
+        ...(isHeld ? [this.#valuesText(members, path)] : []),
         ...told.map(({ event, why }) => `In event #${event}, ${why}.`),
       ],
       subject: pathText('', path),
