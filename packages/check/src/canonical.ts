@@ -49,6 +49,7 @@ function structure(value: object): string {
   if (value instanceof ElementSet) return `#{${value.map(canonical).sort().join(',')}}`;
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (value instanceof Uint8Array) return `bytes(${value.join(' ')})`;
+  // eslint-disable-next-line no-restricted-globals -- a user's value; no clock is read.
   if (value instanceof Date) return `date(${value.toJSON()})`;
   if (value instanceof Set) return `set(${Array.from(value, canonical).sort().join(',')})`;
   if (value instanceof Map) return `map(${Array.from(value, canonical).sort().join(',')})`;

@@ -36,14 +36,7 @@ const KEYS = ['id', 'voters', 'config', 'stored', 'at', 'seed'];
 
 /** Throws TypeError with every error in the options. */
 export function completeOptions(options: CreateOptions): RaftOptions {
-  // eslint-disable-next-line no-restricted-properties -- the driver chose not to give a seed.
-  const {
-    id,
-    voters,
-    stored = {},
-    at = 0,
-    seed = Math.floor(Math.random() * 0x1_0000_0000),
-  } = options;
+  const { id, voters, stored = {}, at = 0, seed = randomSeed() } = options;
   const config = { ...defaultConfig, ...options.config };
 
   const errors = [...validateKeys(options), ...validateConfig(config)];
@@ -65,6 +58,11 @@ export function completeOptions(options: CreateOptions): RaftOptions {
     repairUntil: stored.repairUntil ?? 0,
   };
   return { id, config, recovered, at, seed: [seed, id, hardState.term, 0] };
+}
+
+function randomSeed(): number {
+  // eslint-disable-next-line no-restricted-properties -- the driver chose not to give a seed.
+  return Math.floor(Math.random() * 0x1_0000_0000);
 }
 
 function isId(id: MemberId): boolean {
