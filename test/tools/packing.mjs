@@ -87,7 +87,8 @@ const PACKAGE_MANAGERS = [
   ['yarn@1.22.22', ['--silent', JEST]],
 ];
 /** pnpm needs an entry for each dependency that has an install script. */
-const BUILDS_NOT_NEEDED = 'allowBuilds:\n  classic-level: false\n  esbuild: false\n';
+const BUILDS_NOT_NEEDED =
+  'allowBuilds:\n  cbor-extract: false\n  classic-level: false\n  esbuild: false\n';
 
 /** Creates an empty project and returns its folder. */
 function emptyProject(name) {
