@@ -12,6 +12,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { setSimulatorFlags } from '../packages/seedraft/src/support/simulator-flags.ts';
+
+// The workers are threads of this process.
+setSimulatorFlags();
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 

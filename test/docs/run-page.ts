@@ -19,7 +19,7 @@ const OUTPUT_MARK = '\x1f';
 const TIMEOUT_MS = 230_000;
 
 /** vitest transforms linked packages, unlike installed ones, unless they are marked external. */
-const LINKED =
+export const LINKED =
   'export default { test: { server: { deps: { external: [/\\/(packages\\/[a-z]+|sim)\\/dist\\//] } } } };\n';
 
 export interface PageRun {

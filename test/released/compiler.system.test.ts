@@ -41,6 +41,7 @@ test('both compilers emit the same code', () => {
   const differing = sources.filter((file) => {
     const shipped = read(file.replace('/src/', '/dist/').replace(/ts$/, 'js'));
     const { outputText } = ts.transpileModule(read(file), { compilerOptions, fileName: file });
+    if (shipped.replace(/^\/\/# sourceMappingURL=.*/m, '') === outputText) return false;
     return normalised(shipped) !== normalised(outputText);
   });
   expect(differing).toEqual([]);

@@ -24,6 +24,7 @@ import { assertPass, describeRun, testScenario } from 'seedraft/vitest';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Counter } from '../../examples/counter/counter.ts';
 import counter from '../../examples/counter/seedraft.config.ts';
+import { LINKED } from '../docs/run-page.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-testing-'));
@@ -63,7 +64,7 @@ test('a bug in a machine fails the test of its seed, with the lines to paste', a
   writeFileSync(path.join(folder, 'short.test.ts'), use);
   writeFileSync(
     path.join(folder, 'vitest.config.mjs'),
-    "export default { resolve: { conditions: ['@seedraft/source'] }, ssr: { resolve: { conditions: ['@seedraft/source'] } }, test: { pool: 'threads' } };\n",
+    LINKED,
   );
   const outcome = await vitest(folder);
   expect(outcome.code, outcome.text).toBe(1);

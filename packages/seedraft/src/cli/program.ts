@@ -104,6 +104,9 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Commands that need all other commands to be loaded. */
 const NEED_ALL_COMMANDS = ['completion', 'help'];
 
+/** Commands that spend their time in the simulator or the checker. */
+const SIMULATING = ['fuzz', 'explain', 'run', 'replay', 'shrink', 'report', 'explore', 'check'];
+
 /** Builds the program for the first word of the command line. Without one, loads all commands. */
 export async function program(requested: string | undefined): Promise<CliCommand> {
   const root = new CliCommand('seedraft')
@@ -132,6 +135,11 @@ export async function program(requested: string | undefined): Promise<CliCommand
       else words.reduce((command, word) => command.command(word), root);
       root.commands.at(-1)!.summary(summary);
     }
+  }
+
+  // After the imports, since a changed flag makes Node compile its own modules anew.
+  if (SIMULATING.includes(requested ?? '')) {
+    (await import('../support/simulator-flags.ts')).setSimulatorFlags();
   }
 
   for (const command of root.commands) {

@@ -45,10 +45,10 @@ export default defineConfig({
 const SCENARIO = `name: leader crashes
 story: The leader dies twice while clients write; nothing acknowledged may be lost, and nothing may happen twice.
 cluster: { voters: 3, snapshot: { everyEntries: 20, keep: 5 } }
-workload: { clients: 5, rate: 60, retries: 5, timeout: 400ms, for: 12s }
+workload: { clients: 5, rate: 60, retries: 5, timeout: 400ms, for: 5s }
 faults:
-  - { at: 2s, crash: leader, restart: 1s }
-  - { at: 6s, crash: leader, restart: 1s }
+  - { at: 1s, crash: leader, restart: 1s }
+  - { at: 3s, crash: leader, restart: 1s }
 `;
 
 const testText = (
