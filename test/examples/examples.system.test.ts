@@ -300,10 +300,12 @@ describe('init', () => {
     const written = await seedraft(folder, 'init');
     expect([written.code, written.text]).toEqual([
       0,
-      expect.stringMatching(/Next:\n.* fuzz --for 20s/),
+      expect.stringMatching(/Next:\n.* fuzz +finds the bug/),
     ]);
-    const fuzzed = await seedraft(folder, 'fuzz', 'scenarios', '--seeds', '1', '--workers', '1');
+    const fuzzed = await seedraft(folder, 'fuzz', '--workers', '1');
     expect([fuzzed.code, fuzzed.text]).toEqual([10, expect.stringMatching(/one seat a guest/)]);
+    // It ends with the task in which the tenth run fails, not with its time limit.
+    expect(fuzzed.text).toMatch(/violated in 1[0-3] runs/);
     rmSync(path.join(folder, 'seedraft.config.ts'));
     const again = await seedraft(folder, 'init');
     expect(again.code).toBe(64);

@@ -1,10 +1,10 @@
 /** Proves: each kind of mistake in a machine is found, and its violation names the cause. */
 import * as fc from 'fast-check';
-import { defineMachine, reject } from 'seedraft';
+import { defineMachine, reject, scenarioTests } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { booking, runOf, SEATS, seatsWith } from './fixtures.ts';
+import { booking, runOf, SEATS, SHORT, seatsWith } from './fixtures.ts';
 
 const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
@@ -67,6 +67,17 @@ test.each([
     'invariant',
     { invariant: 'full', operation: 'state()' },
     /must return true or false, and this one returned undefined/,
+  ],
+  [
+    'a reducer',
+    () =>
+      defineMachine({
+        state: () => ({ total: 0 }),
+        commands: { add: { input: z.int(), run: ({ total }, n) => ({ total: total + n }) } },
+      }),
+    'reducer',
+    { path: 'state.total', expected: '0' },
+    /^add\(-?\d+\) returned a new state, with state\.total from 0 to .* in place/,
   ],
   [
     'a clock',
@@ -198,6 +209,24 @@ test('what is harmless raises no alarm: a metric, a shared constant, an invarian
   });
   expect(runOf(machine)).toMatchObject({ verdict: 'pass' });
   expect(calls).toBeGreaterThan(100);
+});
+
+test('a result with the keys of the state is no mistake, if other commands change the state', () => {
+  const preview = { input: z.int(), run: ({ seats }, n) => ({ seats: new Map(seats).set(n, '') }) };
+  expect(runOf(seatsWith({ preview })).verdict).toBe('pass');
+});
+
+test('the failure of a test says what `fuzz` says', () => {
+  const config = {
+    machine: seatsWith({}, { queries: { free: () => 50 } }),
+    model: {
+      state: SEATS.state,
+      commands: { book: SEATS.commands.book.run, cancel: SEATS.commands.cancel.run },
+      queries: { free: ({ seats }) => 50 - seats.size },
+    },
+  };
+  const [{ run }] = scenarioTests(SHORT, { config, seeds: 1 });
+  expect(run).toThrow(/^short, seed 1: .*\n {2}`free\(\)` returned 50; the model expects 4\d\n/);
 });
 
 test('fast-check shrinks a failure to its operations, and prints them', () => {

@@ -4,6 +4,7 @@ import { defineModel } from 'seedraft/check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
+import { z as zod3 } from 'zod/v3';
 import { validateConfig } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { inputsOf } from '../../packages/seedraft/src/testbed/machine/inputs/inputs.ts';
 import { fixedRandom } from '../../packages/seedraft/src/testbed/machine/inputs/pools.ts';
@@ -126,6 +127,7 @@ const only = (a) => seatsWith({ a: { run: () => 1, ...a } });
 const { book, cancel } = SEATS.commands;
 
 test.each([
+  [{ machine: only({ input: zod3.number() }) }, /examples: \[\.\.\.\], or use zod 4/],
   [{ machine: only({ input: standard(z.int()) }) }, /commands\.a, since its library.*examples: \[/],
   [
     { machine: only({ input: z.string().refine((text) => text === 'open sesame') }) },

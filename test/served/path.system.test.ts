@@ -55,6 +55,11 @@ test('served, called, the leader killed, a backup restored', async () => {
     out: '',
     err: 'error: book was rejected: TAKEN {"by":"Ada"}\n',
   });
+  const logged = async () => (await client.status()).lastIndex;
+  const before = await logged();
+  const invalid = await seedraft('call', 'book', '{"seat": 0, "guest": "Bob"}');
+  expect([invalid.code, invalid.err]).toEqual([64, expect.stringContaining('input.seat')]);
+  expect(await logged()).toBe(before);
   expect(await seedraft('call', 'fre')).toMatchObject({
     code: 64,
     err: expect.stringContaining('Did you mean free'),

@@ -62,10 +62,7 @@ test('a bug in a machine fails the test of its seed, with the lines to paste', a
   const use = `import { testScenario } from 'seedraft/vitest';\nimport config from './seedraft.config.ts';\ntestScenario('short.yaml', { config, seeds: 2 });\n`;
   rmSync(path.join(folder, 'job-queue.test.ts'));
   writeFileSync(path.join(folder, 'short.test.ts'), use);
-  writeFileSync(
-    path.join(folder, 'vitest.config.mjs'),
-    LINKED,
-  );
+  writeFileSync(path.join(folder, 'vitest.config.mjs'), LINKED);
   const outcome = await vitest(folder);
   expect(outcome.code, outcome.text).toBe(1);
   expect(outcome.text).toMatch(/short\.yaml > seed 1\b/);

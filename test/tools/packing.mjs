@@ -201,7 +201,7 @@ async function testTools(packed, others) {
     console.log(`     ${TOOLS.map((name) => `${name} ${versionOf(name)}`).join(', ')}`);
   });
   await step('init, the vitest tests, types', () => {
-    expectText(run(project, 'seedraft', 'init'), /npx seedraft fuzz --for 20s/);
+    expectText(run(project, 'seedraft', 'init'), /npx seedraft fuzz +finds the bug/);
     edit(path.join(project, 'machine.ts'), BUG, FIX);
     writeFileSync(path.join(project, 'matchers.test.ts'), MATCHERS);
     expectText(run(project, 'vitest', 'run'), /7 passed/);

@@ -11,6 +11,7 @@ export {
   type Answer,
   decodeAnswer,
   encodeAnswer,
+  encodeCheck,
   encodeRequest,
   inputOf,
   isRequest,

@@ -1,7 +1,14 @@
 /** The StateMachine of a definition. */
 import type { Digest } from 'seedraft/codec';
 import type { MachineInfo, StateMachine } from 'seedraft/replica';
-import { type Answer, encodeAnswer, inputOf, isRequest, type Request } from './protocol.ts';
+import {
+  type Answer,
+  checkedBy,
+  encodeAnswer,
+  inputOf,
+  isRequest,
+  type Request,
+} from './protocol.ts';
 import { Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput } from './schema.ts';
 import { chunksOf, readSnapshot } from './snapshot.ts';
@@ -65,7 +72,13 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   }
 
   query(query: unknown, { time }: HandlerContext): Answer {
-    return this.#run(this.#spec.queries, query, time);
+    const checked = checkedBy(query);
+    const command = checked && this.#spec.commands.get(checked[0]);
+    if (checked === undefined || command === undefined) {
+      return this.#run(this.#spec.queries, query, time);
+    }
+    const parsed = parseRequest(command, checked);
+    return encodeAnswer(parsed.ok ? undefined : reject('INVALID_INPUT', parsed.message));
   }
 
   /** Clocks show whole milliseconds, so a member would wait for a fraction without end. */

@@ -2,6 +2,7 @@
  * The commands, queries and answers of a defined machine, as the log and the wire hold them.
  *
  * - request: `[name]` or `[name, input]`
+ * - check: `{ check: request }`, a query that only validates the input of a command
  * - answer: `[result]` or `[details, code]`
  *
  * Input, result and details are bytes (values/cbor.ts).
@@ -20,6 +21,14 @@ export function encodeRequest(name: string, input: unknown): Request {
 export function isRequest(value: unknown): value is Request {
   if (!Array.isArray(value) || typeof value[0] !== 'string') return false;
   return value.length === 1 || (value.length === 2 && value[1] instanceof Uint8Array);
+}
+
+export const encodeCheck = (request: Request): object => ({ check: request });
+
+/** The request that a query asks to validate, if it is a check. */
+export function checkedBy(query: unknown): Request | undefined {
+  const request = (query as { readonly check?: unknown } | null | undefined)?.check;
+  return isRequest(request) ? request : undefined;
 }
 
 /** Throws if the bytes hold no storable value. */

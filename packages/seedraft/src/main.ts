@@ -1,7 +1,7 @@
 /** The entry point of the CLI: runs one command, and exits with its code. */
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
-import { guardOutput, note, outObject } from './cli/output.ts';
+import { guardOutput, note, outObject, remark } from './cli/output.ts';
 import { program } from './cli/program.ts';
 import { S3Failure } from './server/s3/failure.ts';
 import { environmentFailure } from './support/environment-failure.ts';
@@ -18,7 +18,7 @@ function reportError(error: unknown): number {
     note(
       'seedraft itself failed; this is not a finding about your cluster. Please report it with the command line and the lines above.',
     );
-  } else if (!(error instanceof CommanderError)) note(`${pc.red('error:')} ${shown}`);
+  } else if (!(error instanceof CommanderError)) remark(`${pc.red('error:')} ${shown}`);
 
   if (process.argv.includes('--json')) outObject({ error: message, exitCode: code });
   return code;

@@ -159,6 +159,9 @@ const DEFINITIONS = {
   ),
 
   'MACHINE.invariant': safety('The invariants hold at first, and after every command and timer.'),
+  'MACHINE.reducer': safety(
+    'A command changes the state in place, instead of returning a new one.',
+  ),
   'MACHINE.rejection': safety('A rejected command has changed nothing.'),
   'MACHINE.query': safety('A query changes nothing.'),
   'MACHINE.value': safety('States and results hold only values that can be stored.'),

@@ -162,6 +162,19 @@ describe('a mistake', () => {
     );
   });
 
+  test('in the definition names its line, within 60 columns', async () => {
+    const text = "import { defineMachine } from 'seedraft';\nexport default defineMachine({});";
+    writeFileSync(path.join(how.cwd, 'empty.ts'), text);
+    const { stderr } = await runSeedraft(
+      { ...how, env: { COLUMNS: '60' } },
+      ...RUN,
+      '--config',
+      'empty.ts',
+    );
+    expect(stderr).toMatch(/^error: (.{0,60}\n){2,}$/);
+    expect(stderr).toContain('(empty.ts:2:');
+  });
+
   test('becomes a test that compiles, without settings of the key-value store', async () => {
     await runSeedraft(
       how,

@@ -130,7 +130,10 @@ function problemInDate(time: number): Problem | null {
 
 function describeForeign(value: object): string {
   if (Object.getPrototypeOf(value) === null) return 'it has no prototype. Use a Map, or {}';
-  const name = value.constructor?.name || 'a class';
+  // Libraries often ship minified names, but keep the tag.
+  const tag = (value as { readonly [Symbol.toStringTag]?: unknown })[Symbol.toStringTag];
+  const isTagged = typeof tag === 'string' && !ArrayBuffer.isView(value) && !(tag in globalThis);
+  const name = isTagged ? tag : value.constructor?.name || 'a class';
   if (value instanceof Promise) return 'it is a promise. Handlers must be synchronous';
   if (value instanceof Uint8Array) return `it is a ${name}. Use new Uint8Array(value)`;
   return `it is an instance of ${name}, and would lose its class. Use a plain object`;

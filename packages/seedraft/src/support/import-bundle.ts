@@ -23,12 +23,16 @@ function defaultOf({ default: given }: { readonly default?: unknown }): unknown 
   return isCompiled ? (given as { readonly default?: unknown }).default : given;
 }
 
-/** Formats an error with the first source position in its stack. */
+const POSITION = /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/gm;
+/** Code of seedraft or of a library, which the user only called. */
+const FOREIGN = /[/\\](node_modules|(packages[/\\]\w+|sim)[/\\]dist)[/\\]/;
+
+/** Formats an error with the first position of its stack in the user's code, or else in any. */
 export function describeWithLocation(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error);
   const folder = path.dirname(path.resolve(file));
-  const [, location] =
-    /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/m.exec(error.stack ?? '') ?? [];
+  const positions = Array.from(error.stack?.matchAll(POSITION) ?? [], ([, position]) => position!);
+  const location = positions.find((position) => !FOREIGN.test(position)) ?? positions[0];
   const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
   return `${error.name}: ${error.message}${at}`;
 }

@@ -4,6 +4,7 @@ import { parseJson } from 'seedraft/api';
 import type { Client } from 'seedraft/client';
 import type { MachineInfo, ReadMode } from 'seedraft/replica';
 import {
+  encodeCheck,
   encodeRequest,
   fromJson,
   RejectedError,
@@ -18,7 +19,7 @@ import { didYouMean } from '../../support/nearest-names.ts';
 import { readText } from '../../support/read-text.ts';
 import { commandLine } from '../../support/shell.ts';
 import type { CliCommand } from '../command.ts';
-import { note } from '../output.ts';
+import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 
 interface CallFlags extends ConnectFlags {
@@ -62,9 +63,13 @@ export function addCall(program: CliCommand): void {
 }
 
 function parseInput(text: string): unknown {
-  const parsed = parseJson(text === '-' ? readText(text, { name: 'standard input' }) : text);
+  const json = text === '-' ? readText(text, { name: 'standard input' }) : text;
+  const parsed = parseJson(json);
   if (!parsed.ok) {
-    const hint = parsed.code === 'NOT_JSON' ? ` Text needs its own quotes: '"text"'.` : '';
+    const remedy = json.trimStart().startsWith('{')
+      ? ` Keys and text need double quotes: '{"key": "text"}'.`
+      : ` Text needs its own quotes: '"text"'.`;
+    const hint = parsed.code === 'NOT_JSON' ? remedy : '';
     throw new UsageError(parsed.message + hint);
   }
   try {
@@ -115,8 +120,11 @@ async function callDefinition(
 
   try {
     const request = encodeRequest(name, input);
-    const answer = commands.includes(name) ? client.command(request) : client.query(request, mode);
-    return success(resultOf(name, await answer));
+    if (!commands.includes(name)) return success(resultOf(name, await client.query(request, mode)));
+
+    // Only members have the schemas. An invalid input must not cost an entry of the log.
+    resultOf(name, await client.query(encodeCheck(request), 'stale'));
+    return success(resultOf(name, await client.command(request)));
   } catch (error) {
     if (error instanceof UnstorableError) throw new UsageError(error.message);
     if (error instanceof RejectedError) return rejection(error as RejectedError);
@@ -133,7 +141,7 @@ function success(value: unknown): Output {
 function rejection({ code, message, details }: RejectedError): Output {
   const shown = details === undefined ? undefined : toJson(details);
   const isInMessage = shown === undefined || typeof shown === 'string';
-  note(`error: ${sanitizeLine(message)}${isInMessage ? '' : ` ${sanitizeJson(shown)}`}`);
+  remark(`error: ${sanitizeLine(message)}${isInMessage ? '' : ` ${sanitizeJson(shown)}`}`);
   return {
     text: '',
     json: { error: { code, message, outcome: 'not applied', details: shown } },

@@ -51,6 +51,8 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
 
 /** The largest run takes a few seconds, or up to two minutes on a very slow machine. */
 const DEFAULT_UNIT_TIMEOUT = '5m';
+/** Without --seeds and --for, somebody is waiting for the first bug. */
+const MAX_FAILURES = 10;
 
 export function addFuzz(program: CliCommand): void {
   program
@@ -67,7 +69,7 @@ export function addFuzz(program: CliCommand): void {
     .option('--seeds <N|A..B>', 'seed numbers: 1..N, or A..B (default: as many as fit)')
     .option(
       '--for <time>',
-      `time limit; the first seed always completes (default: ${CAMPAIGN_TIME} without --seeds)`,
+      `time limit; the first seed always completes (default: ${CAMPAIGN_TIME} or ${MAX_FAILURES} failed runs, without --seeds)`,
     )
     .option('--workers <N>', 'worker threads (default: one per CPU)')
     .option(
@@ -222,6 +224,7 @@ function execute(
         ...options,
         ...(activeConfig.bundle && { config: activeConfig.bundle }),
         ...(guide && { guide }),
+        ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),

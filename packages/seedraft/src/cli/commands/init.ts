@@ -53,7 +53,7 @@ function init(): number {
   const { name, runs, adds } = layout.manager;
   const machine = all[0]!.file;
   const next: [string, string][] = [
-    [commandLine('fuzz', '--for', '20s'), `finds the bug; fix it in ${machine}`],
+    [commandLine('fuzz'), `finds the bug; fix it in ${machine}`],
     [commandLine('cluster', 'up', '--machine', machine), 'serves it with three members'],
     [`${runs} vitest run`, `needs: ${adds} vitest fast-check`],
   ];

@@ -33,6 +33,8 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
    * Time limit for starting new runs, or Infinity. The first seed is always completed.
    */
   readonly forMilliseconds: number;
+  /** @internal Ends the campaign as the time limit does, once this many runs have failed. */
+  readonly maxFailures?: number;
   /** Number of worker threads. */
   readonly workers: number;
   /** Ends the campaign at once; the result contains the seeds that are complete. */
@@ -125,8 +127,9 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const isOver = (): boolean => {
     // The campaign needs at least one complete seed.
     const hasOne = next - first >= scenarios.length;
-    const isLate = wallSeconds() * 1000 >= forMilliseconds && hasOne;
-    return signal.aborted || isLate || unfinished.length > 0;
+    const isLate = wallSeconds() * 1000 >= forMilliseconds;
+    const hasEnough = counts.failed >= (options.maxFailures ?? Infinity);
+    return signal.aborted || (hasOne && (isLate || hasEnough)) || unfinished.length > 0;
   };
 
   const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);

@@ -64,6 +64,13 @@ export function changedByQuery(operation: string, change: Difference): Found {
   return ['MACHINE.query', { problem, advice, operation, ...change }];
 }
 
+export function returnedState(operation: string, change: Difference): Found {
+  const problem = `${operation} returned a new state, with ${changeOf(change)}, but no command has changed the state.`;
+  const advice =
+    'What run returns is only the result for the caller. Change the state in place: Object.assign(state, next).';
+  return ['MACHINE.reducer', { problem, advice, operation, ...change }];
+}
+
 /** The path of a difference between two answers. */
 export const RESULT = 'the result';
 

@@ -47,6 +47,10 @@ interface Trial {
 const KEPT_TRIALS = 128;
 /** In one step. A timer that stays due runs far more often before the machine gives up. */
 const CHECKED_TIMER_RUNS = 1_000;
+/**
+ * Results that look like a new state, before a machine that never changed is taken for a reducer.
+ */
+const RETURNED_STATES = 5;
 
 export class Reference {
   readonly spec: Spec;
@@ -65,6 +69,8 @@ export class Reference {
   #step: Step | null = null;
   #timer: string | null = null;
   #timerRuns = 0;
+  /** Commands that returned another state. Null once a step has changed the state in place. */
+  #returnedStates: number | null = 0;
 
   constructor(spec: Spec, isUpgrade: boolean) {
     this.spec = spec;
@@ -174,6 +180,7 @@ export class Reference {
     const trial = { step, snapshot, from: member.digest(), outcome, timer: this.#timer };
     const code = outcome.answer?.[1];
     if (step.kind === 'query' || code !== undefined) this.#assertUnchanged(member, code);
+    else this.#assertChangesInPlace(trial);
     this.failed = null;
 
     this.#latest.set(name, trial);
@@ -208,6 +215,21 @@ export class Reference {
     const change = differenceOf(member.state, machine.state, 'state');
     if (this.#step!.kind === 'query') this.fail(findings.changedByQuery(operation, change));
     this.fail(findings.changedByRejection(operation, code!, change));
+  }
+
+  /** A reducer breaks no other rule: its state stays the initial one. */
+  #assertChangesInPlace({ from, outcome: { answer, state } }: Trial): void {
+    if (this.#returnedStates === null) return;
+    if (!isSame(from, this.#machine!.digest()) || !isSame(from, digestOfState(this.#initial))) {
+      this.#returnedStates = null;
+      return;
+    }
+
+    const result = answer === null ? null : decodeAnswer(answer);
+    if (!hasSameKeys(state, result) || isSame(from, digestOfState(result))) return;
+    this.#returnedStates += 1;
+    if (this.#returnedStates < RETURNED_STATES) return;
+    this.fail(findings.returnedState(this.#running(null), differenceOf(state, result, 'state')));
   }
 
   #difference(expected: Outcome, actual: Outcome): Difference | null {
@@ -288,6 +310,12 @@ export function snapshotOf(machine: DefinedMachine): unknown[] {
 }
 
 const isSame = (one: Digest, other: Digest): boolean => one.hi === other.hi && one.lo === other.lo;
+
+function hasSameKeys(state: object, result: unknown): result is object {
+  if (typeof result !== 'object' || result === null) return false;
+  const [own, other] = [state, result].map((one) => Object.keys(one).sort().join());
+  return own !== '' && own === other;
+}
 
 function isSameAnswer(one: Answer | null, other: Answer | null): boolean {
   if (one === null || other === null) return one === other;

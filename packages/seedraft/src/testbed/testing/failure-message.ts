@@ -4,7 +4,7 @@
  * for Vitest.
  */
 import { explain, type Model, type Verdict } from 'seedraft/check';
-import type { RunResult } from 'seedraft/sim';
+import type { Diagnosis, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { lastEvent } from '../reporters/last-event.ts';
 import { brokenRule } from '../rules.ts';
@@ -23,6 +23,8 @@ export class SimulationFailure extends Error {
 export interface FailureDetails {
   readonly scenario?: string;
   readonly seed?: string;
+  /** The cause, as `fuzz` reports it. */
+  readonly diagnosis?: Pick<Diagnosis, 'headline' | 'details'> | undefined;
   /** Events that led to the failure, oldest first. */
   readonly story?: readonly string[];
   /** Commands that reproduce the failure. */
@@ -42,6 +44,12 @@ export function describeRun(result: RunResult, details: FailureDetails = {}): st
 
   const why = sanitizeBlock(sentence ?? reason ?? 'no reason was given');
   const lines = [`${sanitizeLine(which)}: ${verdict} at ${lastEvent(result)}: ${why}`];
+  const { diagnosis } = details;
+  if (diagnosis !== undefined && diagnosis.headline !== sentence) {
+    const cause = [diagnosis.headline, ...diagnosis.details];
+    lines.push(...cause.map((line) => `  ${sanitizeBlock(line)}`));
+  }
+
   const definition = brokenRule(result);
   if (definition !== undefined) {
     const { id, name, definition: text } = definition;

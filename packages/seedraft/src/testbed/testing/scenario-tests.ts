@@ -7,8 +7,9 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
-import { type Config, configOf, ownOf, planOptions } from '../config/define.ts';
+import { type Config, configOf, ownOf, planOptions, systemOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
+import { recordFailure } from '../report/record-run.ts';
 import { recordStory } from '../reporters/story.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { assertPass, type FailureDetails } from './failure-message.ts';
@@ -83,7 +84,11 @@ export function scenarioRuns(
         const story = recordStory();
         const result = run(plan, { ...ownOf(config), observers: story.observers });
         const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
-        return { result, details: { scenario: file, seed, story: story.lines(), lines } };
+        const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
+        return {
+          result,
+          details: { scenario: file, seed, diagnosis, story: story.lines(), lines },
+        };
       };
       return { seed, execute };
     });

@@ -48,8 +48,14 @@ function generatorFor(path: string, schema: Schema): Generate {
   } catch (thrown) {
     throw notDrawn(path, `it has no JSON Schema (${(thrown as Error).message?.split('\n')[0]})`);
   }
-  throw notDrawn(path, 'its library offers no Standard JSON Schema');
+  const { vendor = '' } = schema['~standard'] as { readonly vendor?: string };
+  throw notDrawn(path, 'its library offers no Standard JSON Schema', REMEDIES.get(vendor));
 }
+
+const REMEDIES = new Map([
+  ['valibot', 'wrap the schema in toStandardJsonSchema() of @valibot/to-json-schema'],
+  ['zod', "use zod 4, which zod 3.25 has too: import { z } from 'zod/v4'"],
+]);
 
 function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] {
   const below = fixedRandom();
@@ -97,9 +103,10 @@ function assertValid(path: string, schema: Schema | undefined, input: unknown): 
   );
 }
 
-function notDrawn(path: string, reason: string): UsageError {
+function notDrawn(path: string, reason: string, remedy?: string): UsageError {
+  const other = remedy === undefined ? '' : `, or ${remedy}`;
   return new UsageError(
-    `no input can be drawn for ${path}, since ${reason}. Give some beside its input: examples: [...]`,
+    `no input can be drawn for ${path}, since ${reason}. Give some beside its input: examples: [...]${other}`,
   );
 }
 
