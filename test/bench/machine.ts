@@ -75,18 +75,20 @@ async function startCluster(machine: () => StateMachine) {
   return { client, stop };
 }
 
-/** Calls per second, while each caller waits for its answer. */
+/** Calls per CPU second of members and client, while each caller waits for its answer. */
 async function rateOf(call: () => Promise<unknown>, milliseconds: number): Promise<number> {
   let calls = 0;
   const began = performance.now();
+  const used = process.cpuUsage();
   const caller = async (): Promise<void> => {
     for (; performance.now() - began < milliseconds; calls += 1) await call();
   };
   await Promise.all(Array.from({ length: CALLERS }, caller));
-  return (1000 * calls) / (performance.now() - began);
+  const { user, system } = process.cpuUsage(used);
+  return (1e6 * calls) / (user + system);
 }
 
-/** Commands per second. Two rounds of each warm up. */
+/** Commands per CPU second. Two rounds of each warm up. */
 export async function benchCounters(rounds: number, milliseconds: number) {
   const [defined, plain] = await Promise.all([
     startCluster(counter),

@@ -111,7 +111,7 @@ if (wants('machine')) {
   say('\ndefineMachine: a counter on three members in one process, against the same as a class');
   const counters = await benchCounters(rounds, 1500);
   say(
-    `  ${counters.callers} callers: ${whole(counters.definition)} commands/s, class ${whole(counters.class)}: ${counters.ratio.toFixed(2)}x`,
+    `  ${counters.callers} callers: ${whole(counters.definition)} commands per CPU second, class ${whole(counters.class)}: ${counters.ratio.toFixed(2)}x`,
   );
   const pauses = [1000, 10_000, 100_000, 500_000].map((records) => {
     const figures = benchPauses(records, rounds);

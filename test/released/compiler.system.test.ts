@@ -27,6 +27,10 @@ function normalised(code) {
     .replace('export{};', '');
 }
 
+/** Settles most files, far more quickly. */
+const roughly = (code) =>
+  code.replace(/^\/\/# sourceMappingURL=.*/m, '').replaceAll(/ from "([\w./-]+)";$/gm, " from '$1';");
+
 test('both compilers emit the same code', () => {
   const { files } = JSON.parse(read('package.json'));
   const sources = files
@@ -41,7 +45,7 @@ test('both compilers emit the same code', () => {
   const differing = sources.filter((file) => {
     const shipped = read(file.replace('/src/', '/dist/').replace(/ts$/, 'js'));
     const { outputText } = ts.transpileModule(read(file), { compilerOptions, fileName: file });
-    if (shipped.replace(/^\/\/# sourceMappingURL=.*/m, '') === outputText) return false;
+    if (roughly(shipped) === roughly(outputText)) return false;
     return normalised(shipped) !== normalised(outputText);
   });
   expect(differing).toEqual([]);
