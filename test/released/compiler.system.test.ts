@@ -29,7 +29,9 @@ function normalised(code) {
 
 /** Settles most files, far more quickly. */
 const roughly = (code) =>
-  code.replace(/^\/\/# sourceMappingURL=.*/m, '').replaceAll(/ from "([\w./-]+)";$/gm, " from '$1';");
+  code
+    .replace(/^\/\/# sourceMappingURL=.*/m, '')
+    .replaceAll(/ from "([\w./-]+)";$/gm, " from '$1';");
 
 test('both compilers emit the same code', () => {
   const { files } = JSON.parse(read('package.json'));

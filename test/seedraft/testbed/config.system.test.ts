@@ -178,7 +178,16 @@ describe('a campaign of a protocol, merged', () => {
     writeFileSync(file, text.replace("'Abort', 'Ask']", "'Abort', 'Ask', 'Cancel']"));
     for (const shard of ['1', '2']) {
       const flags = ['--seeds', '64', '--shard', `${shard}/2`, '--results', `${shard}.ndjson`];
-      const run = await seedraft(folder, 'fuzz', 'swarm', ...flags, '--workers', '1', '--config', CONFIG);
+      const run = await seedraft(
+        folder,
+        'fuzz',
+        'swarm',
+        ...flags,
+        '--workers',
+        '1',
+        '--config',
+        CONFIG,
+      );
       expect(run.code, run.stdout + run.stderr).toBe(0);
     }
     const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');

@@ -1,11 +1,11 @@
-/** The V8 flag of a process that simulates. Members have others: server/serve/v8-flags.ts. */
+/** V8 flags of a process that simulates. Members have others: server/serve/v8-flags.ts. */
 import { setFlagsFromString } from 'node:v8';
 
-/**
- * The simulator has thousands of lukewarm functions, and each run takes other branches. Optimising
- * them four times later saves a quarter of the CPU time of a command that runs for seconds. Later
- * versions of V8 lack the flag.
- */
+/** Together they save a fifth of the CPU time. They were measured on Node 20 only. */
 export function setSimulatorFlags(): void {
-  if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=500000');
+  if (!process.versions.node.startsWith('20.')) return;
+  // Optimises four times later: the simulator has thousands of lukewarm functions.
+  setFlagsFromString('--interrupt-budget=500000');
+  // The other cores are busy with other runs.
+  setFlagsFromString('--no-parallel-scavenge');
 }
