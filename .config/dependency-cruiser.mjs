@@ -41,7 +41,7 @@ const PACKAGES = {
   client: ['@types/node'],
   node: ['@types/node'],
   machine: ['cbor-x'],
-  programs: ['@types/node', 'abstract-level', 'esbuild'],
+  programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild', 'resolve.exports'],
   seedraft: [
     '@aws-sdk/client-s3',
     'commander',

@@ -6,7 +6,7 @@
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { SimulatedFiles } from './disk/files.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
-export { Engine } from './engine/engine.ts';
+export { Engine, LimitReached } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';
 export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';

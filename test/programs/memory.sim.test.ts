@@ -24,7 +24,5 @@ async function client(load: Load): Promise<void> {
 test('a run that ends during a request is garbage-collected', async () => {
   const run = async () => new WeakRef((await simulated([server, client])).world);
   const first = await run();
-  // The machine that ran last stays referenced until another one runs.
-  await run();
   expect(await isForgotten(first)).toBe(true);
 });

@@ -16,6 +16,8 @@ export interface ProgramDefinition {
   readonly instances: number;
   readonly env: Readonly<Record<string, string>>;
   readonly files: Files;
+  readonly args?: readonly string[];
+  readonly cwd?: string;
   /** The file of an earlier version. */
   readonly before?: string;
 }
@@ -95,7 +97,14 @@ export interface ProgramOptions {
   readonly instances?: number;
   /** Its environment variables. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Files that it finds on its machine: `{ '/views': './views' }`. */
+  /** Its command-line arguments. */
+  readonly args?: readonly string[];
+  /**
+   * Its working directory, relative to the config. Default: the config's folder, or the machine's
+   * `/` if `files` is given.
+   */
+  readonly cwd?: string;
+  /** Files that it finds on its machine besides the project: `{ '/etc/shop': './settings' }`. */
   readonly files?: Files;
   /**
    * The file of an earlier version. Instances run it until an operator restarts them: a rolling
@@ -110,9 +119,9 @@ export interface ProgramOptions {
  */
 export function program(
   file: string,
-  { instances = 1, env = {}, files = {}, before }: ProgramOptions = {},
+  { instances = 1, env = {}, files = {}, ...more }: ProgramOptions = {},
 ): ProgramDefinition {
-  return { kind: 'program', file, instances, env, files, ...(before !== undefined && { before }) };
+  return { ...more, kind: 'program', file, instances, env, files };
 }
 
 /**

@@ -1,5 +1,9 @@
 export { bundleProgram, bundleService } from './loader/bundle.ts';
-export { Program } from './loader/program.ts';
+export { machinePathOf } from './loader/paths.ts';
+export { Program, type ProjectProgram } from './loader/program.ts';
+export { Project, type SavedProject } from './loader/project.ts';
+export { ProjectCode } from './loader/sources.ts';
+export { withProjectPaths } from './loader/stack-traces.ts';
 export { drive } from './run/drive.ts';
 export { Host, type HostOptions } from './run/host.ts';
 export type { Copies } from './run/installed-files.ts';

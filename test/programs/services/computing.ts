@@ -1,10 +1,9 @@
-/** Work that Node does on other threads completes at the virtual time at which it was requested. */
+/** Work that Node does on other threads takes a drawn virtual time. */
 import crypto from 'node:crypto';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
 
 const text = 'to be compressed '.repeat(10_000);
-const began = Date.now();
 const digest = (bytes: Uint8Array): string => crypto.createHash('sha1').update(bytes).digest('hex');
 
 console.log('scrypt', digest((await promisify(crypto.scrypt)('secret', 'salt', 32)) as Buffer));
@@ -41,6 +40,7 @@ console.log(
   Math.random(),
   (await promisify(crypto.randomBytes)(4)).length,
 );
+const began = Date.now();
 console.log('generated', new Function('return Date.now()')() - began, Date.now() - began);
 
 for (const use of ['./missing.js', 'node:child_process'])

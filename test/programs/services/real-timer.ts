@@ -1,5 +1,6 @@
-/** Reaches Node's real timers in a way that no program should use. */
-const make = (() => {}).constructor;
-const { setTimeout: realTimeout } = make('return globalThis')() as typeof globalThis;
+/** Starts a real timer, as a function of Node might that the simulator takes for pure. */
+declare const GIVEN: typeof setTimeout;
 
-setTimeout(() => realTimeout(() => {}, 5), 1000);
+setTimeout(() => {
+  GIVEN(() => {}, 5);
+}, 1000);

@@ -12,7 +12,7 @@ import { tokensOf } from './tokens.ts';
 const folder = process.env.NODE_V8_COVERAGE!;
 // The campaign runs in its checkout, whose module knows the maps of its programs.
 const { withSourceLines } = (await import(
-  pathToFileURL('packages/programs/dist/loader/source-lines.js').href
+  pathToFileURL('packages/programs/dist/loader/stack-traces.js').href
 )) as { withSourceLines(text: string): string };
 
 function record(compiled: object): void {

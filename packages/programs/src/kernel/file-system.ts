@@ -6,6 +6,7 @@
 import { posix } from 'node:path';
 import type { CrashFate, DiskFault, DiskKnobs } from 'seedraft/sim';
 import { type LevelFiles, resolveCrash, SimulatedFiles, TransientFault } from '#simulator';
+import type { Image } from './image.ts';
 
 /**
  * The host's interface for its disk. Everything scheduled or reported is dropped once the program
@@ -75,6 +76,11 @@ export class SimulatedFileSystem {
   #entries = new Map<string, Entry>();
   readonly #open = new Map<number, Open>();
   readonly #locks = new Set<string>();
+  /** Folders whose files come from an image, and are copied when they are first used. */
+  readonly #mounts = new Map<string, Image>();
+  readonly #copied = new Set<string>();
+  /** Paths that the machine has written, or removed. */
+  readonly #changed = new Set<string>();
   #numbers = 0;
   #completions = 0;
   /** The number of operations that the program is waiting for. */
@@ -145,6 +151,51 @@ export class SimulatedFileSystem {
     this.#host.after(this.#transientFault[`${kind}Delay`](), go);
   }
 
+  // --- images
+
+  /** Shows a folder of an image at the same path. The machine may change its copy. */
+  mount(path: string, image: Image): void {
+    if (this.#mounts.has(path)) return;
+    this.#mounts.set(path, image);
+    for (let at = path; at !== '/'; at = posix.dirname(at)) {
+      if (!this.#entries.has(at)) this.#add(at, true);
+    }
+  }
+
+  /** Whether the machine has written or removed the file at this path. */
+  isChanged(path: string): boolean {
+    return this.#changed.has(path);
+  }
+
+  /** The machine's current files, read without latency or faults. */
+  readonly view: Image = {
+    stat: (path) => {
+      if (!this.has(path)) return null;
+      const { isFolder, size, mode } = this.stat(path, 'stat');
+      return { kind: isFolder ? 'folder' : 'file', size, mode };
+    },
+    list: (path) => this.list(path),
+    read: (path) => this.#files.read(path, 0, this.stat(path, 'open').size)!,
+  };
+
+  #imageOf(path: string): Image | undefined {
+    for (const [folder, image] of this.#mounts)
+      if (`${path}/`.startsWith(`${folder}/`)) return image;
+    return undefined;
+  }
+
+  #copyFromImage(path: string): void {
+    const image =
+      this.#copied.has(path) || this.#entries.has(path) ? undefined : this.#imageOf(path);
+    if (image === undefined) return;
+    this.#copied.add(path);
+    const found = image.stat(path);
+    if (found === null || !this.has(posix.dirname(path))) return;
+    if (image.stat(found.target ?? path)?.kind === 'folder') this.#add(path, true);
+    else this.install(path, image.read(path));
+    this.#changed.delete(path);
+  }
+
   // --- names
 
   #add(path: string, isFolder: boolean, mode = isFolder ? 0o755 : 0o644): Entry {
@@ -158,18 +209,21 @@ export class SimulatedFileSystem {
   }
 
   #lookUp(path: string, syscall: string): Entry {
+    this.#copyFromImage(path);
     const entry = this.#entries.get(path);
     if (entry === undefined) throw fileError('ENOENT', syscall, path);
     return entry;
   }
 
   #checkParent(path: string, syscall: string): void {
+    this.#copyFromImage(posix.dirname(path));
     const parent = this.#entries.get(posix.dirname(path));
     if (parent === undefined) throw fileError('ENOENT', syscall, path);
     if (!parent.isFolder) throw fileError('ENOTDIR', syscall, path);
   }
 
   has(path: string): boolean {
+    this.#copyFromImage(path);
     return this.#entries.has(path);
   }
 
@@ -180,6 +234,9 @@ export class SimulatedFileSystem {
 
   list(path: string): string[] {
     if (!this.#lookUp(path, 'scandir').isFolder) throw fileError('ENOTDIR', 'scandir', path);
+    const image = this.#imageOf(path);
+    const names = image?.stat(path)?.kind === 'folder' ? image.list(path) : [];
+    for (const name of names) this.#copyFromImage(`${path}/${name}`);
     const own = this.below(path).filter((name) => posix.dirname(name) === path);
     return own.map((name) => posix.basename(name)).sort();
   }
@@ -197,6 +254,7 @@ export class SimulatedFileSystem {
     for (let at = folder; !this.has(at); at = posix.dirname(at)) missing.unshift(at);
     for (const one of missing) this.makeFolder(one);
     if (this.has(path)) this.unlink(path);
+    this.#changed.add(path);
     this.#add(path, false);
     this.#files.create(path);
     this.#files.write(path, 0, bytes);
@@ -211,6 +269,7 @@ export class SimulatedFileSystem {
   }
 
   #forget(path: string): void {
+    this.#changed.add(path);
     this.#entries.delete(path);
     const parent = this.#entries.get(posix.dirname(path));
     if (parent !== undefined) parent.changed = this.#host.micros();
@@ -252,6 +311,7 @@ export class SimulatedFileSystem {
     for (const path of [from, ...this.below(from)]) {
       const moved = this.#entries.get(path)!;
       const name = to + path.slice(from.length);
+      this.#changed.add(path).add(name);
       this.#entries.delete(path);
       this.#entries.set(name, moved);
       if (!moved.isFolder) this.#files.rename(path, name);
@@ -304,6 +364,8 @@ export class SimulatedFileSystem {
 
   /** Opens a file and returns its descriptor. `flags` are as in Node, such as `r+` or `wx`. */
   open(path: string, flags: string, mode?: number): number {
+    this.#copyFromImage(path);
+    if (flags !== 'r') this.#changed.add(path);
     let entry = this.#entries.get(path);
     if (entry?.isFolder && flags !== 'r') throw fileError('EISDIR', 'open', path);
     if (entry !== undefined && flags.includes('x')) throw fileError('EEXIST', 'open', path);

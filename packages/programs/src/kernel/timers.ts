@@ -1,11 +1,11 @@
 /**
- * The timers of one host, on its own clock. One fires per event, so that each callback has its own
- * turn of the event loop, as in Node. A timer never fires early by the clock that the program
- * reads.
+ * The timers of one thread, or of a machine's kernel. One fires per event, so that promises settle
+ * between two callbacks. A timer never fires early by the clock that the program reads.
  */
 import { EventQueue } from 'seedraft/sim';
+import { Context, type Scope } from './context.ts';
 
-/** The return value of `setTimeout`. */
+/** The return value of `setTimeout` and `setImmediate`. */
 export class Timer {
   /**
    * Only the latest setting counts: `refresh` and `clearTimeout` leave outdated entries in the
@@ -14,16 +14,36 @@ export class Timer {
   generation = 0;
   #hasRef = true;
   #isWaiting = false;
+  #isCleared = false;
+  #number = 0;
   readonly #timers: Timers;
+  readonly #action: () => void;
+  readonly #context: Context | null;
+  /** 0 for an immediate. */
   readonly delay: number;
-  readonly action: () => void;
   readonly isInterval: boolean;
 
   constructor(timers: Timers, delay: number, action: () => void, isInterval: boolean) {
+    const { scope } = timers;
     this.#timers = timers;
+    this.#action = action;
+    this.#context = scope && new Context(delay === 0 ? 'Immediate' : 'Timeout', scope);
     this.delay = delay;
-    this.action = action;
     this.isInterval = isInterval;
+  }
+
+  /** Node's name, which libraries read. */
+  get _destroyed(): boolean {
+    return !this.#isWaiting;
+  }
+
+  get _idleTimeout(): number {
+    return this.#isCleared ? -1 : this.delay;
+  }
+
+  fire(): void {
+    if (this.#context === null) this.#action();
+    else this.#context.run(this.#action, this);
   }
 
   ref(): this {
@@ -36,32 +56,38 @@ export class Timer {
 
   /** Marks the timer as pending or not, which decides whether it keeps the program running. */
   wait(isWaiting: boolean): this {
+    if (this.#number !== 0) this.#timers.register(this.#number, isWaiting ? this : null);
     return this.#change(this.#hasRef, isWaiting);
   }
 
   #change(hasRef: boolean, isWaiting: boolean): this {
-    this.#timers.holding += Number(hasRef && isWaiting) - Number(this.#hasRef && this.#isWaiting);
+    const change = Number(hasRef && isWaiting) - Number(this.#hasRef && this.#isWaiting);
+    this.#timers.holding += change;
+    if (this.delay === 0) this.#timers.holdingImmediates += change;
     this.#hasRef = hasRef;
     this.#isWaiting = isWaiting;
     return this;
   }
 
   hasRef(): boolean {
-    return this.#hasRef;
+    return this.#hasRef && (this.delay > 0 || this.#isWaiting);
   }
 
   refresh(): this {
-    this.#timers.start(this);
+    if (!this.#isCleared) this.#timers.start(this);
     return this;
   }
 
   close(): this {
     this.generation += 1;
+    this.#isCleared = true;
     return this.wait(false);
   }
 
   [Symbol.toPrimitive](): number {
-    return this.#timers.numberOf(this);
+    this.#number ||= this.#timers.nextNumber();
+    this.wait(this.#isWaiting);
+    return this.#number;
   }
 
   [Symbol.dispose](): void {
@@ -70,26 +96,47 @@ export class Timer {
 }
 
 /** Node replaces longer delays by 1 ms. */
-const LONGEST_MS = 2 ** 31 - 1;
+export const MAX_DELAY_MS = 2 ** 31 - 1;
+
+/** After so many turns in a row with immediates, each further turn takes time. */
+const FREE_TURNS = 200;
+const TURN_MICROS = 100;
+
+/** The thread that owns the timers. */
+export interface TimerScope extends Scope {
+  /** Lets time pass while code runs. */
+  spend(micros: number): void;
+}
 
 export class Timers {
+  /** Null for the kernel's timers. */
+  readonly scope: TimerScope | null;
   readonly #now: () => number;
   readonly #queue = new EventQueue();
+  /** The immediates of the next turn of the event loop. */
   #immediates: Timer[] = [];
+  /** The remaining immediates of this turn, in reverse order. */
+  #checking: Timer[] = [];
+  /** Whether the event loop is in the phase of timers, which comes before that of immediates. */
+  #isTimersPhase = true;
+  #busyTurns = 0;
   readonly #numbered = new Map<number, Timer>();
-  /** The number of waiting timers that keep the program running. */
+  #numbers = 0;
+  /** The number of waiting timers that keep the program running, immediates included. */
   holding = 0;
+  holdingImmediates = 0;
 
-  /** `now` reads the host's clock, in microseconds. */
-  constructor(now: () => number) {
+  /** `now` reads the host's monotonic clock, in microseconds. */
+  constructor(now: () => number, scope: TimerScope | null = null) {
     this.#now = now;
+    this.scope = scope;
   }
 
   /**
    * When the next timer is due, in whole milliseconds of the host's clock. Infinity if none is set.
    */
   get deadline(): number {
-    if (this.#immediates.length > 0) return Math.floor(this.#now() / 1000);
+    if (this.#immediates.length + this.#checking.length > 0) return Math.floor(this.#now() / 1000);
     const queue = this.#queue;
     while (queue.size > 0 && (queue.nextItem as Timer).generation !== queue.nextA) queue.pop();
     return queue.nextTime;
@@ -97,7 +144,7 @@ export class Timers {
 
   set(action: () => void, delay: unknown, isInterval = false): Timer {
     const asked = Number(delay);
-    const ms = asked >= 1 && asked <= LONGEST_MS ? Math.floor(asked) : 1;
+    const ms = asked >= 1 && asked <= MAX_DELAY_MS ? Math.floor(asked) : 1;
     const timer = new Timer(this, ms, action, isInterval);
     this.start(timer);
     return timer;
@@ -116,24 +163,57 @@ export class Timers {
   }
 
   /** Programs clear a timer by the object, or by its number. */
-  clear(timer: unknown): void {
-    const found = timer instanceof Timer ? timer : this.#numbered.get(Number(timer));
-    found?.close();
+  find(timer: unknown): Timer | undefined {
+    if (timer instanceof Timer) return timer;
+    const isNumber = typeof timer === 'number' || typeof timer === 'string';
+    return isNumber ? this.#numbered.get(Number(timer)) : undefined;
   }
 
-  numberOf(timer: Timer): number {
-    for (const [number, known] of this.#numbered) if (known === timer) return number;
-    const number = this.#numbered.size + 1;
-    this.#numbered.set(number, timer);
-    return number;
+  nextNumber(): number {
+    this.#numbers += 1;
+    return this.#numbers;
   }
 
-  /** Returns the next callback that is due, or null if there is none. */
-  takeDue(): (() => void) | null {
-    while (this.#immediates.length > 0) {
-      const timer = this.#immediates.shift()!;
-      if (timer.generation === 0) return timer.wait(false).action;
+  register(number: number, timer: Timer | null): void {
+    if (timer === null) this.#numbered.delete(number);
+    else this.#numbered.set(number, timer);
+  }
+
+  /** Called before a callback for I/O, after which Node runs immediates before timers. */
+  polled(): void {
+    this.#isTimersPhase = false;
+  }
+
+  /** Returns the next timer that is due, or null if there is none. */
+  takeDue(): Timer | null {
+    for (;;) {
+      const immediate = this.#checking.pop();
+      if (immediate !== undefined) {
+        if (immediate.generation === 0) return immediate.wait(false);
+        continue;
+      }
+
+      const hasImmediates = this.#immediates.length > 0;
+      if (!hasImmediates) this.#busyTurns = 0;
+      if (this.#isTimersPhase || !hasImmediates) {
+        const timer = this.#takeTimeout();
+        this.#isTimersPhase = timer !== null;
+        if (timer !== null || !hasImmediates) return timer;
+      }
+      this.#beginImmediates();
     }
+  }
+
+  #beginImmediates(): void {
+    this.#checking = this.#immediates.reverse();
+    this.#immediates = [];
+    this.#isTimersPhase = true;
+    this.#busyTurns += 1;
+    // Otherwise a loop of immediates would stop the clock.
+    if (this.#busyTurns > FREE_TURNS) this.scope?.spend(TURN_MICROS);
+  }
+
+  #takeTimeout(): Timer | null {
     const shown = Math.floor(this.#now() / 1000);
     while (this.#queue.nextTime <= shown) {
       this.#queue.pop();
@@ -141,7 +221,7 @@ export class Timers {
       if (this.#queue.a !== timer.generation) continue;
       if (timer.isInterval) this.start(timer);
       else timer.wait(false);
-      return timer.action;
+      return timer;
     }
     return null;
   }

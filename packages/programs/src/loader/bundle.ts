@@ -1,4 +1,4 @@
-/** Bundles a program with everything that it imports. */
+/** Bundles seedraft's own programs, such as a member, with everything that they import. */
 import { readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import path from 'node:path';

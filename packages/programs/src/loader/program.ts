@@ -1,51 +1,15 @@
-/**
- * A program: a file and all its imports, bundled once and compiled to one function. Each start
- * calls the function again, which creates fresh modules without parsing them again. The program can
- * only access the function's parameters.
- */
-import { registerSourceMap, scriptIn } from './source-lines.ts';
+/** The two forms of a program: a file of a project, and a bundle. */
+import type { ProjectCode } from './sources.ts';
+import { registerBundle } from './stack-traces.ts';
 
-/** Names besides `globalThis` by which a program could otherwise reach the real globals. */
-export const GLOBAL_NAMES = [
-  'globalThis',
-  'global',
-  'require',
-  'module',
-  'exports',
-  'process',
-  'performance',
-  'console',
-  'crypto',
-  'Date',
-  'Math',
-  'setTimeout',
-  'setInterval',
-  'setImmediate',
-  'clearTimeout',
-  'clearInterval',
-  'clearImmediate',
-  'queueMicrotask',
-  'AbortSignal',
-  'WebAssembly',
-  'WeakRef',
-  'FinalizationRegistry',
-  'fetch',
-  'Headers',
-  'Request',
-  'Response',
-  'FormData',
-  'WebSocket',
-  'EventSource',
-  'MessageEvent',
-  'CloseEvent',
-  'ErrorEvent',
-  'MessageChannel',
-  'BroadcastChannel',
-  'CompressionStream',
-  'DecompressionStream',
-  'Function',
-  'SHARED',
-] as const;
+/** A file of the user's project, which loads its modules as in Node. */
+export interface ProjectProgram {
+  readonly project: ProjectCode;
+  /** Paths on the machine. */
+  readonly file: string;
+  readonly cwd: string;
+  readonly args: readonly string[];
+}
 
 const AsyncFunction = (async () => {}).constructor as new (
   ...source: string[]
@@ -53,39 +17,28 @@ const AsyncFunction = (async () => {}).constructor as new (
 
 type Values = Readonly<Record<string, unknown>>;
 
+/**
+ * A file and all its imports, bundled and compiled to one function: seedraft's own code, or a
+ * program in a run folder of 0.2.0 or earlier. Each start calls the function again.
+ */
 export class Program {
   readonly #run: (...values: unknown[]) => Promise<unknown>;
   readonly #names: readonly string[];
-  /** The program's name in stack traces. */
-  readonly #script: string | undefined;
 
-  /** `extras` are additional names in the program's scope, whose values the host provides. */
+  /** `extras` are additional names in the program's scope. */
   constructor(text: string, extras: readonly string[] = []) {
-    // Pass only the globals that the text mentions, since some are costly to create on first read.
-    this.#names = [...GLOBAL_NAMES, ...extras].filter((name) =>
-      new RegExp(`\\b${name}\\b`).test(text),
-    );
-    const code = registerSourceMap(text);
-    this.#script = /program:\d+$/.exec(code)?.[0];
-    this.#run = new AsyncFunction(...this.#names, code);
+    this.#names = ['require', 'module', 'exports', 'SHARED', ...extras];
+    this.#run = new AsyncFunction(...this.#names, registerBundle(text));
   }
 
   /**
-   * Runs the program and returns its exports. If its code throws, that is an unhandled rejection.
-   * `onLoaded` is called once all top-level awaits have settled.
+   * Runs the program with these values for the names in its scope. `loaded` settles with its
+   * top-level awaits, and is rejected if its code throws.
    */
-  start(globals: Values, extras: Values = {}, onLoaded = (): void => {}): Values {
+  start(values: Values): { readonly exports: Values; readonly loaded: Promise<unknown> } {
     const module = { exports: {} };
-    const own: Values = { ...extras, module, exports: module.exports };
-    void this.#run(...this.#names.map((name) => (name in own ? own : globals)[name])).then(
-      onLoaded,
-    );
-    return module.exports;
-  }
-
-  /** Whether this error was thrown by this program's code. */
-  threw(thrown: unknown): boolean {
-    const { stack = '' } = thrown instanceof Error ? thrown : {};
-    return this.#script !== undefined && scriptIn(stack) === this.#script;
+    const all: Values = { ...values, module, exports: module.exports };
+    const loaded = this.#run(...this.#names.map((name) => all[name]));
+    return { exports: module.exports, loaded };
   }
 }

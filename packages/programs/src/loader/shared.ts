@@ -5,7 +5,9 @@
  */
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';
-import { GLOBAL_NAMES, Program } from './program.ts';
+import { outside, running } from '../kernel/context.ts';
+import { esbuild } from './compiler.ts';
+import { Program } from './program.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -27,15 +29,9 @@ const PACKAGES = [
 const WITH_LUA = ['api', 'api/protocols'];
 const LUA = 'wasmoon-lua5.1';
 
-/** The machine whose program is running. */
-const here: { globals: Values } = { globals: {} };
+const HERE = fileURLToPath(new URL('.', import.meta.url));
 
-export function runsWith(globals: Values): void {
-  here.globals = globals;
-}
-
-const machineModule = (name: string): Values =>
-  (here.globals.require as (name: string) => Values)(name);
+const machineModule = (name: string): Values => running.scope!.builtin(name) as Values;
 
 /** Returns a proxy for a module that forwards each call to the running machine's version of it. */
 function load(name: string): unknown {
@@ -54,33 +50,83 @@ function load(name: string): unknown {
 /** Evaluated modules, keyed by their bundle. */
 const evaluated = new Map<string, Values>();
 
-/**
- * Evaluates a bundle once. It is in base64, since a program gets every global that its text names.
- */
+/** Evaluates a bundle, given in base64, once. */
 export function sharedModules(bundle: string): Values {
   const known = evaluated.get(bundle);
   if (known !== undefined) return known;
   const text = Buffer.from(bundle, 'base64').toString();
   const modules: Values = {};
-  new Program(text, ['HERE', 'MODULES']).start(
-    { require: load, Math },
-    { HERE: here, MODULES: modules },
-  );
+  // Bundles in run folders of 0.2.0 read their globals from `HERE`.
+  const values = { require: load, HERE: { globals: globalThis }, MODULES: modules };
+  new Program(text, ['HERE', 'MODULES']).start(values);
   evaluated.set(bundle, modules);
   return modules;
 }
 
-const PLAIN: ReadonlySet<string> = new Set(['Math', 'require', 'module', 'exports']);
+/** Returns an entry point that puts the packages into `MODULES`. */
+function entryOf(names: readonly string[]): NonNullable<BuildOptions['stdin']> {
+  const imports = names.map((name, at) => `import * as module${at} from '${name}';`);
+  const listed = names.map((name, at) => `'${name}': module${at}`);
+  const contents = `${imports.join('')} Object.assign(MODULES, { ${listed.join()} });`;
+  return { contents, resolveDir: HERE };
+}
 
-/** Globals of the machine, as expressions in the bundle. */
-const GLOBALS = Object.fromEntries(
-  [...GLOBAL_NAMES.filter((name) => !PLAIN.has(name)), 'Math.random'].map((name) => [
-    name,
-    `HERE.globals.${name}`,
-  ]),
-);
+const SHARED_NAMES = PACKAGES.map((name) => `seedraft/${name}`);
+let sharedBundle: string | null = null;
+/** seedraft's other modules, which each start evaluates again. */
+const unshared = new Map<string, Program>();
 
-/** Resolves imports of seedraft to the shared modules. `bundle` applies the program's options. */
+export function isOwnModule(specifier: string): boolean {
+  return /^seedraft(\/(?!package\.json$)|$)/.test(specifier);
+}
+
+function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly string[]): string {
+  const { outputFiles } = outside(() =>
+    esbuild().buildSync({
+      stdin,
+      absWorkingDir: HERE,
+      bundle: true,
+      write: false,
+      platform: 'node',
+      format: 'cjs',
+      target: 'node20',
+      external: ['classic-level', LUA, '@aws-sdk/client-s3', ...external],
+      define: { 'import.meta.url': '"file:///program.js"' },
+      supported: { 'dynamic-import': false },
+      legalComments: 'none',
+      logLevel: 'silent',
+      sourcemap: 'inline',
+      sourcesContent: false,
+    }),
+  );
+  return outputFiles[0]!.text;
+}
+
+/**
+ * Loads a module of the running seedraft for a project's program. `entry` is the file that
+ * `seedraft` itself stands for.
+ */
+export function loadOwnModule(
+  specifier: string,
+  require: (name: string) => unknown,
+  entry = specifier,
+): unknown {
+  if (SHARED_NAMES.includes(specifier)) {
+    sharedBundle ??= Buffer.from(bundleOwn(entryOf(SHARED_NAMES), [])).toString('base64');
+    return sharedModules(sharedBundle)[specifier];
+  }
+
+  const file = specifier === 'seedraft' ? entry : specifier;
+  const stdin = { contents: `export * from ${JSON.stringify(file)};`, resolveDir: HERE };
+  const program = unshared.get(file) ?? new Program(bundleOwn(stdin, SHARED_NAMES));
+  unshared.set(file, program);
+  return program.start({ require }).exports;
+}
+
+/**
+ * Resolves a bundle's imports of seedraft to the shared modules. `bundle` applies the program's
+ * options.
+ */
 export function sharing(
   external: readonly string[],
   bundle: (options: BuildOptions) => Promise<string>,
@@ -88,12 +134,6 @@ export function sharing(
   const names = [...PACKAGES, ...(external.includes(LUA) ? WITH_LUA : [])].map(
     (name) => `seedraft/${name}`,
   );
-  const imports = names.map((name, at) => `import * as module${at} from '${name}';`);
-  const listed = names.map((name, at) => `'${name}': module${at}`);
-  const stdin = {
-    contents: `${imports.join('')} Object.assign(MODULES, { ${listed.join()} });`,
-    resolveDir: fileURLToPath(new URL('.', import.meta.url)),
-  };
 
   return {
     name: 'shared modules',
@@ -109,7 +149,7 @@ export function sharing(
         namespace: 'shared',
       }));
       build.onLoad({ filter: /^all$/, namespace: 'shared' }, async () => {
-        const text = await bundle({ stdin, entryPoints: [], define: GLOBALS });
+        const text = await bundle({ stdin: entryOf(names), entryPoints: [] });
         const encoded = Buffer.from(text).toString('base64');
         return { contents: `module.exports = SHARED('${encoded}');` };
       });

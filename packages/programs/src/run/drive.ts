@@ -2,16 +2,25 @@
  * Drives a run of programs. The real event loop turns once before each step, so that promises
  * settle. Nothing else may be asynchronous, or the seed would not determine the run.
  */
+import { AsyncResource } from 'node:async_hooks';
+import process from 'node:process';
+import { setImmediate } from 'node:timers';
+import { switchTo } from '../kernel/context.ts';
 import { isComputing } from '../loader/computing.ts';
 import { watchRealWork } from '../loader/real-work.ts';
+import { prepareRealm } from '../shims/realm/realm.ts';
 import type { ProgramWorld } from './world.ts';
 
 /** Calls `next` once per turn of the event loop, and resolves with its first non-null result. */
 export async function drive<T>(world: ProgramWorld, next: () => T | null): Promise<T> {
-  const onRejection = (reason: unknown): void => world.uncaught(reason, 'unhandledRejection');
+  const cleanRealm = prepareRealm();
+  const onRejection = (reason: unknown, promise: unknown): void =>
+    world.uncaught(reason, 'unhandledRejection', promise);
   // A test runner's listeners would report rejections that the program handles itself.
   const others = process.listeners('unhandledRejection');
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', onRejection);
+  const ignore = (): void => {};
+  process.on('rejectionHandled', ignore);
   process.setUncaughtExceptionCaptureCallback((error) =>
     world.uncaught(error, 'uncaughtException'),
   );
@@ -19,39 +28,41 @@ export async function drive<T>(world: ProgramWorld, next: () => T | null): Promi
   // Node's own streams continue in later turns, which take no virtual time.
   let hasImmediates = false;
   const unwatch = watchRealWork(
-    (error) => world.uncaught(error),
+    (message) => world.metRealWork(message),
     () => {
       hasImmediates = true;
     },
   );
+  // Each turn starts without the async context that a program has left behind.
+  const clean = new AsyncResource('DRIVER');
 
   try {
     return await new Promise<T>((resolve, reject) => {
       const turn = (): void => {
         try {
-          const result = isComputing() || hasImmediates ? null : next();
+          const isSettled = !isComputing() && !hasImmediates;
+          if (isSettled) switchTo(null);
+          const result = isSettled ? next() : null;
           if (result === null) scheduleTurn();
-          else resolve(result);
+          else clean.runInAsyncScope(setImmediate, null, resolve, result);
         } catch (error) {
-          reject(error as Error);
+          clean.runInAsyncScope(setImmediate, null, reject, error);
         }
       };
       // Yield after every event: HTTP/2 advances in native code without a hook.
       const scheduleTurn = (): void => {
-        setImmediate(turn);
+        clean.runInAsyncScope(setImmediate, null, turn);
         hasImmediates = false;
       };
       scheduleTurn();
     });
   } finally {
-    // Rejections from the last step are reported one turn later.
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-
+    // The last step's promises have settled, in the turn before the result.
     unwatch();
-    for (const { tcp } of world.members) tcp.forgetOwners();
-    process.off('unhandledRejection', onRejection);
+    world.stop();
+    switchTo(null);
+    world.sharedChanges = cleanRealm();
+    process.off('unhandledRejection', onRejection).off('rejectionHandled', ignore);
     for (const other of others) process.on('unhandledRejection', other);
     process.setUncaughtExceptionCaptureCallback(null);
   }

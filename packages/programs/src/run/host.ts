@@ -8,18 +8,18 @@ import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } 
 import { Process } from '#simulator';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { type Segment, TcpStack } from '../kernel/tcp.ts';
-import { Timers } from '../kernel/timers.ts';
-import type { Program } from '../loader/program.ts';
-import { type Environment, type EnvironmentHost, environmentOf } from '../shims/environment.ts';
-import type { Thread } from '../shims/threads.ts';
+import { type Timer, Timers } from '../kernel/timers.ts';
+import { PROJECT } from '../loader/paths.ts';
+import { Program, type ProjectProgram } from '../loader/program.ts';
 import type { InstalledFiles } from './installed-files.ts';
+import { ProgramThread } from './program-thread.ts';
 import type { ProgramWorld } from './world.ts';
 
 export interface HostOptions {
   readonly name: string;
-  readonly program: Program;
+  readonly program: Program | ProjectProgram;
   /** An earlier version of the program, which runs until an operator upgrades the machine. */
-  readonly before?: Program;
+  readonly before?: Program | ProjectProgram;
   readonly env: Readonly<Record<string, string>>;
   /** Returns additional environment variables at each start. */
   readonly settings?: (host: Host) => Readonly<Record<string, string>>;
@@ -29,24 +29,32 @@ export interface HostOptions {
   readonly ends?: boolean;
   /** Called with the exit code when the program exits by itself. */
   readonly ended?: (code: number) => void;
-  /** Returns additional variables for the scope of the bundled program. */
+  /** Called with the exports of the program's file once it has loaded. */
+  readonly loaded?: (host: Host, exports: unknown) => void;
+  /** Returns additional names for a bundle's scope. `SEEDRAFT` has `operation` and `expose`. */
   readonly extras: (host: Host) => Readonly<Record<string, unknown>>;
 }
 
-const isIdle = ({ timers, handles }: Thread['host']): boolean =>
-  timers.holding === 0 && handles.size === 0;
+/** The longest time of work in Node's thread pool, in ms: compressing, or hashing a password. */
+const WORK_MS = { light: 2, heavy: 80 } as const;
+/** The time that a program may take to start, which decides whether a timer of 0 ms is due. */
+const START_MICROS = 2_000;
 
-/** Exit code of a program that ends while its top level awaits a promise. */
-const UNSETTLED = 13;
+/** Without a handler, these do not end a Node process. */
+const IGNORED: ReadonlySet<string> = new Set([
+  'SIGCHLD',
+  'SIGCONT',
+  'SIGPIPE',
+  'SIGURG',
+  'SIGUSR1',
+  'SIGWINCH',
+]);
 
-export class Host extends Process implements MemberView, EnvironmentHost {
-  env: Readonly<Record<string, string>>;
+export class Host extends Process implements MemberView {
   readonly address: string;
   readonly files: SimulatedFileSystem;
   /** Timers of the machine, which continue when the program has died. */
   systemTimers: Timers;
-  /** Timers of the program. */
-  timers: Timers;
   tcp: TcpStack;
   isRunning = false;
   /** True from the start of the program until it ends. */
@@ -56,23 +64,23 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   isUpgraded = false;
   /** Whether the program is restarted after it exits. */
   isSupervised = true;
-  handles = new Set<object>();
-  /** Worker threads. */
-  readonly #threads = new Set<Thread>();
+  /** Microseconds by which the wall clock is ahead of the monotonic one. */
+  wallOffset = 0;
+  /** The main thread of the latest start. */
+  #main: ProgramThread | null = null;
+  /** The running threads. */
+  readonly #threads = new Set<ProgramThread>();
   #threadIds = 0;
-  /** True once all top-level awaits of the program have settled. */
-  #isLoaded = false;
-  /** An idle program gets a `beforeExit` event, and exits if it is still idle afterwards. */
-  #exitPhase: 'none' | 'emitting' | 'emitted' | 'exiting' = 'none';
+  /** The true time up to which running code has let the clock advance. */
+  #spentUntil = 0;
   diskFaults: 'none' | 'hindered' | 'damaged' = 'none';
-  globals: Environment['globals'] = {};
-  #process: Environment['process'] | null = null;
   /** True while a tick is waiting in the inbox. */
   #hasTick = false;
   readonly #world: ProgramWorld;
   readonly options: HostOptions;
   readonly #chances: Stream;
   readonly #cuts: Stream;
+  readonly #durations: Stream;
 
   // Fields of MemberView. A program has no replica, only the state that it reports itself.
   readonly incarnation = '';
@@ -85,14 +93,17 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     super(world, id, options.name, world.clockOf(id));
     this.#world = world;
     this.options = options;
-    this.env = options.env;
     this.address = `10.0.0.${id}`;
     this.#chances = world.randomness.stream('program.chance', id);
     this.#cuts = world.randomness.stream('program.cuts', id);
     this.systemTimers = new Timers(() => this.micros());
-    this.timers = new Timers(() => this.micros());
+    this.#durations = world.randomness.stream('program.durations', id);
     this.tcp = this.#newStack();
     this.files = new SimulatedFileSystem(this, world.plan.disk);
+    for (const program of [options.program, options.before]) {
+      if (program === undefined || program instanceof Program) continue;
+      this.files.mount(PROJECT, program.project.image);
+    }
     this.install();
   }
 
@@ -112,9 +123,19 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     return this.isAlive ? (this.readRaft?.() ?? null) : null;
   }
 
+  /** The main thread. Null before the first start. */
+  get main(): ProgramThread | null {
+    return this.#main;
+  }
+
+  /** The timers of the main thread. */
+  get timers(): Timers {
+    return this.#main!.timers;
+  }
+
   get deadline(): number {
-    let first = Math.min(this.timers.deadline, this.systemTimers.deadline);
-    for (const { host } of this.#threads) first = Math.min(first, host.timers.deadline);
+    let first = this.systemTimers.deadline;
+    for (const { timers } of this.#threads) first = Math.min(first, timers.deadline);
     return first;
   }
 
@@ -123,8 +144,20 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     return this.options.before !== undefined && !this.isUpgraded;
   }
 
+  /** Reads the monotonic clock. */
   micros(): number {
-    return this.time.micros(this.#world.now);
+    return this.time.micros(Math.max(this.#world.now, this.#spentUntil));
+  }
+
+  /** Lets time pass while code runs. The machine's next input waits for it. */
+  spend(micros: number): void {
+    this.#spentUntil = Math.max(this.#spentUntil, this.#world.now) + Math.ceil(micros);
+    this.busyUntil = Math.max(this.busyUntil, this.#spentUntil);
+  }
+
+  /** Draws the duration of work in Node's thread pool. */
+  workMillis(cost: keyof typeof WORK_MS): number {
+    return this.#durations.between(cost === 'heavy' ? 1 : 0, WORK_MS[cost]);
   }
 
   chance(): number {
@@ -140,34 +173,44 @@ export class Host extends Process implements MemberView, EnvironmentHost {
 
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;
-    this.env = { ...env, ...settings?.(this) };
-    const { globals, process } = environmentOf(this);
-    this.globals = globals;
-    this.#process = process;
+    const { cwd = '/' } = program instanceof Program ? {} : program;
+    const main = new ProgramThread(this, {
+      program,
+      env: { SEEDRAFT_SIMULATION: '1', ...env, ...settings?.(this) },
+      state: { cwd, umask: 0o022, started: this.micros() },
+      extras: extras(this),
+    });
+    this.#main = main;
+    this.#threads.add(main);
+    this.#threadIds = 0;
 
-    const { boots } = this;
-    this.#isLoaded = false;
-    const onLoaded = (): void => {
-      if (this.boots === boots) this.#isLoaded = true;
-    };
-    this.#world.within(this, () => program.start(globals, extras(this), onLoaded));
+    this.#world.within(this, () => main.run());
+    this.spend(this.#durations.below(2) * START_MICROS);
     this.arm();
+  }
+
+  /** Called once the top level of a thread has finished or thrown. */
+  loaded(thread: ProgramThread, outcome: { exports: unknown } | { thrown: unknown }): void {
+    if ('thrown' in outcome) {
+      this.#world.failedToLoad(thread, outcome.thrown);
+      return;
+    }
+    try {
+      if (thread.worker === null) this.options.loaded?.(this, outcome.exports);
+    } catch (error) {
+      this.#world.fail(error as Error);
+    }
   }
 
   /** Delivers a signal in a separate event. The program exits if it has no handler for it. */
   signal(name: NodeJS.Signals): void {
+    const main = this.#main!;
     const { [name]: number } = constants.signals;
-    this.timers.setImmediate(() => {
-      if (!this.#process!.emit(name, name, number)) this.exit(128 + number);
+    main.timers.setImmediate(() => {
+      if (main.process.emit(name, name, number) || IGNORED.has(name)) return;
+      main.exit(128 + number);
     });
     this.arm();
-  }
-
-  /** Passes an uncaught error to the program's handlers. Returns false if it has none. */
-  catches(event: 'unhandledRejection' | 'uncaughtException', thrown: unknown): boolean {
-    for (const thread of this.#threads) if (thread.failed(thrown)) return true;
-    if (event === 'unhandledRejection' && this.#process!.emit(event, thrown)) return true;
-    return this.#process!.emit('uncaughtException', thrown, event);
   }
 
   /** Kills the program. The machine closes its connections and keeps all written files. */
@@ -195,59 +238,66 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   }
 
   #forgetProgram(): void {
-    this.tcp.forgetOwners();
+    this.release();
     this.readRaft = null;
-    this.timers = new Timers(() => this.micros());
-    this.handles = new Set();
+  }
+
+  /** Ends all threads, and frees what they hold of the real process. */
+  release(): void {
+    this.tcp.forgetOwners();
+    for (const thread of [...this.#threads]) thread.end();
     this.#threads.clear();
-    this.#exitPhase = 'none';
   }
 
   // --- threads, and exit when idle
 
-  addThread(thread: Thread): number {
-    this.#threads.add(thread);
+  addThread(create: (id: number) => ProgramThread): ProgramThread {
     this.#threadIds += 1;
-    return this.#threadIds;
+    const thread = create(this.#threadIds);
+    this.#threads.add(thread);
+    return thread;
   }
 
-  endThread(thread: Thread): void {
+  removeThread(thread: ProgramThread): void {
     this.#threads.delete(thread);
   }
 
-  #takeThreadTimer(): (() => void) | null {
-    for (const { host } of this.#threads) {
-      const due = host.timers.takeDue();
+  /** Returns a timer of the program that is due. */
+  takeTimer(except: ProgramThread | null = null): Timer | null {
+    for (const thread of this.#threads) {
+      const due = thread === except ? null : thread.timers.takeDue();
       if (due !== null) return due;
     }
     return null;
   }
 
-  /** Like Node, ends threads and programs that have nothing left to wait for. */
   endIfIdle(): void {
-    if (this.options.ends !== true || !this.isAlive || this.files.isBusy) return;
-    for (const thread of this.#threads) if (isIdle(thread.host)) thread.end(0);
-    if (!isIdle(this)) this.#exitPhase = 'none';
-    else if (this.#exitPhase === 'none') this.#advanceExit('emitting');
-    else if (this.#exitPhase === 'emitted') this.#advanceExit('exiting');
+    if (!this.isAlive || this.files.isBusy) return;
+    for (const thread of this.#threads) {
+      if (this.options.ends === true || thread.worker !== null) thread.endIfIdle();
+    }
   }
 
-  #advanceExit(phase: 'emitting' | 'exiting'): void {
-    const process = this.#process!;
-    this.#exitPhase = phase;
+  /** Runs code of a thread in a separate event, which does not keep the thread alive. */
+  soon(thread: ProgramThread, action: () => void): void {
     this.systemTimers.setImmediate(() => {
-      this.#world.enter(this);
-      if (phase === 'exiting') process.exit(process.exitCode ?? (this.#isLoaded ? 0 : UNSETTLED));
-      process.emit('beforeExit', process.exitCode ?? 0);
-      this.#exitPhase = 'emitted';
+      if (!thread.isAlive) return;
+      this.#world.enter(this, thread);
+      action();
     });
   }
 
   #newStack(): TcpStack {
     const { id, systemTimers: timers } = this;
     const send = (to: number, segment: Segment): void => this.send(to, segment);
-    const wake = (): void => this.#world.enter(this);
+    const wake = (): void => this.#wake();
     return new TcpStack({ id, timers, send, wake }, this.boots + 1, this.#cuts);
+  }
+
+  /** Marks the program as running, for a callback of I/O. */
+  #wake(): void {
+    this.#world.enter(this);
+    this.#main?.timers.polled();
   }
 
   exit(code: number): void {
@@ -279,7 +329,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
         this.tcp.receive(a, segment);
       } else if (kind === EventKind.Tick) this.#tick();
       else {
-        this.#world.enter(this);
+        this.#wake();
         (item as () => void)();
       }
     });
@@ -288,8 +338,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   #tick(): void {
     const systemTimer = this.systemTimers.takeDue();
     if (systemTimer === null) this.#world.enter(this);
-    const due = systemTimer ?? this.timers.takeDue() ?? this.#takeThreadTimer();
-    due?.();
+    (systemTimer ?? this.takeTimer())?.fire();
   }
 
   protected takeTogether(): void {
@@ -328,6 +377,11 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   resolve(name: string): Host | null {
     if (name === 'localhost' || /^127(\.\d{1,3}){1,3}$/.test(name)) return this;
     return this.#world.hostNamed(name);
+  }
+
+  /** `isProbe` is true if a module meets the limit while it loads. */
+  limit(message: string, isProbe: boolean): void {
+    this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
   }
 
   print(line: string): void {

@@ -11,6 +11,8 @@ export interface Machine {
   readonly before?: string;
   readonly env: Readonly<Record<string, string>>;
   readonly files?: Files;
+  readonly args?: readonly string[] | undefined;
+  readonly cwd?: string | undefined;
   /** Set if the machine runs a member of a cluster. */
   readonly member?: MemberOptions;
 }
@@ -25,7 +27,7 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
     const names = Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
     const byKind =
       one.kind === 'program'
-        ? { file: one.file, env: one.env }
+        ? { file: one.file, env: one.env, args: one.args, cwd: one.cwd }
         : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
     const { before, files } = one;
     return names.map((machine) => ({
@@ -48,7 +50,7 @@ export function clientMachines({ client }: ProgramsConfig, count: number): reado
 const MAX_MACHINES = 15;
 const BEFORE_EXAMPLES: Readonly<Record<string, string>> = {
   cluster: "cluster({ before: '../earlier/node_modules/seedraft' })",
-  program: "program('../shims/server.js', { before: '../earlier/server.js' })",
+  program: "program('./server.js', { before: '../earlier/server.js' })",
 };
 const KNOWN_KEYS = [
   'programs',
@@ -91,6 +93,11 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     if (!(Number.isInteger(one.instances) && one.instances >= 1)) {
       return `programs.${name}: instances must be a whole number from 1, not ${JSON.stringify(one.instances)}`;
     }
+    const { args = [], cwd = '.' } = one;
+    if (!Array.isArray(args) || args.some((arg) => typeof arg !== 'string')) {
+      return `programs.${name}: args must be a list of texts: args: ['--port', '80']`;
+    }
+    if (typeof cwd !== 'string') return `programs.${name}: cwd must name a folder: cwd: './server'`;
     const nonString = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
     if (nonString !== undefined) {
       return `programs.${name}: env.${nonString[0]} must be text: '${String(nonString[1])}'`;

@@ -17,11 +17,13 @@ import {
   type Wait,
 } from '#simulator';
 import type { MemberStart, ProgramsConfig } from '../define.ts';
-import type { Program } from '../loader/program.ts';
+import { resolvePath } from '../loader/paths.ts';
+import type { Program, ProjectProgram } from '../loader/program.ts';
+import type { ProjectCode } from '../loader/sources.ts';
 import { ClientIterations, type ClientModule } from './client-iterations.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
-import { clientMachines, machinesOf } from './machines.ts';
+import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
 import { RuleSet, SeenRun } from './seen.ts';
@@ -48,8 +50,16 @@ export const SAME = 'SAME';
 
 export interface LoadedPrograms {
   readonly config: ProgramsConfig;
-  /** Keyed by the file name in the config. */
+  /** The bundled programs, keyed by the file name in the config. */
   readonly programs: ReadonlyMap<string, Program>;
+  /** Has all other programs. */
+  readonly project?: {
+    readonly code: ProjectCode;
+    /** On the machines, like the paths in `files`. */
+    readonly configFolder: string;
+    /** The paths of the programs, by the file name in the config. */
+    readonly files: Readonly<Record<string, string>>;
+  };
   /** The contents of the files to install on machines. */
   readonly copies?: Copies;
 }
@@ -69,11 +79,8 @@ export class ProgramsSystem implements System {
   readonly #nodes = new Map<string, RunningNode>();
   #checkedOperations = 0;
 
-  constructor(
-    plan: Plan,
-    { config, programs, copies = {} }: LoadedPrograms,
-    { record }: PlayOptions,
-  ) {
+  constructor(plan: Plan, loaded: LoadedPrograms, { record }: PlayOptions) {
+    const { config, copies = {} } = loaded;
     this.#config = config;
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
@@ -82,14 +89,18 @@ export class ProgramsSystem implements System {
       plan: { ...plan, bytes: false },
       hosts: all.map((machine) => ({
         name: machine.name,
-        program: programs.get(machine.file)!,
-        ...(machine.before !== undefined && { before: programs.get(machine.before)! }),
+        program: programOf(loaded, machine, machine.file),
+        ...(machine.before !== undefined && { before: programOf(loaded, machine, machine.before) }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
         env: machine.env,
         ends: machine.file !== config.client,
         ...(machine.member && {
           ended: (code) => this.#memberEnded(machine.name, code),
           settings: (host) => settingsOf(machine.member!, this.#started(host)),
+        }),
+        ...(machine.file === config.client && {
+          // A bundle passes its exports to `began` instead.
+          loaded: (host, exports) => exports && this.#iterations.add(host, clientIn(exports)),
         }),
         extras: (host) => ({
           SEEDRAFT: {
@@ -255,6 +266,32 @@ export class ProgramsSystem implements System {
       sometimes: this.#sometimes.counts,
     };
   }
+}
+
+function programOf(
+  { programs, project }: LoadedPrograms,
+  { args = [], cwd, files = {} }: Machine,
+  file: string,
+): Program | ProjectProgram {
+  const bundled = programs.get(file);
+  if (bundled !== undefined) return bundled;
+  const { code, configFolder } = project!;
+  // In 0.2.0, a machine only had these files, and programs found them from `/`.
+  const start = cwd ?? (Object.keys(files).length === 0 ? '.' : '/');
+  return {
+    project: code,
+    args,
+    file: project!.files[file]!,
+    cwd: resolvePath(configFolder, start),
+  };
+}
+
+/** A CommonJS client may export its function as the whole module. */
+function clientIn(exports: unknown): ClientModule {
+  const module = exports as ClientModule;
+  return typeof exports === 'function'
+    ? { default: exports, afterwards: module.afterwards }
+    : module;
 }
 
 function stateOf(node: RunningNode | undefined): string {

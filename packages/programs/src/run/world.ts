@@ -3,6 +3,7 @@
  * asynchronous code. After each event the real event loop turns once, so that promises settle
  * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
+import { inspect } from 'node:util';
 import {
   Clock,
   type CrashFate,
@@ -13,12 +14,15 @@ import {
   Violation,
   type WorldView,
 } from 'seedraft/sim';
-import { Engine, msg, OwnMistake, type Wait } from '#simulator';
+import { Engine, LimitReached, msg, OwnMistake, type Wait } from '#simulator';
+import { Exit, running, switchTo } from '../kernel/context.ts';
 import { PROGRAM_WIRE } from '../kernel/wire.ts';
-import { runsWith } from '../loader/shared.ts';
-import { withSourceLines } from '../loader/source-lines.ts';
-import { Exit } from '../shims/process.ts';
+import { isLoadError } from '../loader/loader.ts';
+import { NotSimulated } from '../loader/refusal.ts';
+import { withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
+import type { SharedChanges } from '../shims/realm/shared-objects.ts';
 import { Host, type HostOptions } from './host.ts';
+import type { ProgramThread } from './program-thread.ts';
 
 /** Delay after which a supervisor restarts a program. */
 const RESTART_DELAY: Micros = 1_000_000;
@@ -42,10 +46,23 @@ export interface ProgramObserver {
   onPrint(host: Host, line: string): void;
 }
 
+/** Finds a refusal of the simulator in an error or its causes. */
+function limitIn(thrown: unknown, depth = 0): NotSimulated | null {
+  if (thrown instanceof NotSimulated) return thrown;
+  return thrown instanceof Error && depth < 10 ? limitIn(thrown.cause, depth + 1) : null;
+}
+
 export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
   readonly printed: Printed[] = [];
   earlyObserver: ProgramObserver | null = null;
+  /**
+   * The limits of the simulator that programs have met. The value is true if only the top level of
+   * a module met it, as libraries do that look for an optional feature.
+   */
+  readonly limits = new Map<string, boolean>();
+  /** What programs changed in built-in objects. Known once the run has ended. */
+  sharedChanges: SharedChanges = { names: [], isUndone: true };
   /** The machine whose program is running, including its promises. */
   #current: Host | null = null;
   #failure: Error | null = null;
@@ -121,10 +138,10 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   // --- programs' own code
 
   /** Marks this machine's program as running. Its promises must settle before the next event. */
-  enter(host: Host): void {
+  enter(host: Host, thread = host.main): void {
     this.#current = host;
     this.#hasRun = true;
-    runsWith(host.globals);
+    switchTo(thread);
   }
 
   /** Runs code of a program. */
@@ -145,9 +162,33 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   #died(host: Host, thrown: unknown): void {
     if (!host.isAlive) return;
-    const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    this.fail(new Violation('ALIVE', msg`${host} ended by itself: ${withSourceLines(what)}`));
+    const limit = limitIn(thrown);
+    const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
+    this.fail(
+      limit === null
+        ? new Violation('ALIVE', msg`${host} ended by itself: ${withProjectPaths(what)}`)
+        : new LimitReached(limit.message.replace('the program', host.name)),
+    );
     host.kill();
+  }
+
+  /** A program that cannot be loaded at its first start says nothing about faults. */
+  failedToLoad(thread: ProgramThread, thrown: unknown): void {
+    const host = this.#current!;
+    const isFirst = host.boots === 1 && thread.worker === null && thread.isAlive;
+    if (isFirst && isLoadError(thrown) && thread.process.listenerCount('uncaughtException') === 0) {
+      this.fail(
+        new OwnMistake(`${host.name} cannot be loaded: ${withProjectPaths(thrown.message)}`),
+      );
+    } else this.uncaught(thrown, 'uncaughtException');
+  }
+
+  limit(message: string, isProbe: boolean): void {
+    this.limits.set(message, isProbe && (this.limits.get(message) ?? true));
+  }
+
+  metRealWork(message: string): void {
+    this.fail(new LimitReached(`${this.#current?.name} ${message}`));
   }
 
   /** Ends the run with this error before the next event. */
@@ -187,14 +228,25 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   }
 
   /** Handles an uncaught error: the program dies unless it has a handler for `event`. */
-  uncaught(thrown: unknown, event?: Parameters<Host['catches']>[0]): void {
+  uncaught(
+    thrown: unknown,
+    event: 'unhandledRejection' | 'uncaughtException',
+    promise?: unknown,
+  ): void {
     const host = this.#current;
-    if (host === null || !host.isAlive || thrown instanceof Exit) return;
+    const thread = (running.scope as ProgramThread | null) ?? host?.main;
+    if (host === null || !thread?.isAlive || thrown instanceof Exit) return;
     try {
-      if (event === undefined || !host.catches(event, thrown)) this.#died(host, thrown);
+      if (!thread.catches(event, thrown, promise)) this.#died(host, thrown);
     } catch (error) {
       if (!(error instanceof Exit)) this.#died(host, error);
     }
+  }
+
+  /** Ends all programs after the run, without an event. */
+  stop(): void {
+    this.earlyObserver = null;
+    for (const host of this.members) host.release();
   }
 
   protected processFailed(_host: Host, thrown: unknown): void {

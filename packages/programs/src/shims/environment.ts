@@ -1,231 +1,202 @@
 /**
- * The environment of a program: globals and Node modules whose time, randomness, network and
- * machine are those of its simulated host. Modules that only compute are Node's own. Anything that
- * would reach the real world throws an error with an explanation.
+ * The environment of one thread of a program: Node's modules and globals, with the time,
+ * randomness, network and files of its machine. Each is created on first use.
  */
-import { builtinModules, createRequire } from 'node:module';
-import { deserialize, serialize } from 'node:v8';
-import type { SimulatedFileSystem } from '../kernel/file-system.ts';
-import { sharedModules } from '../loader/shared.ts';
-import { callerLocation } from '../loader/source-lines.ts';
-import { classicLevelOf } from './classic-level.ts';
-import { type Chance, cryptoOf } from './crypto.ts';
-import { dnsOf } from './dns.ts';
-import { addFetch } from './fetch.ts';
-import { fsOf } from './fs.ts';
+import { isBuiltin } from 'node:module';
+import * as definitions from '../define.ts';
+import { refused } from '../loader/refusal.ts';
+import { asyncHooksOf, diagnosticsChannelOf } from './async-context.ts';
+import { ALIASES, GLOBALS, namesIn } from './builtin-names.ts';
+import { completeModule } from './builtins.ts';
+import { consoleOf } from './console.ts';
+import { cryptoOf } from './crypto/crypto.ts';
+import { classicLevelOf } from './fs/classic-level.ts';
+import { fsOf } from './fs/fs.ts';
+import { lua } from './lua.ts';
+import { MessageChannel, MessagePort } from './message-port.ts';
+import { dnsOf } from './net/dns.ts';
+import { FETCH_NAMES, undiciOf } from './net/fetch.ts';
+import { httpOf } from './net/http.ts';
+import { http2Of } from './net/http2.ts';
+import { netOf } from './net/net.ts';
+import { tlsOf } from './net/tls.ts';
+import { navigatorOf, osOf } from './os.ts';
+import { PERFORMANCE_CLASSES, perfHooksOf } from './perf-hooks.ts';
+import { processOf } from './process.ts';
+import { atomics } from './realm/atomics.ts';
+import { SimulatedDate } from './realm/date.ts';
+import { globalThisOf } from './realm/global-object.ts';
 import {
   compressionOf,
-  functionOf,
-  globalThisOf,
   IdleRegistry,
-  mathOf,
+  SimulatedFile,
+  SimulatedFunction,
   StrongRef,
   webAssembly,
-} from './globals.ts';
-import { httpOf } from './http.ts';
-import { http2Of } from './http2.ts';
-import { netOf } from './net.ts';
-import { consoleOf, type MachineHost, MEMORY_BYTES, osOf, processOf } from './process.ts';
-import { type OwnThread, type Thread, threadsOf } from './threads.ts';
-import { abortSignalOf, dateOf, perfHooksOf, promisedTimersOf, timersOf } from './time.ts';
-import { tlsOf } from './tls.ts';
-import { zlib } from './zlib.ts';
+} from './realm/language.ts';
+import { SMALL_SHIMS } from './small-shims.ts';
+import type { ThreadHost } from './thread-host.ts';
+import { threadsOf } from './threads.ts';
+import { promisedTimersOf, timersOf } from './timers.ts';
+import { zlibOf } from './zlib.ts';
 
-export interface EnvironmentHost extends MachineHost, Chance {
-  readonly files: SimulatedFileSystem;
-  /** Returns the thread's number. */
-  addThread(thread: Thread): number;
-  endThread(thread: Thread): void;
-}
-
-/** Modules that only compute. */
-const PURE: ReadonlySet<string> = new Set([
-  'assert',
-  'assert/strict',
-  'async_hooks',
-  'buffer',
-  'constants',
-  'diagnostics_channel',
-  'events',
-  'path',
-  'path/posix',
-  'path/win32',
-  'punycode',
-  'querystring',
-  'readline',
-  'readline/promises',
-  'stream',
-  'stream/consumers',
-  'stream/promises',
-  'stream/web',
-  'string_decoder',
-  'sys',
-  'url',
-  'util',
-  'util/types',
-]);
+type Values = Readonly<Record<string, unknown>>;
+type Shim = (host: ThreadHost, environment: Environment) => object;
 
 /** While an event runs, the simulator replaces this global with a trap. */
 const { queueMicrotask: realQueueMicrotask } = globalThis;
 
-const require = createRequire(import.meta.url);
-
-export interface Environment {
-  /** The globals by name, which become parameters of the program's function. */
-  readonly globals: Readonly<Record<string, unknown>>;
-  readonly process: ReturnType<typeof processOf>;
-}
-
-/** Creates the environment of one thread of a program. `thread` is null for the main thread. */
-export function environmentOf(host: EnvironmentHost, thread: OwnThread | null = null): Environment {
-  const load = (specifier: string): unknown => loadModule(host, modules, specifier);
-  const promisedTimers = promisedTimersOf(host);
-  const shims: SharedShims = {
-    load,
-    promisedTimers,
-    timers: timersOf(host, promisedTimers),
-    hostDate: dateOf(host),
-    crypto: cryptoOf(host),
-    perfHooks: perfHooksOf(host),
-    process: processOf(host, load),
-  };
-
-  const modules = modulesOf(host, thread, shims);
-  return { globals: globalsOf(host, shims), process: shims.process };
-}
-
-/** The shims that a program reaches both as globals and as modules. */
-interface SharedShims {
-  readonly load: (specifier: string) => unknown;
-  readonly promisedTimers: ReturnType<typeof promisedTimersOf>;
-  readonly timers: ReturnType<typeof timersOf>;
-  readonly hostDate: DateConstructor;
-  readonly crypto: ReturnType<typeof cryptoOf>;
-  readonly perfHooks: ReturnType<typeof perfHooksOf>;
-  readonly process: Environment['process'];
-}
-
-/** The program's `require`. Packages are bundled, so it only has to find built-in modules. */
-function loadModule(
-  host: EnvironmentHost,
-  simulated: Readonly<Record<string, unknown>>,
-  specifier: string,
-): unknown {
-  const name = specifier.replace(/^node:/, '');
-  if (Object.hasOwn(simulated, name)) return simulated[name];
-  if (PURE.has(name)) return require(`node:${name}`);
-  if (builtinModules.includes(name) || specifier !== name) return unsupportedModule(host, name);
-  throw Object.assign(new Error(`Cannot find module '${name}'`), { code: 'MODULE_NOT_FOUND' });
-}
-
-/** Returns the modules that are simulated, in whole or in part, by name. */
-function modulesOf(
-  host: EnvironmentHost,
-  thread: OwnThread | null,
-  { load, promisedTimers, timers, hostDate, crypto, perfHooks, process }: SharedShims,
-): Readonly<Record<string, unknown>> {
-  const dns = dnsOf(host, unsupportedModule(host, 'dns'));
-  const tls = tlsOf(host, hostDate, host.env);
-  const fs = fsOf(host, hostDate, unsupportedModule(host, 'fs'));
-
-  return {
-    net: netOf(host),
-    dns,
-    'dns/promises': dns.promises,
-    tls: tls.module,
-    http: httpOf(host, hostDate),
-    https: httpOf(host, hostDate, tls),
-    http2: http2Of(host, hostDate, tls),
-    crypto,
-    process,
-    timers,
-    zlib,
-    'timers/promises': promisedTimers,
-    perf_hooks: perfHooks,
-    fs,
-    'fs/promises': fs.promises,
-    'classic-level': classicLevelOf(host.files),
-    os: osOf(host),
-    tty: { ...unsupportedModule(host, 'tty'), isatty: () => false },
-    v8: {
-      ...unsupportedModule(host, 'v8'),
-      serialize,
-      deserialize,
-      getHeapSpaceStatistics: () => [],
-      // V8's flags only affect speed, and code takes no time here.
-      setFlagsFromString: () => {},
-      getHeapStatistics: () => ({ heap_size_limit: MEMORY_BYTES, used_heap_size: 0 }),
-    },
-    module: { createRequire: () => load, builtinModules, isBuiltin: isBuiltIn },
-    worker_threads: {
-      ...unsupportedModule(host, 'worker_threads'),
-      ...threadsOf(host, thread, environmentOf),
-      markAsUncloneable: () => {},
-      markAsUntransferable: () => {},
-    },
-    cluster: {
-      ...unsupportedModule(host, 'cluster'),
-      isPrimary: true,
-      isMaster: true,
-      isWorker: false,
-    },
-  };
-}
-
-function globalsOf(
-  host: EnvironmentHost,
-  { load, timers, hostDate, crypto, perfHooks, process }: SharedShims,
-): Environment['globals'] {
-  const globals: Record<string, unknown> = {
-    ...timers,
-    require: load,
-    process,
-    performance: perfHooks.performance,
-    Date: hostDate,
-    WebAssembly: webAssembly,
-    WeakRef: StrongRef,
-    FinalizationRegistry: IdleRegistry,
-    crypto: { ...crypto.webcrypto },
-    queueMicrotask: realQueueMicrotask,
-    Math: mathOf(host),
-    console: consoleOf(host, process),
-    AbortSignal: abortSignalOf(host),
+export const SHIMS: Readonly<Record<string, Shim>> = {
+  ...SMALL_SHIMS,
+  async_hooks: asyncHooksOf,
+  buffer: () => ({ File: SimulatedFile }),
+  console: consoleOf,
+  crypto: cryptoOf,
+  diagnostics_channel: diagnosticsChannelOf,
+  dns: (host) => dnsOf(host),
+  'dns/promises': (_, environment) => environment.module('dns').promises as object,
+  fs: (host) => fsOf(host, SimulatedDate),
+  'fs/promises': (_, environment) => environment.module('fs').promises as object,
+  http: (host) => httpOf(host, SimulatedDate),
+  http2: (host, { tls }) => http2Of(host, SimulatedDate, tls),
+  https: (host, { tls }) => httpOf(host, SimulatedDate, tls),
+  net: netOf,
+  os: osOf,
+  perf_hooks: perfHooksOf,
+  process: processOf,
+  'stream/web': () => ({
     CompressionStream: compressionOf(''),
     DecompressionStream: compressionOf('De'),
-    MessageChannel: unsupportedFunction(host, 'MessageChannel'),
-    BroadcastChannel: unsupportedFunction(host, 'BroadcastChannel'),
-  };
+  }),
+  timers: timersOf,
+  'timers/promises': promisedTimersOf,
+  tls: (_, { tls }) => tls.module,
+  worker_threads: threadsOf,
+  zlib: zlibOf,
+};
 
-  // These are built from the globals above.
-  addFetch(globals);
-  globals.Function = functionOf(globals);
-  globals.globalThis = globalThisOf(globals);
-  globals.global = globals.globalThis;
-  globals.SHARED = sharedModules;
-  return globals;
+type Global = (environment: Environment, host: ThreadHost) => unknown;
+
+const fromModule = (module: string, list: readonly string[]): Record<string, Global> =>
+  Object.fromEntries(list.map((name) => [name, (own: Environment) => own.module(module)[name]]));
+
+const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
+  ...fromModule(
+    'timers',
+    namesIn('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate'),
+  ),
+  ...fromModule('perf_hooks', ['performance', ...PERFORMANCE_CLASSES]),
+  ...fromModule('stream/web', ['CompressionStream', 'DecompressionStream']),
+  ...Object.fromEntries(
+    FETCH_NAMES.map((name) => [name, ({ undici }: Environment) => undici[name]]),
+  ),
+  Atomics: () => atomics,
+  console: (own) => own.module('console'),
+  crypto: (own) => own.module('crypto').webcrypto,
+  Date: () => SimulatedDate,
+  File: () => SimulatedFile,
+  FinalizationRegistry: () => IdleRegistry,
+  Function: () => SimulatedFunction,
+  global: ({ globalObject }) => globalObject,
+  globalThis: ({ globalObject }) => globalObject,
+  MessageChannel: () => MessageChannel,
+  MessagePort: () => MessagePort,
+  navigator: (_, host) => navigatorOf(host),
+  process: (own) => own.module('process'),
+  queueMicrotask: () => realQueueMicrotask,
+  WeakRef: () => StrongRef,
+  WebAssembly: () => webAssembly,
+};
+
+/** The globals of this version of Node that programs do not get as they are. */
+export function replacedGlobals(): readonly string[] {
+  const all = [...Object.keys(SIMULATED_GLOBALS), ...namesIn(GLOBALS.refused)];
+  return all.filter((name) => name in globalThis);
 }
 
-function isBuiltIn(name: string): boolean {
-  return builtinModules.includes(name.replace(/^node:/, ''));
+/** The prototype of each thread's globals, which creates them on first use. */
+let lazyGlobals: object | null = null;
+const ENVIRONMENT = Symbol('environment');
+
+function createLazyGlobals(): object {
+  const lazy = Object.create(null) as object;
+  for (const name of replacedGlobals()) {
+    const create = SIMULATED_GLOBALS[name] ?? (() => refused(name));
+    const { enumerable = false } = Object.getOwnPropertyDescriptor(globalThis, name) ?? {};
+    function set(this: object, value: unknown): void {
+      Object.defineProperty(this, name, { value, enumerable, writable: true, configurable: true });
+    }
+    function get(this: { readonly [ENVIRONMENT]: Environment }): unknown {
+      const environment = this[ENVIRONMENT];
+      const value = create(environment, environment.host);
+      set.call(this, value);
+      return value;
+    }
+    Object.defineProperty(lazy, name, { get, set });
+  }
+  return lazy;
 }
 
-/**
- * Stubs a module that would reach the real world. Programs may load it, but each of its functions
- * throws an error that says that it is not simulated.
- */
-function unsupportedModule(host: EnvironmentHost, name: string): object {
-  const real = require(`node:${name}`) as Record<string, unknown>;
-  const entries = Object.entries(real).map(([key, value]) => [
-    key,
-    typeof value === 'function' ? unsupportedFunction(host, `${name}.${key}`) : value,
-  ]);
-  return Object.fromEntries(entries);
-}
+export class Environment {
+  readonly host: ThreadHost;
+  readonly globals: Record<PropertyKey, unknown>;
+  /** What the program sees as `globalThis`. */
+  readonly globalObject: object;
+  /** `operation` and `expose` of this machine. */
+  readonly #functions: Values;
+  readonly #modules = new Map<string, object>();
+  #tls: ReturnType<typeof tlsOf> | null = null;
+  #undici: Values | null = null;
 
-function unsupportedFunction(host: EnvironmentHost, name: string) {
-  return function refuse() {
-    throw new Error(
-      `${host.name} calls ${name}${callerLocation()}, which is not simulated. Skip the call if process.env.SEEDRAFT_SIMULATION is set.`,
-    );
-  };
+  constructor(host: ThreadHost, functions: Values) {
+    this.host = host;
+    this.#functions = functions;
+    lazyGlobals ??= createLazyGlobals();
+    this.globals = Object.create(lazyGlobals, {
+      [ENVIRONMENT]: { value: this, configurable: true },
+    });
+    this.globalObject = globalThisOf(this.globals, ENVIRONMENT);
+  }
+
+  get tls(): ReturnType<typeof tlsOf> {
+    this.#tls ??= tlsOf(this.host, SimulatedDate, this.host.env);
+    return this.#tls;
+  }
+
+  get undici(): Values {
+    this.#undici ??= undiciOf(this.host);
+    return this.#undici;
+  }
+
+  /** Returns a module of Node, named without `node:`. */
+  module(name: string): Values {
+    const known = this.#modules.get(name);
+    if (known !== undefined) return known as Values;
+    const module = completeModule(name, SHIMS[name]?.(this.host, this));
+    this.#modules.set(name, module);
+    // These modules are also properties of another, where they must be complete too.
+    if (name === 'fs' || name === 'dns') this.module(`${name}/promises`);
+    return module as Values;
+  }
+
+  /** Returns a module of Node or a replaced package, and undefined for other names. */
+  builtin(specifier: string): unknown {
+    const name = specifier.replace(/^node:/, '');
+    if (isBuiltin(specifier)) return this.module(ALIASES[name] ?? name);
+
+    if (!this.#modules.has(specifier)) {
+      const replaced = this.#replacedPackage(specifier);
+      if (replaced === null) return undefined;
+      this.#modules.set(specifier, replaced);
+    }
+    return this.#modules.get(specifier);
+  }
+
+  #replacedPackage(name: string): object | null {
+    if (name === 'classic-level') return classicLevelOf(this.host.files);
+    if (name === 'wasmoon-lua5.1') return lua;
+    if (name !== 'seedraft/programs') return null;
+    const { operation = definitions.operation, expose = definitions.expose } = this.#functions;
+    return { ...definitions, operation, expose };
+  }
 }

@@ -1,130 +1,343 @@
-/** The machine and the process as a program sees them: `node:os`, `process` and `console`. */
-import { Console } from 'node:console';
+/** `process`, for one thread of a program. */
 import { EventEmitter } from 'node:events';
+import { isBuiltin } from 'node:module';
+import { constants } from 'node:os';
 import { posix } from 'node:path';
-import { Readable, Writable } from 'node:stream';
-import { type NetHost, systemError } from './net-host.ts';
+import real from 'node:process';
+import { Readable } from 'node:stream';
+import { parseEnv } from 'node:util';
+import { Exit } from '../kernel/context.ts';
+import {
+  assertInteger,
+  assertType,
+  codedError,
+  invalidType,
+  invalidValue,
+} from '../kernel/errors.ts';
+import { notSimulated } from '../loader/refusal.ts';
+import { outputOf } from './console.ts';
+import { MEMORY_BYTES } from './os.ts';
+import type { ThreadHost } from './thread-host.ts';
 
-export interface MachineHost extends NetHost {
-  readonly name: string;
-  readonly env: Readonly<Record<string, string>>;
-  print(line: string): void;
-  exit(code: number): void;
-  signal(name: NodeJS.Signals): void;
+export const EXEC_PATH = '/usr/bin/node';
+const PID = 1;
+
+export const CATCH = Symbol('catch');
+
+/** What the simulator uses of a program's `process`. */
+export interface SimulatedProcess extends EventEmitter {
+  exitCode: number | undefined;
+  _exiting: boolean;
+  exit(code?: unknown): never;
+  /** Passes an uncaught error to the program's handlers. Returns false if it has none. */
+  [CATCH](
+    event: 'unhandledRejection' | 'uncaughtException',
+    thrown: unknown,
+    promise?: unknown,
+  ): boolean;
 }
 
-/** Thrown to leave the code that called `process.exit`. */
-export class Exit extends Error {}
-
-export const MEMORY_BYTES = 4 * 1024 ** 3;
-
-export function osOf(host: MachineHost) {
-  return {
-    EOL: '\n',
-    hostname: () => host.name,
-    platform: () => 'linux',
-    type: () => 'Linux',
-    arch: () => 'x64',
-    release: () => '6.1.0',
-    homedir: () => '/root',
-    tmpdir: () => '/tmp',
-    totalmem: () => MEMORY_BYTES,
-    freemem: () => MEMORY_BYTES / 2,
-    uptime: () => host.micros() / 1e6,
-    loadavg: () => [0, 0, 0],
-    cpus: () => [{ model: 'simulated', speed: 1000, times: {} }],
-    availableParallelism: () => 1,
-    networkInterfaces: () => ({
-      eth0: [{ address: host.address, family: 'IPv4', internal: false }],
-    }),
-  };
-}
-
-export function processOf(host: MachineHost, getBuiltinModule: (name: string) => unknown) {
-  const memory = { rss: 0, heapTotal: 0, heapUsed: 0, external: 0, arrayBuffers: 0 };
-  const hrtime = (since?: readonly [number, number]): [number, number] => {
-    const micros = host.micros() - (since === undefined ? 0 : since[0] * 1e6 + since[1] / 1000);
-    const seconds = Math.floor(micros / 1e6);
-    return [seconds, Math.round((micros - seconds * 1e6) * 1000)];
-  };
-  hrtime.bigint = (): bigint => BigInt(Math.floor(host.micros())) * 1000n;
-
-  const exit = (code?: number): never => {
-    const { exitCode, isExiting } = own;
-    own.exitCode = Number(code ?? exitCode ?? 0);
-    own.isExiting = true;
-    if (!isExiting) own.emit('exit', own.exitCode);
-    host.exit(own.exitCode);
-    throw new Exit('the program has ended');
-  };
-
-  const kill = (pid: number, signal: NodeJS.Signals | 0 = 'SIGTERM'): true => {
-    if (pid !== own.pid) throw systemError('ESRCH', 'kill', '');
-    if (signal !== 0) host.signal(signal);
+/** Like Node's, it converts every value to text. */
+function envOf(values: Record<string, string>): Record<string, string> {
+  const set = (_: unknown, key: string | symbol, value: unknown): boolean => {
+    if (key !== '') values[`${key as string}`] = `${value as string}`;
     return true;
   };
+  return new Proxy(values, {
+    set,
+    defineProperty: (_, key, descriptor) => {
+      const { value, writable, enumerable, configurable } = descriptor;
+      if (writable && enumerable && configurable) return set(_, key, value);
+      const message =
+        'get' in descriptor || 'set' in descriptor
+          ? "'process.env' does not accept an accessor(getter/setter) descriptor"
+          : "'process.env' only accepts a configurable, writable, and enumerable data descriptor";
+      throw codedError(TypeError, 'ERR_INVALID_OBJECT_DEFINE_PROPERTY', message);
+    },
+  }) as Record<string, string>;
+}
 
-  const own = Object.assign(new EventEmitter(), {
-    exit,
-    kill,
-    exitCode: undefined as number | undefined,
-    isExiting: false,
-    argv: ['/usr/bin/node', posix.join('/', `${host.name}.js`)],
+function clocksOf(host: ThreadHost): object {
+  const hrtime = (since?: readonly [number, number]): [number, number] => {
+    if (since !== undefined && !Array.isArray(since)) {
+      throw invalidType('time', 'an instance of Array', since);
+    }
+    if (since !== undefined && since.length !== 2) {
+      const message = `The value of "time" is out of range. It must be 2. Received ${since.length}`;
+      throw codedError(RangeError, 'ERR_OUT_OF_RANGE', message);
+    }
+    const nanos = host.readClock() * 1000 - (since === undefined ? 0 : since[0] * 1e9 + since[1]);
+    const seconds = Math.floor(nanos / 1e9);
+    return [seconds, nanos - seconds * 1e9];
+  };
+  hrtime.bigint = (): bigint => BigInt(host.readClock()) * 1000n;
+  return { hrtime, uptime: () => (host.readClock() - host.state.started) / 1e6 };
+}
+
+const USAGE = `userCPUTime systemCPUTime maxRSS sharedMemorySize unsharedDataSize unsharedStackSize
+  minorPageFault majorPageFault swappedOut fsRead fsWrite ipcSent ipcReceived signalsCount
+  voluntaryContextSwitches involuntaryContextSwitches`.split(/\s+/);
+
+/** Code takes no time, and its memory is not counted. */
+function resourcesOf(host: ThreadHost): object {
+  const memory = (): object => ({
+    rss: 0,
+    heapTotal: 0,
+    heapUsed: 0,
+    external: 0,
+    arrayBuffers: 0,
+  });
+  const cpuUsage = (): object => ({ user: 0, system: 0 });
+  const timers = (): string[] => {
+    const { holding, holdingImmediates } = host.timers;
+    const typeOf = (_: unknown, at: number): string =>
+      at < holding - holdingImmediates ? 'Timeout' : 'Immediate';
+    return Array.from({ length: holding }, typeOf);
+  };
+  const sockets = (): object[] => [...host.handles].filter((handle) => 'address' in handle);
+  const kindOf = (handle: object): string =>
+    'listen' in handle ? 'TCPServerWrap' : 'TCPSocketWrap';
+  return {
+    cpuUsage,
+    threadCpuUsage: cpuUsage,
+    memoryUsage: Object.assign(memory, { rss: () => 0 }),
+    constrainedMemory: () => MEMORY_BYTES,
+    availableMemory: () => MEMORY_BYTES,
+    resourceUsage: () => Object.fromEntries(USAGE.map((name) => [name, 0])),
+    getActiveResourcesInfo: () => [...sockets().map(kindOf), ...timers()],
+    _getActiveHandles: sockets,
+    _getActiveRequests: () => [],
+  };
+}
+
+function unsupportedInWorker(call: string): Error {
+  const message = `${call} is not supported in workers`;
+  return codedError(TypeError, 'ERR_WORKER_UNSUPPORTED_OPERATION', message);
+}
+
+function filesOf(host: ThreadHost): object {
+  const { state } = host;
+  const fs = (): typeof import('node:fs') => host.builtin('fs') as typeof import('node:fs');
+  return {
+    cwd: () => state.cwd,
+
+    chdir: (folder: string): void => {
+      if (host.worker !== null) throw unsupportedInWorker('process.chdir()');
+      assertType('directory', folder, 'string');
+      const path = posix.resolve(state.cwd, folder);
+      const stats = fs().statSync(path, { throwIfNoEntry: false });
+      if (stats?.isDirectory() === true) {
+        state.cwd = fs().realpathSync(path);
+        return;
+      }
+      const [code, reason] =
+        stats === undefined
+          ? ['ENOENT', 'no such file or directory']
+          : ['ENOTDIR', 'not a directory'];
+      const error = new Error(`${code}: ${reason}, chdir '${state.cwd}' -> '${folder}'`);
+      const errno = -constants.errno[code as 'ENOENT'];
+      throw Object.assign(error, { errno, code, syscall: 'chdir', path: state.cwd, dest: folder });
+    },
+
+    umask: (mask?: unknown): number => {
+      const { umask } = state;
+      if (mask === undefined) return umask;
+      if (host.worker !== null) throw unsupportedInWorker('Setting process.umask()');
+      if (typeof mask === 'string' && !/^[0-7]+$/.test(mask)) {
+        throw invalidValue('mask', mask, 'must be a 32-bit unsigned integer or an octal string');
+      }
+      const bits = typeof mask === 'string' ? Number.parseInt(mask, 8) : mask;
+      assertInteger('mask', bits, 0, 2 ** 32 - 1);
+      state.umask = bits & 0o777;
+      return umask;
+    },
+
+    loadEnvFile: (file: string | URL = '.env'): void => {
+      const values = parseEnv(fs().readFileSync(file, 'utf8')) as Record<string, string>;
+      for (const [name, value] of Object.entries(values)) host.env[name] ??= value;
+    },
+  };
+}
+
+function warningOf(warning: unknown, ...args: unknown[]): Error {
+  if (warning instanceof Error) return warning;
+  if (typeof warning !== 'string') {
+    throw invalidType('warning', 'of type string or an instance of Error', warning);
+  }
+  const [first, second] = args.map((arg) => (typeof arg === 'function' ? undefined : arg));
+  const isOptions = typeof first === 'object' && first !== null && !Array.isArray(first);
+  const {
+    type = 'Warning',
+    code,
+    detail,
+  } = (isOptions ? first : { type: first, code: second }) as Record<string, unknown>;
+  assertType('type', type, 'string');
+  if (code !== undefined) assertType('code', code, 'string');
+
+  const error = Object.assign(new Error(warning), { name: String(type || 'Warning') });
+  if (code !== undefined) Object.assign(error, { code });
+  return typeof detail === 'string' ? Object.assign(error, { detail }) : error;
+}
+
+function warningsOf(host: ThreadHost, own: EventEmitter & Record<string, unknown>): object {
+  own.on('warning', (warning: unknown) => {
+    if (!(warning instanceof Error) || host.env.NODE_NO_WARNINGS === '1') return;
+    const { code } = warning as NodeJS.ErrnoException;
+    host.write(2, `(node:${PID}) ${code ? `[${code}] ` : ''}${warning.name}: ${warning.message}\n`);
+  });
+  return {
+    emitWarning: (given: unknown, ...args: unknown[]): void => {
+      const warning = warningOf(given, ...args);
+      const isDeprecation = warning.name === 'DeprecationWarning';
+      if (isDeprecation && own.noDeprecation) return;
+      real.nextTick(() => {
+        if (isDeprecation && own.throwDeprecation) throw warning;
+        own.emit('warning', warning);
+      });
+    },
+  };
+}
+
+/** Adds what concerns the end of the program. */
+function addExit(host: ThreadHost, own: SimulatedProcess): void {
+  let exitCode: number | undefined;
+  Object.defineProperty(own, 'exitCode', {
+    enumerable: true,
+    get: () => exitCode,
+    set: (code: unknown) => {
+      const isNumeric = typeof code === 'string' && code !== '' && !Number.isNaN(Number(code));
+      const value = isNumeric ? Number(code) : (code ?? undefined);
+      if (value !== undefined) assertInteger('code', value);
+      exitCode = value;
+    },
+  });
+
+  const end = (code: number): never => {
+    host.exit(code);
+    throw new Exit('the program has ended');
+  };
+  let capture: ((thrown: unknown) => void) | null = null;
+
+  Object.assign(own, {
+    _exiting: false,
+    reallyExit: (code = 0) => end(code),
+    abort: () => end(128 + constants.signals.SIGABRT),
+
+    exit: (code?: unknown): never => {
+      if (code !== undefined) own.exitCode = code as number;
+      if (!own._exiting) {
+        own._exiting = true;
+        own.emit('exit', exitCode ?? 0);
+      }
+      return end((exitCode ?? 0) & 0xff);
+    },
+
+    kill: (pid: number, signal: string | number = 'SIGTERM'): true => {
+      if (Number(pid) !== (pid | 0) || pid === null)
+        throw invalidType('pid', 'of type number', pid);
+      const signals = Object.entries(constants.signals);
+      const [name] = signals.find((one) => one.includes(signal)) ?? [];
+      if (name === undefined && signal !== 0) {
+        throw codedError(TypeError, 'ERR_UNKNOWN_SIGNAL', `Unknown signal: ${signal}`);
+      }
+      if (![PID, 0].includes(Number(pid))) {
+        throw Object.assign(new Error('kill ESRCH'), { errno: -3, code: 'ESRCH', syscall: 'kill' });
+      }
+      if (name === 'SIGKILL') end(128 + constants.signals.SIGKILL);
+      if (name !== undefined) host.signal(name as NodeJS.Signals);
+      return true;
+    },
+
+    hasUncaughtExceptionCaptureCallback: () => capture !== null,
+    setUncaughtExceptionCaptureCallback: (callback: typeof capture): void => {
+      if (callback !== null && typeof callback !== 'function') {
+        throw invalidType('fn', 'of type function or null', callback);
+      }
+      if (callback !== null && capture !== null) {
+        const message =
+          '`process.setupUncaughtExceptionCapture()` was called while a capture callback was already active';
+        throw codedError(Error, 'ERR_UNCAUGHT_EXCEPTION_CAPTURE_ALREADY_SET', message);
+      }
+      capture = callback;
+    },
+  });
+
+  own[CATCH] = (event, thrown, promise) => {
+    if (event === 'unhandledRejection' && own.emit(event, thrown, promise)) return true;
+    own.emit('uncaughtExceptionMonitor', thrown, event);
+    if (capture === null) return own.emit('uncaughtException', thrown, event);
+    capture(thrown);
+    return true;
+  };
+}
+
+/** Defines a property that is computed on first use. */
+function addLazy(own: object, name: string, create: () => unknown): void {
+  let value: unknown;
+  const get = (): unknown => {
+    value ??= create();
+    return value;
+  };
+  Object.defineProperty(own, name, { get, enumerable: true, configurable: true });
+}
+
+class Process extends EventEmitter {
+  readonly [Symbol.toStringTag] = 'process';
+}
+
+const refer =
+  (method: 'ref' | 'unref') => (object: Record<PropertyKey, (() => void) | undefined>) =>
+    (object?.[Symbol.for(`nodejs.${method}`)] ?? object?.[method])?.call(object);
+
+export function processOf(host: ThreadHost): object {
+  const own = new Process() as unknown as SimulatedProcess & Record<string, unknown>;
+  const root = (): number => 0;
+  Object.assign(own, clocksOf(host), resourcesOf(host), filesOf(host), warningsOf(host, own), {
+    argv: host.argv,
+    argv0: 'node',
     execArgv: [],
-    env: { SEEDRAFT_SIMULATION: '1', ...host.env },
-    pid: 1,
+    execPath: EXEC_PATH,
+    env: envOf(host.env),
+    pid: PID,
     ppid: 0,
     title: host.name,
     platform: 'linux',
     arch: 'x64',
-    version: process.version,
-    versions: process.versions,
-    stdout: outputOf(host, 1),
-    stderr: outputOf(host, 2),
-    stdin: Readable.from([]),
-    release: process.release,
-    config: process.config,
-    hrtime,
-    getBuiltinModule,
-    cwd: () => '/',
-    uptime: () => host.micros() / 1e6,
-    memoryUsage: Object.assign(() => ({ ...memory }), { rss: () => 0 }),
-    constrainedMemory: () => MEMORY_BYTES,
-    availableMemory: () => MEMORY_BYTES,
-    cpuUsage: () => ({ user: 0, system: 0 }),
-    getActiveResourcesInfo: () => [],
-    nextTick: process.nextTick.bind(process),
-    emitWarning: (warning: unknown) => host.print(`warning: ${String(warning)}`),
-  });
-  return own;
-}
-
-/** Standard output, which the run keeps line by line. */
-function outputOf(host: MachineHost, fd: number): Writable {
-  const write = (text: unknown, _encoding: unknown, done: () => void): void => {
-    host.print(String(text).trimEnd());
-    done();
-  };
-  return Object.assign(new Writable({ decodeStrings: false, write }), { fd, isTTY: false });
-}
-
-export function consoleOf(
-  host: MachineHost,
-  process: { stdout: Writable; stderr: Writable },
-): Console {
-  const console = new Console(process);
-  const began = new Map<string, number>();
-  const log = (label: string, ...data: unknown[]): void =>
-    console.log(
-      `${label}: ${(host.micros() - (began.get(label) ?? host.micros())) / 1000}ms`,
-      ...data,
-    );
-  return Object.assign(console, {
-    time: (label = 'default') => void began.set(label, host.micros()),
-    timeLog: (label = 'default', ...data: unknown[]) => log(label, ...data),
-    timeEnd: (label = 'default') => {
-      log(label);
-      began.delete(label);
+    version: real.version,
+    debugPort: 9229,
+    domain: null,
+    moduleLoadList: [],
+    _preload_modules: [],
+    getuid: root,
+    geteuid: root,
+    getgid: root,
+    getegid: root,
+    getgroups: () => [0],
+    nextTick: real.nextTick,
+    ref: refer('ref'),
+    unref: refer('unref'),
+    openStdin: () => own.stdin,
+    _rawDebug: (...data: unknown[]) => host.write(2, `${data.join(' ')}\n`),
+    // Stack traces are always mapped.
+    sourceMapsEnabled: false,
+    setSourceMapsEnabled: (isOn: unknown) => assertType('val', isOn, 'boolean'),
+    // Libraries read the version of glibc here.
+    report: { getReport: () => ({ header: { glibcVersionRuntime: '2.36' }, sharedObjects: [] }) },
+    getBuiltinModule: (name: string): unknown => {
+      assertType('id', name, 'string');
+      return isBuiltin(name) ? host.builtin(name) : undefined;
+    },
+    binding: (name: string): unknown => {
+      if (name === 'constants')
+        return { os: constants, fs: (host.builtin('fs') as { constants: object }).constants };
+      throw notSimulated(`calls process.binding('${name}')`);
     },
   });
+
+  addExit(host, own);
+  addLazy(own, 'stdout', () => outputOf(host, 1));
+  addLazy(own, 'stderr', () => outputOf(host, 2));
+  addLazy(own, 'stdin', () => Object.assign(Readable.from([], { objectMode: false }), { fd: 0 }));
+  const mainModule = (): unknown => host.loader.main;
+  return Object.defineProperty(own, 'mainModule', { get: mainModule, configurable: true });
 }

@@ -1,201 +1,169 @@
 /**
- * `node:worker_threads` for one program. A thread is a further program of the same process, with
- * globals of its own and messages that are copied. Code takes no time, so no thread is ever busy.
+ * `node:worker_threads`. A thread has its own globals, modules and timers. Threads take turns
+ * between callbacks, so races on shared memory within a callback do not occur.
  */
 import { EventEmitter } from 'node:events';
-import { Timers } from '../kernel/timers.ts';
-import { Program } from '../loader/program.ts';
-import type { Environment, EnvironmentHost } from './environment.ts';
+import { posix } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { codedError, invalidType } from '../kernel/errors.ts';
+import { notSimulated } from '../loader/refusal.ts';
+import { copyMessage, MessageChannel, MessagePort, type Transfer } from './message-port.ts';
+import type { ThreadHost } from './thread-host.ts';
 
 interface WorkerOptions {
   readonly workerData?: unknown;
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, unknown>> | symbol | null;
   readonly eval?: boolean;
-  readonly transferList?: readonly ArrayBuffer[];
+  readonly argv?: readonly unknown[];
+  readonly stdin?: boolean;
+  readonly stdout?: boolean;
+  readonly stderr?: boolean;
+  readonly transferList?: readonly unknown[];
 }
 
-/** Compiled once, however often a thread is started. */
-const compiled = new Map<string, Program>();
+const SHARE_ENV = Symbol.for('nodejs.worker_threads.SHARE_ENV');
 
-function programOf(file: string | URL, isText: boolean): Program {
-  const [, encoded] = /^data:text\/javascript;base64,(.*)$/.exec(String(file)) ?? [];
-  if (encoded === undefined && !isText) {
-    throw new Error(
-      `${String(file)} is not part of the program. Name the thread's file where it starts: new Worker(new URL('./worker.js', import.meta.url))`,
-    );
+function fileOf(host: ThreadHost, given: unknown): string {
+  if (given instanceof URL) {
+    return given.protocol === 'data:' ? given.href : fileURLToPath(given, { windows: false });
   }
-  const text = encoded === undefined ? String(file) : Buffer.from(encoded, 'base64').toString();
-  const program = compiled.get(text) ?? new Program(text);
-  compiled.set(text, program);
-  return program;
+  if (typeof given !== 'string') {
+    throw invalidType('filename', 'of type string or an instance of URL', given);
+  }
+  if (/^\.{0,2}\//.test(given)) return posix.resolve(host.state.cwd, given);
+  const message = `The worker script or module filename must be an absolute path or a relative path starting with './' or '../'. Received "${given}"`;
+  throw codedError(TypeError, 'ERR_WORKER_PATH', message);
 }
 
-/** One end of the channel between two threads. Messages wait until somebody listens. */
-class ChannelEnd extends EventEmitter {
-  readonly #host: Pick<EnvironmentHost, 'timers' | 'handles'>;
-  #waiting: unknown[] = [];
-  other: ChannelEnd | null = null;
-
-  constructor(host: Pick<EnvironmentHost, 'timers' | 'handles'>) {
-    super();
-    this.#host = host;
-    this.on('newListener', (event) => {
-      if (event !== 'message') return;
-      this.ref();
-      for (const _ of this.#waiting) this.#wake();
-    });
+function envOf(host: ThreadHost, given: WorkerOptions['env']): Record<string, string> {
+  if (given === SHARE_ENV) return host.env;
+  const values = given ?? host.env;
+  if (typeof values !== 'object') {
+    const expected = 'of type object or one of undefined, null, or worker_threads.SHARE_ENV';
+    throw invalidType('options.env', expected, given);
   }
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
+}
 
-  postMessage(message: unknown, transfer?: readonly ArrayBuffer[]): void {
-    const copy: unknown = structuredClone(message, { transfer: [...(transfer ?? [])] });
-    if (this.other !== null) this.other.#take(copy);
-  }
+export function threadsOf(host: ThreadHost): object {
+  const inherited = host.worker?.exports(host) ?? {};
+  const { environmentData, ...own } = inherited;
+  const data = new Map(environmentData as Map<unknown, unknown> | undefined);
 
-  #take(message: unknown): void {
-    this.#waiting.push(message);
-    this.#wake();
-  }
+  class Worker extends EventEmitter {
+    threadId: number;
+    readonly stdin = null;
+    readonly stdout = new PassThrough();
+    readonly stderr = new PassThrough();
+    readonly resourceLimits = {};
+    readonly performance = { eventLoopUtilization: () => ({ idle: 0, active: 0, utilization: 0 }) };
+    readonly #thread: ThreadHost;
+    readonly #port = new MessagePort(host);
+    #code: number | null = null;
 
-  #wake(): void {
-    this.#host.timers.setImmediate(() => {
-      if (this.#waiting.length > 0 && this.listenerCount('message') > 0) {
-        this.emit('message', this.#waiting.shift());
+    constructor(file: unknown, options: WorkerOptions = {}) {
+      super();
+      const isText = options.eval === true;
+      if (options.stdin) throw notSimulated('starts a thread with the option stdin');
+      if (options.argv !== undefined && !Array.isArray(options.argv)) {
+        throw invalidType('options.argv', 'an instance of Array', options.argv);
       }
-    });
-  }
 
-  /** Messages that were sent before still arrive. */
-  close(): void {
-    if (this.other !== null) this.other.other = null;
-    this.other = null;
-    this.unref();
-  }
-
-  ref(): void {
-    if (this.other !== null) this.#host.handles.add(this);
-  }
-
-  unref(): void {
-    this.#host.handles.delete(this);
-  }
-}
-
-export interface Thread {
-  readonly host: Pick<EnvironmentHost, 'timers' | 'handles'>;
-  /** Ends the thread if its code threw this error. Returns false if other code did. */
-  failed(thrown: unknown): boolean;
-  end(code: number): void;
-}
-
-/** The values that `node:worker_threads` exports inside a thread. */
-export interface OwnThread {
-  readonly threadId: number;
-  readonly parentPort: EventEmitter;
-  readonly workerData: unknown;
-}
-
-type Launch = (host: EnvironmentHost, thread: OwnThread) => Environment;
-
-export function threadsOf(host: EnvironmentHost, own: OwnThread | null, launch: Launch): object {
-  class Worker extends ChannelEnd implements Thread {
-    readonly threadId: number;
-    readonly host: EnvironmentHost;
-    readonly #program: Program;
-    #isOver = false;
-    readonly #closers = new Set<() => void>();
-
-    constructor(file: string | URL, options: WorkerOptions = {}) {
-      super(host);
-      this.#program = programOf(file, options.eval === true);
-      this.host = this.#hostOf(options.env ?? host.env);
-      this.threadId = host.addThread(this);
-      const data: unknown = structuredClone(options.workerData, {
-        transfer: [...(options.transferList ?? [])],
-      });
-
-      const parentPort = new ChannelEnd(this.host);
-      this.other = parentPort;
-      parentPort.other = this;
-      this.ref();
-
-      this.host.timers.setImmediate(() => {
-        const thread = { threadId: this.threadId, parentPort, workerData: data };
-        host.timers.setImmediate(() => this.emit('online'));
-        this.#program.start(launch(this.host, thread).globals);
-      });
-    }
-
-    /**
-     * Creates this thread's view of the machine, so that its connections and ports close with it.
-     */
-    #hostOf(env: EnvironmentHost['env']): EnvironmentHost {
-      const { name, address, files, tcp } = host;
-      const closers = this.#closers;
-      return {
-        name,
-        address,
-        files,
-        env,
-        handles: new Set(),
-        timers: new Timers(() => host.micros()),
-        addThread: (thread) => host.addThread(thread),
-        endThread: (thread) => host.endThread(thread),
-        tcp: {
-          freePort: () => tcp.freePort(),
-          unlisten: (port) => tcp.unlisten(port),
-          dial: (peer, port) => {
-            const connection = tcp.dial(peer, port);
-            closers.add(() => connection.close());
-            return connection;
-          },
-          listen: (port, onConnection) => {
-            const isFree = tcp.listen(port, (connection) => {
-              closers.add(() => connection.close());
-              onConnection(connection);
-            });
-            if (isFree) closers.add(() => tcp.unlisten(port));
-            return isFree;
-          },
+      let exports: Readonly<Record<string, unknown>> = {};
+      this.#thread = host.startWorker({
+        isText,
+        file: isText ? String(file) : fileOf(host, file),
+        env: envOf(host, options.env),
+        args: options.argv?.map(String) ?? [],
+        exports: () => exports,
+        output: (fd, text) => {
+          const name = fd === 1 ? 'stdout' : 'stderr';
+          if (options[name]) host.timers.setImmediate(() => this[name].write(text));
+          return Boolean(options[name]);
         },
-        micros: () => host.micros(),
-        chance: () => host.chance(),
-        resolve: (wanted) => host.resolve(wanted),
-        print: (line) => host.print(line),
-        signal: (wanted) => host.signal(wanted),
-        exit: (code) => this.end(code),
-      };
+        onEnd: (code, error) => this.#onEnd(code, error),
+      });
+      this.threadId = this.#thread.threadId;
+
+      try {
+        exports = {
+          workerData: copyMessage(options.workerData, options.transferList, this.#thread),
+          parentPort: new MessagePort(this.#thread, this.#port),
+          environmentData: structuredClone(data),
+        };
+      } catch (error) {
+        this.#thread.exit(1);
+        throw error;
+      }
+
+      this.ref();
+      this.#port.on('message', (message) => this.emit('message', message)).unref();
+      host.timers.setImmediate(() => this.emit('online'));
+      host.timers.setImmediate(() =>
+        (host.builtin('process') as EventEmitter).emit('worker', this),
+      );
     }
 
-    failed(thrown: unknown): boolean {
-      if (this.#isOver || !this.#program.threw(thrown)) return false;
-      this.end(1);
-      this.emit('error', thrown);
-      return true;
+    #onEnd(code: number, error?: { readonly thrown: unknown }): void {
+      this.#code = code;
+      this.#port.close();
+      if (error !== undefined) host.timers.setImmediate(() => this.emit('error', error.thrown));
+      host.timers.setImmediate(() => {
+        this.threadId = -1;
+        this.unref();
+        this.stdout.end();
+        this.stderr.end();
+        this.emit('exit', code);
+      });
     }
 
-    end(code: number): void {
-      if (this.#isOver) return;
-      this.#isOver = true;
-      this.close();
-      host.endThread(this);
-      for (const close of this.#closers) close();
-      host.timers.setImmediate(() => this.emit('exit', code));
+    postMessage(message: unknown, transfer?: Transfer): void {
+      this.#port.postMessage(message, transfer);
     }
 
-    terminate(): Promise<number> {
-      if (this.#isOver) return Promise.resolve(0);
+    ref(): void {
+      if (this.#code === null) host.handles.add(this);
+    }
+
+    unref(): void {
+      host.handles.delete(this);
+    }
+
+    terminate(): Promise<number | undefined> {
+      if (this.threadId === -1) return Promise.resolve(undefined);
       return new Promise((resolve) => {
         this.once('exit', resolve);
-        this.end(1);
+        this.#thread.exit(1);
       });
     }
+
+    getHeapSnapshot(): never {
+      throw notSimulated('calls worker.getHeapSnapshot');
+    }
   }
+
+  const ignore = (): void => {};
   return {
     Worker,
-    isMainThread: own === null,
-    threadId: 0,
+    MessageChannel,
+    MessagePort,
+    SHARE_ENV,
+    isMainThread: host.worker === null,
+    isInternalThread: false,
+    threadId: host.threadId,
+    threadName: '',
+    resourceLimits: {},
     parentPort: null,
     workerData: null,
+    receiveMessageOnPort: (port: MessagePort) => port.receive(),
+    getEnvironmentData: (key: unknown) => data.get(key),
+    setEnvironmentData: (key: unknown, value: unknown) =>
+      void (value === undefined ? data.delete(key) : data.set(key, value)),
+    // A mark only makes `postMessage` throw.
+    markAsUncloneable: ignore,
+    markAsUntransferable: ignore,
+    isMarkedAsUntransferable: () => false,
     ...own,
   };
 }

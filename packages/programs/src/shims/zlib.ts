@@ -1,21 +1,22 @@
-/**
- * `node:zlib` for programs: Node's own, but it compresses within the turn instead of on another
- * thread.
- */
+/** `node:zlib`: Node's own, but it computes at once and answers after a drawn time. */
+import process from 'node:process';
 import realZlib from 'node:zlib';
+import { assertType } from '../kernel/errors.ts';
+import type { ThreadHost } from './thread-host.ts';
 
-type Write = (...args: unknown[]) => void;
+type Callable = (...args: unknown[]) => unknown;
 interface Handle {
-  write: Write;
-  readonly writeSync: Write;
+  write: Callable;
+  readonly writeSync: Callable;
 }
 interface Stream {
   readonly _handle: Handle;
   readonly destroyed: boolean;
 }
-type Binding = Readonly<Record<'Zlib', { prototype: { init: Write } }>>;
+type Binding = Readonly<Record<'Zlib', { prototype: { init: Callable } }>>;
 type Make = new (...args: unknown[]) => Stream;
 
+const real = realZlib as unknown as Readonly<Record<string, unknown>>;
 let onWritten: ((this: Handle) => void) | null = null;
 
 /** Captures the callback that Node runs after a write, which it passes only to native code. */
@@ -26,53 +27,56 @@ function continuation(): (this: Handle) => void {
   let found: unknown;
   prototype.init = function (this: unknown, ...args) {
     found = args.find((arg) => typeof arg === 'function');
-    Reflect.apply(init, this, args);
+    return Reflect.apply(init, this, args);
   };
   realZlib.createDeflate().close();
   prototype.init = init;
   return found as (this: Handle) => void;
 }
 
-function withinTheTurn(stream: Stream): Stream {
-  onWritten ??= continuation();
-  const { _handle: handle } = stream;
-  handle.write = (...args) => {
-    handle.writeSync(...args);
-    process.nextTick(() => {
-      if (!stream.destroyed) onWritten!.call(handle);
-    });
+function streamClassOf(host: ThreadHost, make: Make): Make {
+  const construct = (_: unknown, args: unknown[], target: Make): Stream => {
+    onWritten ??= continuation();
+    const stream = Reflect.construct(make, args, target);
+    const { _handle: handle } = stream;
+    handle.write = (...given) => {
+      handle.writeSync(...given);
+      host.afterWork('light', () => {
+        if (!stream.destroyed) onWritten!.call(handle);
+      });
+    };
+    return stream;
   };
-  return stream;
+  const type: Make = new Proxy(make, {
+    construct,
+    apply: (_, __, args) => new type(...args),
+  }) as Make;
+  return type;
 }
 
-function create(): Readonly<Record<string, unknown>> {
-  const real = realZlib as unknown as Readonly<Record<string, unknown>>;
-  const own: Record<string, unknown> = { ...real };
-  for (const [name, value] of Object.entries(real)) {
-    const sync = real[`${name}Sync`] as ((...args: unknown[]) => unknown) | undefined;
-    if (sync !== undefined) {
-      own[name] = (...args: unknown[]): void => {
-        const done = args.pop() as (error: unknown, result?: unknown) => void;
-        try {
-          const result = sync(...args);
-          process.nextTick(done, null, result);
-        } catch (error) {
-          process.nextTick(done, error);
-        }
-      };
+function withCallback(host: ThreadHost, sync: Callable): Callable {
+  return (...args) => {
+    const done = args.pop() as Callable;
+    assertType('callback', done, 'function');
+    try {
+      const result = sync(...args);
+      host.afterWork('light', () => done(null, result));
+    } catch (error) {
+      if (error instanceof TypeError) throw error;
+      host.afterWork('light', () => done(error));
     }
-    const make = real[`create${name}`] === undefined ? undefined : (value as Make);
-    if (make === undefined) continue;
-    const construct = (_: unknown, args: unknown[], target: Make): Stream =>
-      withinTheTurn(Reflect.construct(make, args, target));
-    const type: Make = new Proxy(make, {
-      construct,
-      apply: (_, __, args) => new type(...args),
-    }) as Make;
+  };
+}
+
+export function zlibOf(host: ThreadHost): object {
+  const own: Record<string, unknown> = {};
+  for (const name of Object.keys(real)) {
+    const { [`${name}Sync`]: sync, [`create${name}`]: create } = real;
+    if (sync !== undefined) own[name] = withCallback(host, sync as Callable);
+    if (create === undefined) continue;
+    const type = streamClassOf(host, real[name] as Make);
     own[name] = type;
     own[`create${name}`] = (options: unknown) => new type(options);
   }
   return own;
 }
-
-export const zlib = create();

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildOptions, Message, Plugin } from 'esbuild';
+import type { Plan } from 'seedraft/sim';
 import { buildError } from './build-error.ts';
 import { readText } from './read-text.ts';
 import { shownPath } from './shell.ts';
@@ -28,6 +29,16 @@ export interface Bundle {
    * map. Deleted when the process ends.
    */
   readonly module: string;
+  /** Set for programs. Its methods do not reach other threads. */
+  readonly attachments?: Attachments;
+}
+
+/** What a run of programs needs besides the config. */
+export interface Attachments {
+  /** Returns further files for the run folder of a plan, by name. */
+  of(plan: Plan): Readonly<Record<string, Uint8Array>>;
+  /** Returns a file of the project that differs from the one in a run folder, or null. */
+  changedSince(runFolder: string): string | null;
 }
 
 /** First line of a saved bundle. */

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { setTraps } from 'seedraft/sim';
-import { type Bundle, bundleConfig } from '../../support/bundle.ts';
+import { type Attachments, type Bundle, bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { importDefault } from '../../support/import-bundle.ts';
 import { type Config, configOf, validateConfig } from './define.ts';
@@ -48,7 +48,8 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   let bundle = own;
   if ('programs' in config) {
     const { withPrograms } = await import('../programs/bundle.ts');
-    bundle = await withPrograms(own, config, path.dirname(file));
+    const attachments = (config as { readonly system?: unknown }).system as Attachments;
+    bundle = { ...(await withPrograms(own, config, file)), attachments };
   }
 
   // Prefer a path that is also valid on other machines.
@@ -58,7 +59,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
 
 /**
  * Loads a `seedraft.config.ts` for `simulate` and tests. A config with programs needs this, since
- * its programs are bundled; others can also be imported. Throws UsageError.
+ * its paths are relative to the file; others can also be imported. Throws UsageError.
  *
  * @example
  * ```ts

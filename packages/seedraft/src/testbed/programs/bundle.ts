@@ -1,74 +1,62 @@
 /**
- * Adds the programs of a config to its bundle, so that the bundle contains everything that a run
- * executes.
+ * Adds to the bundle of a config what its machines need besides the project's files: the bundled
+ * members of clusters, and the contents of `files`.
  */
 import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { bundleService, type Copies, machinesOf } from '#programs';
+import { type Copies, machinesOf } from '#programs';
 import type { Bundle } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { sha256 } from '../run-folder/record.ts';
 import { bundleEarlierMember, bundleMember } from './member-bundle.ts';
+import { type Layout, type Location, layoutOf, locationOf } from './project.ts';
 
 /** The exports that `withPrograms` adds to a bundle. */
 export interface Added {
+  /** The members. In run folders of 0.2.0 and earlier, all programs. */
   readonly seedraftPrograms: Readonly<Record<string, string>>;
   readonly seedraftFiles: Copies;
+  /** Missing in run folders of 0.2.0 and earlier. */
+  readonly seedraftLayout?: Layout;
+  /** Only in the module, since the text must be the same on every machine. */
+  readonly seedraftLocation: Location;
 }
 
 const EXPORT = '\nexport const seedraftPrograms = ';
-/** Limit for all files on all machines together, since every run folder contains them. */
+/** Limit for the `files` of all machines together, since every run folder contains them. */
 const MAX_BYTES = 32 * 1024 ** 2;
 
-/** Resolves `seedraft` in programs to a module that has `createNode` but not the simulator. */
-const WITH_MEMBERS: Plugin = {
-  name: 'members',
-  setup: (build) => {
-    const own = fileURLToPath(new URL('./on-machines.js', import.meta.url));
-    build.onResolve({ filter: /^seedraft$/ }, () => ({ path: own }));
-  },
-};
-
-/**
- * Adds the programs and their files to a bundle. The config's paths are relative to `folder`.
- * Throws UsageError with the file, line and column of compile errors.
- */
+/** Completes the bundle of the config in `file`. Throws UsageError. */
 export async function withPrograms(
   bundle: Bundle,
   config: ProgramsConfig,
-  folder: string,
+  file: string,
 ): Promise<Bundle> {
-  // A bundle from a run folder contains them already.
-  if (bundle.text.includes(EXPORT)) return bundle;
+  const folder = path.dirname(file);
+  // A bundle from a run folder is complete already.
+  const isSaved = bundle.text.includes(EXPORT);
+  const location = locationOf(folder, isSaved);
+  appendFileSync(bundle.module, `\nexport const seedraftLocation = ${JSON.stringify(location)};\n`);
+  if (isSaved) return bundle;
 
-  const { client } = config;
-  const bundling = new Map<string, () => Promise<string>>();
-  const service = (file: string) => () =>
-    bundleService(path.resolve(folder, file), file === client, [WITH_MEMBERS]);
-  for (const { file, before, member } of machinesOf(config)) {
-    bundling.set(file, member === undefined ? service(file) : bundleMember);
-    if (before === undefined) continue;
-    const earlier = () => bundleEarlierMember(path.resolve(folder, before));
-    bundling.set(before, member === undefined ? service(before) : earlier);
-  }
-  bundling.set(client, service(client));
-
+  const layout = layoutOf(config, location.root, folder, bundle.file);
   const texts: Record<string, string> = {};
-  for (const [file, bundleOne] of bundling) {
-    try {
-      texts[file] = await bundleOne();
-    } catch (error) {
-      throw new UsageError(
-        `${file}, named in ${bundle.file}, cannot be bundled: ${(error as Error).message}`,
-      );
-    }
+  for (const { file: name, before, member } of machinesOf(config)) {
+    if (member === undefined) continue;
+    texts[name] ??= await bundleMember();
+    if (before === undefined) continue;
+    texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(
+      (error: Error) => {
+        throw new UsageError(
+          `${before}, named in ${bundle.file}, cannot be bundled: ${error.message}`,
+        );
+      },
+    );
   }
 
   const copies = copiesOf(config, folder, bundle.file);
-  const added = `${EXPORT}${JSON.stringify(texts)}, seedraftFiles = ${JSON.stringify(copies)};\n`;
+  const added = `${EXPORT}${JSON.stringify(texts)}, seedraftFiles = ${JSON.stringify(copies)}, seedraftLayout = ${JSON.stringify(layout)};\n`;
   appendFileSync(bundle.module, added);
   const text = bundle.text + added;
   return { ...bundle, text, hash: sha256(text).slice(0, 16) };

@@ -13,14 +13,19 @@ import type {
   WorldView,
 } from 'seedraft/sim';
 import { machinesOf } from '#programs';
-import type { Answer, RunRequest, Work } from './work.ts';
+import type { Attachments } from '../../support/bundle.ts';
+import { UsageError } from '../../support/exit-codes.ts';
+import type { Answer, Request, RunAnswer, Work } from './work.ts';
 
-export class RemotePrograms implements RecordingPrograms {
+/** The real time after which a callback of a program counts as an endless loop. */
+const STUCK_MS = 120_000;
+
+export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   readonly #bundle: Work['bundle'];
-  #send: ((request: RunRequest) => Answer) | null = null;
+  #send: ((request: Request) => Answer) | null = null;
 
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
@@ -33,7 +38,7 @@ export class RemotePrograms implements RecordingPrograms {
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
   play(plan: Plan, { record, stopAt, observers }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
-    const answer = this.#request({ plan, options, isRecorded: false });
+    const answer = this.#request<RunAnswer>({ plan, options, isRecorded: false });
 
     const view = { now: 0, plan, members: [] };
     const listeners = observers?.(view as unknown as WorldView) ?? [];
@@ -46,25 +51,30 @@ export class RemotePrograms implements RecordingPrograms {
 
   record(plan: Plan): Recorded {
     const options = { record: { choices: true, history: true } };
-    const { result, recording } = this.#request({ plan, options, isRecorded: true });
+    const { result, recording } = this.#request<RunAnswer>({ plan, options, isRecorded: true });
     return { result, recording: recording! };
   }
 
-  #request(request: RunRequest): Exclude<Answer, { error: string }> {
+  of(plan: Plan): Readonly<Record<string, Uint8Array>> {
+    return this.#request({ attachmentsOf: plan });
+  }
+
+  changedSince(runFolder: string): string | null {
+    return this.#request({ changedSince: runFolder });
+  }
+
+  #request<T>(request: Request): T {
     this.#send ??= startThread(this.#bundle);
     const answer = this.#send(request);
-    if ('error' in answer) {
-      // The thread may have died, so the next request starts a new one.
-      this.#send = null;
-      throw new Error(answer.error);
-    }
-    return answer;
+    if ('error' in answer || answer.isLast) this.#send = null;
+    if (!('error' in answer)) return answer.value as T;
+    throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
   }
 }
 
-function startThread(bundle: Work['bundle']): (request: RunRequest) => Answer {
+function startThread(bundle: Work['bundle']): (request: Request) => Answer {
   const [work, errors] = [new MessageChannel(), new MessageChannel()];
-  const signal = new Int32Array(new SharedArrayBuffer(4));
+  const signal = new Int32Array(new SharedArrayBuffer(8));
   const workerData = { bundle, signal, port: work.port2, errorPort: errors.port2 };
   const thread = new Worker(new URL('./guard.js', import.meta.url), {
     workerData,
@@ -75,8 +85,19 @@ function startThread(bundle: Work['bundle']): (request: RunRequest) => Answer {
   return (request) => {
     Atomics.store(signal, 0, 0);
     work.port1.postMessage(request);
-    Atomics.wait(signal, 0, 0);
-    const answer = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1);
-    return answer!.message as Answer;
+    let steps = signal[1];
+    while (Atomics.wait(signal, 0, 0, STUCK_MS) === 'timed-out') {
+      if (signal[1] === steps) {
+        void thread.terminate();
+        const error = `a program has run for over ${STUCK_MS / 1000} s without returning to the event loop. Look for an endless loop.`;
+        return { error, isUsage: true };
+      }
+      steps = signal[1]!;
+    }
+
+    const { message } = (receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1))!;
+    const answer = message as Answer;
+    if ('error' in answer || answer.isLast) void thread.terminate();
+    return answer;
   };
 }

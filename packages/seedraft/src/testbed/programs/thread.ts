@@ -2,57 +2,100 @@
  * The entry point of the thread in which programs run. It runs only as compiled code. The caller is
  * in remote.ts.
  */
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type { RecordedEvent } from 'seedraft/sim';
-import { drive, Program, ProgramRecorder, ProgramsSystem } from '#programs';
+import {
+  drive,
+  Program,
+  ProgramRecorder,
+  ProgramsSystem,
+  ProjectCode,
+  withProjectPaths,
+} from '#programs';
 import { Run, rangeOf } from '#simulator';
+import { UsageError } from '../../support/exit-codes.ts';
 import { runBundle } from '../config/load.ts';
+import { PROJECT_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
-import { type Answer, type FaultEvent, notify, type RunRequest, type Work } from './work.ts';
+import { encodeSaved, projectOf, readSaved } from './project.ts';
+import {
+  type Answer,
+  type FaultEvent,
+  notify,
+  type Request,
+  type RunAnswer,
+  type RunRequest,
+  type Work,
+} from './work.ts';
 
 const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
 
+/** What `seedraft` stands for in programs. */
+const ON_MACHINES = fileURLToPath(new URL('./on-machines.js', import.meta.url));
+
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
-  const { seedraftPrograms, seedraftFiles } = (await import(
-    pathToFileURL(bundle.module).href
-  )) as Added;
+  const added = (await import(pathToFileURL(bundle.module).href)) as Added;
+  const { seedraftPrograms, seedraftFiles: copies, seedraftLayout: layout } = added;
   const programs = new Map(
     Object.entries(seedraftPrograms).map(([file, text]) => [
       file,
       new Program(text, ['SEEDRAFT', 'MACHINE']),
     ]),
   );
-  return { config, programs, copies: seedraftFiles };
+  if (layout === undefined) return { loaded: { config, programs, copies }, files: null };
+
+  const files = projectOf(added.seedraftLocation, layout);
+  const project = { ...layout, code: new ProjectCode(files, ON_MACHINES) };
+  return { loaded: { config, programs, copies, project }, files };
 }
 
-const loading = load();
+let loading: ReturnType<typeof load> | null = null;
+/** The plan that ran last, as JSON. The project has kept all that it read. */
+let lastPlan = '';
+let isLast = false;
 
-async function execute({ plan, options, isRecorded }: RunRequest): Promise<Answer> {
-  try {
-    const loaded = await loading;
-    const faults: FaultEvent[] = [];
-    const system = new ProgramsSystem(plan, loaded, options);
-    const { world } = system;
-    const onFault = (...fault: FaultEvent['fault']): void =>
-      void faults.push({ at: world.now, fault });
-    const range = rangeOf(options.record?.trace);
-    const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
-    const earlyObservers = () => recorder?.observers() ?? [];
-    const observers = () => [{ onFault }];
+async function execute({ plan, options, isRecorded }: RunRequest): Promise<RunAnswer> {
+  const { loaded } = await loading!;
+  const faults: FaultEvent[] = [];
+  const system = new ProgramsSystem(plan, loaded, options);
+  const { world } = system;
+  const onFault = (...fault: FaultEvent['fault']): void =>
+    void faults.push({ at: world.now, fault });
+  const range = rangeOf(options.record?.trace);
+  const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
+  const earlyObservers = () => recorder?.observers() ?? [];
+  const observers = () => [{ onFault }];
 
-    const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
-    const result = await drive(world, () => run.step());
+  const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
+  const result = await drive(world, () => {
+    signal[1]! += 1;
+    return run.step();
+  });
+  lastPlan = options.stopAt === undefined ? JSON.stringify(plan) : '';
+  isLast ||= !world.sharedChanges.isUndone;
 
-    const recording = recorder?.recording(result) ?? null;
-    if (range === null || recording === null) return { result, faults, recording };
-    const trace = recording.events.slice(range.from, range.to).flatMap(linesOf);
-    return { result: { ...result, trace }, faults, recording: isRecorded ? recording : null };
-  } catch (error) {
-    return { error: error instanceof Error ? (error.stack ?? error.message) : String(error) };
+  const recording = recorder?.recording(result) ?? null;
+  if (range === null || recording === null) return { result, faults, recording };
+  const trace = recording.events.slice(range.from, range.to).flatMap(linesOf);
+  return { result: { ...result, trace }, faults, recording: isRecorded ? recording : null };
+}
+
+async function valueFor(request: Request): Promise<unknown> {
+  loading ??= load();
+  const { files } = await loading;
+  if ('changedSince' in request) {
+    const saved = readSaved(request.changedSince);
+    const changed = saved === undefined ? null : (files?.changedSince(saved) ?? null);
+    return changed && withProjectPaths(changed);
   }
+  if (!('attachmentsOf' in request)) return await execute(request);
+
+  const { attachmentsOf: plan } = request;
+  if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });
+  return files === null ? {} : { [PROJECT_FILE]: encodeSaved(files.save()) };
 }
 
 /** Formats an event like the lines of other traces. */
@@ -67,4 +110,11 @@ function answer(given: Answer): void {
   notify(signal);
 }
 
-port.on('message', (request: RunRequest) => void execute(request).then(answer));
+function fail(error: unknown): void {
+  if (error instanceof UsageError) answer({ error: error.message, isUsage: true });
+  else answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+}
+
+port.on('message', (request: Request) => {
+  valueFor(request).then((value) => answer({ value, isLast }), fail);
+});

@@ -4,7 +4,7 @@ import type { Bundle } from '../../support/bundle.ts';
 
 export interface Work {
   readonly bundle: Pick<Bundle, 'file' | 'module'>;
-  /** Shared memory: 1 when an answer has been posted. */
+  /** Shared memory: 1 when an answer has been posted, then a count of the steps of all runs. */
   readonly signal: Int32Array;
 }
 
@@ -21,16 +21,29 @@ export interface RunRequest {
   readonly isRecorded: boolean;
 }
 
+export type Request =
+  | RunRequest
+  /** Asks for the further files of this plan's run folder. */
+  | { readonly attachmentsOf: Plan }
+  /** Asks for a file that differs from the one in this run folder. */
+  | { readonly changedSince: string };
+
 /** The start or end of a fault, to be passed to observers. */
 export interface FaultEvent {
   readonly at: number;
   readonly fault: Parameters<NonNullable<Observer['onFault']>>;
 }
 
+export interface RunAnswer {
+  readonly result: RunResult;
+  readonly faults: readonly FaultEvent[];
+  readonly recording: Recording | null;
+}
+
 export type Answer =
   | {
-      readonly result: RunResult;
-      readonly faults: readonly FaultEvent[];
-      readonly recording: Recording | null;
+      readonly value: unknown;
+      /** Set if a program has changed built-in objects for good, and the thread ends. */
+      readonly isLast: boolean;
     }
-  | { readonly error: string };
+  | { readonly error: string; readonly isUsage?: boolean };

@@ -41,7 +41,7 @@ export interface RunFolder {
 
 const MAX_MEBIBYTES = 512;
 
-type ConfigHere = Pick<Bundle, 'file' | 'hash'> | null;
+type ConfigHere = Pick<Bundle, 'file' | 'hash' | 'attachments'> | null;
 
 /**
  * Reads a run folder for a replay. Throws UsageError if a file is missing or changed, or if another
@@ -191,17 +191,18 @@ function versionMismatch(folder: string, record: RecordFields): string {
   );
 }
 
-function assertSameConfig(
-  folder: string,
-  record: RunRecord,
-  here: Pick<Bundle, 'file' | 'hash'> | null,
-): void {
+function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): void {
   const { config = null } = record;
-  if (config === null || config === here?.hash) return;
+  if (config === null) return;
+  const isSame = config === here?.hash;
+  const changed = isSame ? (here.attachments?.changedSince(folder) ?? null) : null;
+  if (isSame && changed === null) return;
+
   const now = here === null ? 'there is none here' : `${here.file} has ${here.hash}`;
+  const other = isSame ? `version of ${changed}` : `seedraft.config (hash ${config}; ${now})`;
   const kept = path.join(folder, CONFIG_FILE);
   throw new UsageError(
-    `${folder} was recorded with another seedraft.config (hash ${config}; ${now}). ` +
+    `${folder} was recorded with another ${other}. ` +
       `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}`,
   );
 }

@@ -17,6 +17,8 @@ export const RECORD_FILE = 'run.json';
 export const RUN_FILES = ['plan.json', 'choices.bin', 'history.ndjson'] as const;
 export type RunFile = (typeof RUN_FILES)[number];
 
+/** The files of the project that programs read. */
+export const PROJECT_FILE = 'project.json.gz';
 /** The bundled config. */
 export const CONFIG_FILE = 'config.mjs';
 

@@ -39,7 +39,7 @@ export interface KeptRun {
   readonly plan: Plan;
   readonly result: RunResult;
   /** The bundled config, if there is one. */
-  readonly bundle?: Pick<Bundle, 'text' | 'hash'> | null;
+  readonly bundle?: Pick<Bundle, 'text' | 'hash' | 'attachments'> | null;
 }
 
 /** Returns a name like `scenario-seed-17`, with only characters that are safe in file names. */
@@ -151,6 +151,10 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
   if (own !== null) {
     writeFileSync(path.join(folder, CONFIG_FILE), own.text, { flag: 'wx' });
     files[CONFIG_FILE] = sha256(own.text);
+    for (const [file, bytes] of Object.entries(own.attachments?.of(plan) ?? {})) {
+      writeFileSync(path.join(folder, file), bytes, { flag: 'wx' });
+      files[file] = sha256(bytes);
+    }
   }
 
   const text = encodeRecord({

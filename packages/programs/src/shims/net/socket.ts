@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { CloseReason, Connection, ConnectionOwner } from '../kernel/tcp.ts';
-import type { Timer } from '../kernel/timers.ts';
+import type { CloseReason, Connection, ConnectionOwner } from '../../kernel/tcp.ts';
+import type { Timer } from '../../kernel/timers.ts';
 import {
   callbackOf,
   type Listener,

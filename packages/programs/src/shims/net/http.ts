@@ -3,11 +3,13 @@
  * connections. What Node reads from the real clock is replaced: the Date header, and the timeouts
  * for receiving a request.
  */
+
 import type { EventEmitter } from 'node:events';
 import realHttp from 'node:http';
 import realHttps from 'node:https';
-import type { Timer } from '../kernel/timers.ts';
-import { unwatched } from '../loader/real-work.ts';
+import { clearInterval } from 'node:timers';
+import { outside } from '../../kernel/context.ts';
+import type { Timer } from '../../kernel/timers.ts';
 import { callbackOf, type Listener, type NetHost } from './net-host.ts';
 import { SimulatedServer } from './server.ts';
 import { SimulatedSocket } from './socket.ts';
@@ -95,7 +97,7 @@ export function httpOf(
     }
 
     #onListening(): void {
-      unwatched(() => Reflect.apply(this.#trackConnections, this, []));
+      outside(() => Reflect.apply(this.#trackConnections, this, []));
       // Node has begun to check its connections by the real clock.
       for (const key of Object.getOwnPropertySymbols(this)) {
         if (key.description !== 'http.server.connectionsCheckingInterval') continue;

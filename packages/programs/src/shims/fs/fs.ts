@@ -7,17 +7,13 @@ import { posix } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { fileError, type SimulatedFileSystem } from '../kernel/file-system.ts';
+import { fileError } from '../../kernel/file-system.ts';
+import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { BigIntStats, Dirent, Stats } from './stats.ts';
 
 type Data = string | ArrayBufferView;
 type Options = BufferEncoding | null | undefined | Readonly<Record<string, unknown>>;
 type Call = (...args: never[]) => unknown;
-
-interface FileHost {
-  readonly files: SimulatedFileSystem;
-  print(line: string): void;
-}
 
 const FLAGS: readonly (readonly [number, string])[] = [
   [realFs.constants.O_APPEND, 'a'],
@@ -35,7 +31,7 @@ function flagsOf(flags: unknown): string {
 
 function pathOf(path: unknown): string {
   const text = path instanceof URL ? fileURLToPath(path) : String(path);
-  return posix.resolve('/', text);
+  return posix.resolve(runningThread()?.state.cwd ?? '/', text);
 }
 
 function optionsOf(options: Options): Readonly<Record<string, unknown>> {
@@ -51,17 +47,16 @@ function bytesOf(data: Data, encoding: unknown): Uint8Array {
 const SYNCS = /sync$/i;
 const WRITES = /^(write|append|copy|truncate|ftruncate|mk|rm|unlink|rename|link)/;
 
-export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: object) {
-  const { files } = host;
+export function fsOf(host: ThreadHost, hostDate: DateConstructor) {
   const statsOf = (path: string | number, syscall: string, options: Options): Stats =>
     optionsOf(options).bigint === true
-      ? new BigIntStats(files.stat(path, syscall), hostDate)
-      : new Stats(files.stat(path, syscall), Number, hostDate);
+      ? new BigIntStats(host.files.stat(path, syscall), hostDate)
+      : new Stats(host.files.stat(path, syscall), Number, hostDate);
 
   const sync = {
     openSync: (path: unknown, flags?: unknown, mode?: number) =>
-      files.open(pathOf(path), flagsOf(flags), mode),
-    closeSync: (fd: number) => files.close(fd),
+      host.files.open(pathOf(path), flagsOf(flags), mode),
+    closeSync: (fd: number) => host.files.close(fd),
     readSync: (fd: number, into: ArrayBufferView, ...rest: unknown[]): number => {
       const named =
         typeof rest[0] === 'object' && rest[0] !== null
@@ -70,7 +65,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
       const [offset = 0, length = into.byteLength - Number(offset), position = null] =
         named === null ? rest : [named.offset, named.length, named.position];
       const at = typeof position === 'bigint' ? Number(position) : (position as number | null);
-      const bytes = files.read(fd, Number(length), at === -1 ? null : at);
+      const bytes = host.files.read(fd, Number(length), at === -1 ? null : at);
       new Uint8Array(into.buffer, into.byteOffset, into.byteLength).set(bytes, Number(offset));
       return bytes.length;
     },
@@ -83,11 +78,11 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
         ? all
         : all.subarray(offset, offset + Number(second ?? all.length - offset));
       if (fd === 1 || fd === 2) {
-        host.print(Buffer.from(bytes).toString().trimEnd());
+        host.write(fd, Buffer.from(bytes).toString());
         return bytes.length;
       }
       const position = isText ? first : third;
-      return files.write(fd, bytes, typeof position === 'number' ? position : null);
+      return host.files.write(fd, bytes, typeof position === 'number' ? position : null);
     },
     writevSync: (fd: number, chunks: ArrayBufferView[], position?: number): number =>
       sync.writeSync(
@@ -97,16 +92,16 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
         undefined,
         position,
       ),
-    fsyncSync: (fd: number) => files.sync(fd),
-    fdatasyncSync: (fd: number) => files.sync(fd),
-    ftruncateSync: (fd: number, size = 0) => files.resize(fd, size),
+    fsyncSync: (fd: number) => host.files.sync(fd),
+    fdatasyncSync: (fd: number) => host.files.sync(fd),
+    ftruncateSync: (fd: number, size = 0) => host.files.resize(fd, size),
     fstatSync: (fd: number, options?: Options) => statsOf(fd, 'fstat', options),
 
     readFileSync: (file: unknown, options?: Options): Buffer | string => {
       const bytes = withOpenFile(file, 'r', (fd) => {
         const parts: Uint8Array[] = [];
         for (;;) {
-          const part = files.read(fd, 2 ** 30, null);
+          const part = host.files.read(fd, 2 ** 30, null);
           if (part.length === 0) return Buffer.concat(parts);
           parts.push(part);
         }
@@ -120,8 +115,8 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
         file,
         String(flag),
         (fd) => {
-          files.write(fd, bytesOf(data, encoding), null);
-          if (flush === true) files.sync(fd);
+          host.files.write(fd, bytesOf(data, encoding), null);
+          if (flush === true) host.files.sync(fd);
         },
         mode as number,
       );
@@ -129,7 +124,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
     appendFileSync: (file: unknown, data: Data, options?: Options): void =>
       sync.writeFileSync(file, data, { flag: 'a', ...optionsOf(options) }),
     truncateSync: (path: unknown, size = 0): void =>
-      withOpenFile(path, 'r+', (fd) => files.resize(fd, size)),
+      withOpenFile(path, 'r+', (fd) => host.files.resize(fd, size)),
     copyFileSync: (from: unknown, to: unknown, mode = 0): void => {
       const flag = (mode & realFs.constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx';
       sync.writeFileSync(to, sync.readFileSync(from) as Buffer, { flag });
@@ -138,34 +133,34 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
     linkSync: (from: unknown, to: unknown): void =>
       sync.copyFileSync(from, to, realFs.constants.COPYFILE_EXCL),
 
-    existsSync: (path: unknown): boolean => files.has(pathOf(path)),
-    accessSync: (path: unknown): void => void files.stat(pathOf(path), 'access'),
+    existsSync: (path: unknown): boolean => host.files.has(pathOf(path)),
+    accessSync: (path: unknown): void => void host.files.stat(pathOf(path), 'access'),
     statSync: (path: unknown, options?: Options) => {
       if (optionsOf(options).throwIfNoEntry === false && !sync.existsSync(path)) return undefined;
       return statsOf(pathOf(path), 'stat', options);
     },
     lstatSync: (path: unknown, options?: Options) => sync.statSync(path, options),
     statfsSync: () => {
-      const { free, all } = files.space;
+      const { free, all } = host.files.space;
       const [bavail, blocks] = [Math.floor(free / 4096), all / 4096];
       return { type: 0xef53, bsize: 4096, blocks, bfree: bavail, bavail, files: 1e6, ffree: 1e6 };
     },
     realpathSync: (path: unknown): string => {
-      files.stat(pathOf(path), 'lstat');
+      host.files.stat(pathOf(path), 'lstat');
       return pathOf(path);
     },
-    chmodSync: (path: unknown, mode: number) => files.change(pathOf(path), { mode }),
-    utimesSync: (path: unknown): void => void files.stat(pathOf(path), 'utime'),
+    chmodSync: (path: unknown, mode: number) => host.files.change(pathOf(path), { mode }),
+    utimesSync: (path: unknown): void => void host.files.stat(pathOf(path), 'utime'),
 
     readdirSync: (path: unknown, options?: Options) => {
       const at = pathOf(path);
       const { withFileTypes, recursive } = optionsOf(options);
-      const names = files.list(at);
+      const names = host.files.list(at);
       const all =
-        recursive === true ? files.below(at).map((name) => posix.relative(at, name)) : names;
+        recursive === true ? host.files.below(at).map((name) => posix.relative(at, name)) : names;
       if (withFileTypes !== true) return all;
       return all.map((name) => {
-        const { isFolder } = files.stat(posix.join(at, name), 'stat');
+        const { isFolder } = host.files.stat(posix.join(at, name), 'stat');
         return new Dirent(posix.basename(name), posix.dirname(posix.join(at, name)), isFolder);
       });
     },
@@ -173,47 +168,47 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
       const { recursive, mode } =
         typeof options === 'number' ? { mode: options } : optionsOf(options);
       const at = pathOf(path);
-      if (recursive !== true) return void files.makeFolder(at, mode as number);
-      if (files.has(at)) {
-        if (!files.stat(at, 'mkdir').isFolder) throw fileError('EEXIST', 'mkdir', at);
+      if (recursive !== true) return void host.files.makeFolder(at, mode as number);
+      if (host.files.has(at)) {
+        if (!host.files.stat(at, 'mkdir').isFolder) throw fileError('EEXIST', 'mkdir', at);
         return undefined;
       }
       const first = sync.mkdirSync(posix.dirname(at), options);
-      files.makeFolder(at, mode as number);
+      host.files.makeFolder(at, mode as number);
       return first ?? at;
     },
     mkdtempSync: (prefix: string): string => {
       for (let count = 0; ; count += 1) {
         const path = `${prefix}${count.toString(36).padStart(6, '0')}`;
-        if (files.has(pathOf(path))) continue;
-        files.makeFolder(pathOf(path), 0o700);
+        if (host.files.has(pathOf(path))) continue;
+        host.files.makeFolder(pathOf(path), 0o700);
         return path;
       }
     },
-    renameSync: (from: unknown, to: unknown) => files.rename(pathOf(from), pathOf(to)),
-    unlinkSync: (path: unknown) => files.unlink(pathOf(path)),
-    rmdirSync: (path: unknown) => files.removeFolder(pathOf(path)),
+    renameSync: (from: unknown, to: unknown) => host.files.rename(pathOf(from), pathOf(to)),
+    unlinkSync: (path: unknown) => host.files.unlink(pathOf(path)),
+    rmdirSync: (path: unknown) => host.files.removeFolder(pathOf(path)),
     rmSync: (path: unknown, options?: Options): void => {
       const { recursive, force } = optionsOf(options);
       const at = pathOf(path);
-      if (force === true && !files.has(at)) return;
-      if (!files.stat(at, 'rm').isFolder) {
-        files.unlink(at);
+      if (force === true && !host.files.has(at)) return;
+      if (!host.files.stat(at, 'rm').isFolder) {
+        host.files.unlink(at);
         return;
       }
       if (recursive !== true) throw fileError('EISDIR', 'rm', at);
-      for (const name of files.list(at)) sync.rmSync(posix.join(at, name), options);
-      files.removeFolder(at);
+      for (const name of host.files.list(at)) sync.rmSync(posix.join(at, name), options);
+      host.files.removeFolder(at);
     },
   };
 
   function withOpenFile<T>(file: unknown, flags: string, use: (fd: number) => T, mode?: number): T {
     if (typeof file === 'number') return use(file);
-    const fd = files.open(pathOf(file), flags, mode);
+    const fd = host.files.open(pathOf(file), flags, mode);
     try {
       return use(fd);
     } finally {
-      files.close(fd);
+      host.files.close(fd);
     }
   }
 
@@ -233,7 +228,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
         };
         // Standard output does not wait for the disk.
         if (args[0] === 1 || args[0] === 2) go();
-        else files.later(kind, go);
+        else host.files.later(kind, go);
       });
 
   const callbacks: Record<string, unknown> = {};
@@ -302,11 +297,10 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: obj
   const open = async (...args: unknown[]) => handleOf((await promises.open!(...args)) as number);
   const { constants } = realFs;
   return {
-    ...unsupported,
     ...sync,
     ...callbacks,
     ...streams,
     constants,
-    promises: { ...(unsupported as { promises: object }).promises, ...promises, open, constants },
+    promises: { ...promises, open, constants },
   };
 }

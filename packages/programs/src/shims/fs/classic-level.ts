@@ -12,7 +12,7 @@ import {
 } from 'abstract-level';
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
 import { SimulatedLevel } from '#simulator';
-import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import type { SimulatedFileSystem } from '../../kernel/file-system.ts';
 
 /**
  * LevelDB's default size of a memtable, and classic-level's limit of what an iterator reads at

@@ -12,7 +12,7 @@ interface LookupOptions {
 }
 type Done = (error: unknown, ...found: unknown[]) => void;
 
-export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, unknown>> {
+export function dnsOf(host: NetHost): Readonly<Record<string, unknown>> {
   const find = (name: string, call: string): Address => {
     const family = isIP(name);
     if (family !== 0) return { address: name, family };
@@ -105,7 +105,6 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
       }
     };
   return {
-    ...absent,
     ...callbacks,
     ...settings,
     Resolver: resolverOf(callbacks),

@@ -1,7 +1,7 @@
 /** File metadata for programs: `fs.Stats`, `fs.BigIntStats` and `fs.Dirent`. */
 import { constants } from 'node:fs';
-import type { Metadata } from '../kernel/file-system.ts';
-import { EPOCH_MS } from './time.ts';
+import type { Metadata } from '../../kernel/file-system.ts';
+import { EPOCH_MS } from '../realm/date.ts';
 
 /** A simulated machine has only regular files and folders. */
 abstract class FileKind {

@@ -1,6 +1,6 @@
 /** The host's interface for sockets and servers, and parsing of the arguments of Node's calls. */
-import type { TcpStack } from '../kernel/tcp.ts';
-import type { Timers } from '../kernel/timers.ts';
+import type { TcpStack } from '../../kernel/tcp.ts';
+import type { Timers } from '../../kernel/timers.ts';
 
 /** The host's interface for the sockets of its program. */
 export interface NetHost {

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import type { Connection } from '../kernel/tcp.ts';
+import type { Connection } from '../../kernel/tcp.ts';
 import { callbackOf, type NetHost, systemError, type Target, targetOf } from './net-host.ts';
 import { SimulatedSocket, type SocketOptions } from './socket.ts';
 

@@ -7,7 +7,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import realTls, { type PeerCertificate } from 'node:tls';
-import { certificatesIn, checkKey, verifyChain } from '../kernel/certificates.ts';
+import { certificatesIn, checkKey, verifyChain } from '../../kernel/certificates.ts';
 import { callbackOf, type NetHost, targetOf } from './net-host.ts';
 import { SimulatedServer } from './server.ts';
 import { SimulatedSocket } from './socket.ts';

@@ -1,0 +1,158 @@
+/** Compiles one file to a function. A start of a program calls it, and parses nothing again. */
+
+import { createRequire } from 'node:module';
+import { posix } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { compileFunction } from 'node:vm';
+import type { Message } from 'esbuild';
+import { outside } from '../kernel/context.ts';
+import { IMPORT, type ModuleSyntax, rewriteModule, rewriteScript } from './module-syntax.ts';
+import { notSimulated } from './refusal.ts';
+import type { Resolver } from './resolver.ts';
+import { registerScript } from './stack-traces.ts';
+
+export interface CompiledScript {
+  readonly format: 'commonjs';
+  /** Whether the source is TypeScript, whose `export default` is a property of the exports. */
+  readonly isTranspiled: boolean;
+  readonly run: (...values: unknown[]) => unknown;
+}
+
+export interface CompiledModule extends Omit<ModuleSyntax, 'body'> {
+  readonly format: 'module';
+  readonly run: (api: unknown) => () => Generator | AsyncGenerator;
+}
+
+export type Compiled = CompiledScript | CompiledModule;
+
+/** A SyntaxError whose message begins with the file and position. */
+export class CompileError extends SyntaxError {}
+
+const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', IMPORT];
+/** The options of tsconfig.json that change the emitted code. */
+const EMITTING = `alwaysStrict experimentalDecorators jsx jsxFactory jsxFragmentFactory
+  jsxImportSource preserveValueImports strict target useDefineForClassFields
+  verbatimModuleSyntax`.split(/\s+/);
+const DECORATED = /^\s*@[A-Z]\w*\(/m;
+
+/** Loads esbuild only for programs that need it. */
+export function esbuild(): typeof import('esbuild') {
+  return createRequire(import.meta.url)('esbuild') as typeof import('esbuild');
+}
+
+export const urlOf = (file: string): string => pathToFileURL(file, { windows: false }).href;
+
+/** Throws CompileError. */
+export function compile(file: string, source: string, resolver: Resolver): Compiled {
+  const folder = posix.dirname(file);
+  const [, explicit, language] = /\.([cm]?)([jt]sx?)$/i.exec(file) ?? [];
+  const byExtension = { c: 'commonjs', m: 'module' }[explicit?.toLowerCase() ?? ''];
+  const type = byExtension ?? resolver.packageOf(folder)?.manifest.type;
+
+  if (language === undefined || language.toLowerCase() === 'js') {
+    if (type === 'module') return compileModule(file, source, null);
+    try {
+      return compileScript(file, source, null);
+    } catch (error) {
+      if (byExtension !== undefined || !/\b(import|export|await)\b/.test(source)) throw error;
+      return compileModule(file, source, null);
+    }
+  }
+
+  const { options = {} } = resolver.tsconfigOf(folder) ?? {};
+  const transpile = (format: 'cjs' | 'esm') =>
+    transpileFile(file, source, { format, options, loader: language.toLowerCase() as 'ts' });
+  if (type !== 'module' && !source.includes('import.meta')) {
+    try {
+      return compileScript(file, ...transpile('cjs'));
+    } catch (error) {
+      // Only a module may await at its top level.
+      if (!(error instanceof SyntaxError) || !source.includes('await')) throw error;
+    }
+  }
+  return compileModule(file, ...transpile('esm'));
+}
+
+interface Transpiling {
+  readonly format: 'cjs' | 'esm';
+  readonly loader: 'ts' | 'tsx' | 'jsx';
+  readonly options: Readonly<Record<string, unknown>>;
+}
+
+function transpileFile(
+  file: string,
+  source: string,
+  { format, loader, options }: Transpiling,
+): [code: string, map: string] {
+  if (options.emitDecoratorMetadata === true && hasInjectedTypes(source)) {
+    throw notSimulated(
+      `loads ${file}, whose decorators need emitDecoratorMetadata,`,
+      "Compile the project with tsc, and name the output: program('./dist/main.js')",
+    );
+  }
+
+  const compilerOptions = Object.fromEntries(EMITTING.map((name) => [name, options[name]]));
+  // tsc turns these into `require` unless the file is a module.
+  if (format === 'cjs') delete compilerOptions.verbatimModuleSyntax;
+  try {
+    const { code, map } = outside(() =>
+      esbuild().transformSync(source, {
+        loader,
+        format,
+        platform: 'node',
+        target: 'node20',
+        sourcemap: 'external',
+        sourcesContent: false,
+        tsconfigRaw: { compilerOptions },
+      }),
+    );
+    // Code that was written as a module stays strict.
+    const isStrict = format === 'cjs' && /^\s*(import|export)\s/m.test(source);
+    return [isStrict ? `'use strict';${code}` : code, map];
+  } catch (error) {
+    const [first] = (error as { errors?: readonly Message[] }).errors ?? [];
+    if (first === undefined) throw error;
+    throw syntaxError(file, first.text, first.location);
+  }
+}
+
+/** Whether a decorated class has a constructor with a parameter that only its type identifies. */
+function hasInjectedTypes(source: string): boolean {
+  return DECORATED.test(source) && /\bconstructor\s*\(\s*[^@)\s]/.test(source);
+}
+
+function syntaxError(
+  file: string,
+  message: string,
+  position?: { readonly line: number; readonly column: number } | null,
+): SyntaxError {
+  const at = position ? `${file}:${position.line}:${position.column + 1}` : file;
+  return new CompileError(`${at}: ${message}`);
+}
+
+export function compileScript(file: string, source: string, map: string | null): CompiledScript {
+  const code = rewriteScript(source).replace(/^#!/, '//');
+  try {
+    const run = compileFunction(code, PARAMETERS, { filename: file }) as CompiledScript['run'];
+    registerScript(file, map);
+    return { format: 'commonjs', isTranspiled: map !== null, run };
+  } catch (error) {
+    // Node puts the position before the stack trace.
+    const { stack = '', message } = error as Error;
+    const [, line] = /^.*:(\d+)\n/.exec(stack) ?? [];
+    throw syntaxError(line === undefined ? file : `${file}:${line}`, message);
+  }
+}
+
+function compileModule(file: string, source: string, map: string | null): CompiledModule {
+  const filename = urlOf(file);
+  try {
+    const { body, ...syntax } = rewriteModule(source);
+    const run = compileFunction(body, [IMPORT], { filename, lineOffset: -1 });
+    registerScript(filename, map);
+    return { ...syntax, format: 'module', run: run as CompiledModule['run'] };
+  } catch (error) {
+    const { message, loc } = error as Error & { loc?: { line: number; column: number } };
+    throw syntaxError(file, message.replace(/ \(\d+:\d+\)$/, ''), loc);
+  }
+}

@@ -1,0 +1,231 @@
+/** Loads the modules of one thread of a program. Each start has its own, with fresh modules. */
+import { isBuiltin } from 'node:module';
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { codedError } from '../kernel/errors.ts';
+import {
+  asyncModuleError,
+  type CommonHost,
+  type CommonModule,
+  type ModuleClass,
+  moduleClassOf,
+} from './commonjs.ts';
+import { type Compiled, CompileError, urlOf } from './compiler.ts';
+import { EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
+import { notSimulated } from './refusal.ts';
+import { isOwnModule, loadOwnModule } from './shared.ts';
+import type { Sources } from './sources.ts';
+
+export interface LoaderHost {
+  cwd(): string;
+  /** Returns a module of Node, or another that the machine replaces. Undefined for other names. */
+  builtin(name: string): unknown;
+}
+
+/** Packages that the simulator replaces. */
+const REPLACED: ReadonlySet<string> = new Set(['classic-level', 'seedraft/programs']);
+const NOT_CODE = /\.(json|node|txt)$/;
+
+/** Whether a module is missing or does not compile. */
+export function isLoadError(thrown: unknown): thrown is Error {
+  if (!(thrown instanceof Error)) return false;
+  const { code = '' } = thrown as NodeJS.ErrnoException;
+  return (
+    thrown instanceof CompileError ||
+    /^(ERR_)?MODULE_NOT_FOUND$|^ERR_(INVALID_)?PACKAGE_/.test(code)
+  );
+}
+
+export class Loader implements CommonHost {
+  readonly Module: ModuleClass;
+  main: CommonModule | undefined;
+  readonly #host: LoaderHost;
+  /** Null for a bundled program, which contains its modules. */
+  readonly #sources: Sources | null;
+  /** By URL, or by the name of a provided module. */
+  readonly #records = new Map<string, ModuleRecord>();
+  readonly #own = new Map<string, unknown>();
+  #mainUrl = '';
+  #depth = 0;
+
+  constructor(host: LoaderHost, sources: Sources | null) {
+    this.#host = host;
+    this.#sources = sources;
+    this.Module = moduleClassOf(this);
+  }
+
+  /** Whether the top level of a module is running, where libraries probe for features. */
+  get isLoading(): boolean {
+    return this.#depth > 0;
+  }
+
+  /** Runs a file as `node FILE` does, and resolves with its exports once it has finished. */
+  async runMain(file: string): Promise<unknown> {
+    const found = this.#resolveImport(file, '/');
+    if (this.#formatOf(found) === 'module') {
+      this.#mainUrl = urlOf(found);
+      return await this.import(found, '/');
+    }
+    return this.Module._load(found, null, true);
+  }
+
+  /** Runs text as a CommonJS script in the working directory. */
+  runText(name: string, source: string): void {
+    const file = posix.join(this.cwd(), name);
+    const module = new this.Module(file);
+    module.filename = file;
+    module._compile(source, file);
+  }
+
+  async import(specifier: unknown, parent: string): Promise<unknown> {
+    const text = String(specifier);
+    // Node evaluates a module in a promise job, so its promises settle before `process.nextTick`.
+    await undefined;
+    const record = this.#recordOf(text, parent);
+    await this.#evaluate(record);
+    return record.namespace;
+  }
+
+  #evaluate(record: ModuleRecord): Promise<void> | undefined {
+    record.load();
+    record.link();
+    return this.loading(() => record.evaluate());
+  }
+
+  #formatOf(file: string): Compiled['format'] {
+    return NOT_CODE.test(file) ? 'commonjs' : this.#sources!.compile(file).format;
+  }
+
+  #recordOf(specifier: string, parent: string): ModuleRecord {
+    const isProvided = this.isProvided(specifier);
+    // A query makes another instance of a module.
+    const [, name = '', query = ''] = /^(.[^?#]*)(.*)$/s.exec(specifier) ?? [];
+    const file = isProvided ? specifier : this.#resolveImport(name, parent);
+    const key = isProvided ? specifier.replace(/^node:/, '') : urlOf(file) + query;
+
+    const known = this.#records.get(key);
+    if (known !== undefined) return known;
+    const code = isProvided || NOT_CODE.test(file) ? null : this.#sources!.compile(file);
+    const record =
+      code?.format === 'module'
+        ? new EsRecord(
+            {
+              file,
+              find: (wanted) => this.#recordOf(wanted, file),
+              importer: () => Object.assign(this.importer(file), { meta: this.#metaOf(file, key) }),
+            },
+            code,
+          )
+        : new ForeignRecord(() => {
+            const named = isProvided ? this.provided(file) : this.Module._load(file, undefined);
+            const { __esModule, default: own } = Object(named) as Record<string, unknown>;
+            return { named, default: code?.isTranspiled && __esModule ? own : named };
+          });
+    this.#records.set(key, record);
+    return record;
+  }
+
+  #resolveImport(specifier: string, parent: string): string {
+    if (/^(?!file:)[a-z][a-z0-9+.-]+:/.test(specifier)) {
+      if (specifier.startsWith('data:')) throw notSimulated('imports a data: URL');
+      const code = specifier.startsWith('node:')
+        ? 'ERR_UNKNOWN_BUILTIN_MODULE'
+        : 'ERR_UNSUPPORTED_ESM_URL_SCHEME';
+      throw codedError(Error, code, `Cannot import '${specifier}' from ${parent}`);
+    }
+
+    const isUrl = specifier.startsWith('file:');
+    const name = isUrl ? fileURLToPath(specifier, { windows: false }) : specifier;
+    const file = this.#sources?.resolve(name, posix.dirname(parent), 'import') ?? null;
+    if (file !== null) return file;
+    const what = /^[./]/.test(name) ? 'module' : 'package';
+    const message = `Cannot find ${what} '${name}' imported from ${parent}`;
+    throw codedError(Error, 'ERR_MODULE_NOT_FOUND', message);
+  }
+
+  #metaOf(file: string, url: string): object {
+    const resolve = (specifier: string): string => {
+      if (isBuiltin(specifier)) return `node:${specifier.replace(/^node:/, '')}`;
+      if (/^(\.|\/|[a-z]+:)/.test(specifier)) return new URL(specifier, url).href;
+      return urlOf(this.#resolveImport(specifier, file));
+    };
+    const meta = { dirname: posix.dirname(file), filename: file, resolve, url };
+    return Object.assign(Object.create(null) as object, meta, { main: url === this.#mainUrl });
+  }
+
+  // --- for CommonJS
+
+  cwd(): string {
+    return this.#host.cwd();
+  }
+
+  isProvided(specifier: string): boolean {
+    return isBuiltin(specifier) || REPLACED.has(specifier) || isOwnModule(specifier);
+  }
+
+  provided(specifier: string): unknown {
+    if (isBuiltin(specifier) || REPLACED.has(specifier)) return this.#host.builtin(specifier);
+    if (!this.#own.has(specifier)) {
+      const require = (name: string): unknown =>
+        this.#host.builtin(name) ?? this.Module._load(name, null);
+      const entry = this.#sources?.project.seedraftEntry;
+      this.#own.set(
+        specifier,
+        this.loading(() => loadOwnModule(specifier, require, entry)),
+      );
+    }
+    return this.#own.get(specifier);
+  }
+
+  resolve(specifier: string, folder: string): string | null {
+    const sources = this.#sources;
+    try {
+      return sources?.resolve(specifier, folder, 'require') ?? null;
+    } catch (error) {
+      // The project's TypeScript is compiled to `require`, and may name a package of ES modules.
+      if (folder.includes('/node_modules/')) throw error;
+      return sources!.resolve(specifier, folder, 'import');
+    }
+  }
+
+  modulePaths(folder: string): string[] {
+    return this.#sources?.project.resolver.modulePaths(folder) ?? [];
+  }
+
+  text(file: string): string {
+    return this.#sources!.text(file);
+  }
+
+  compile(file: string, source: string): Compiled {
+    if (this.#sources === null) throw notSimulated(`compiles ${file} in a bundled program`);
+    return this.#sources.compile(file, source);
+  }
+
+  requireModule(file: string): unknown {
+    const record = this.#recordOf(urlOf(file), file);
+    if (this.#evaluate(record) !== undefined) throw asyncModuleError(file);
+    const { namespace } = record;
+    if ('module.exports' in namespace) return namespace['module.exports'];
+    if (!('default' in namespace) || '__esModule' in namespace) return namespace;
+
+    // Code that was compiled to CommonJS takes `default` only from a module with this mark.
+    const marked = Object.create(null, { __esModule: { value: true } }) as object;
+    for (const name of Object.keys(namespace)) {
+      Object.defineProperty(marked, name, { get: () => namespace[name], enumerable: true });
+    }
+    return marked;
+  }
+
+  importer(file: string): (specifier: unknown) => Promise<unknown> {
+    return (specifier) => this.import(specifier, file);
+  }
+
+  loading<T>(run: () => T): T {
+    this.#depth += 1;
+    try {
+      return run();
+    } finally {
+      this.#depth -= 1;
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** Errors for what the simulator cannot do. They are reported even if the program catches them. */
+import { running } from '../kernel/context.ts';
+import { callerLocation } from './stack-traces.ts';
+
+const SKIP = 'Skip it if process.env.SEEDRAFT_SIMULATION is set.';
+
+export class NotSimulated extends Error {
+  readonly code = 'ERR_NOT_SIMULATED';
+}
+
+/**
+ * Reports a limit of the simulator, and returns the error to throw. `action` continues the name of
+ * the program, such as `calls fs.watch`.
+ */
+export function notSimulated(action: string, remedy = SKIP): NotSimulated {
+  const message = `${action}${callerLocation()}, which is not simulated. ${remedy}`;
+  running.scope?.limit(message);
+  return new NotSimulated(`the program ${message}`);
+}
+
+/** Returns a function or class that throws when it is called. */
+export function refused(name: string): () => never {
+  return function refuse() {
+    throw notSimulated(`calls ${name}`);
+  };
+}

@@ -1,0 +1,237 @@
+/**
+ * Finds the file of a module as Node does. Like bundlers and tsx, it also accepts imports without
+ * an extension, `.js` for a `.ts` file, and the `paths` of tsconfig.json.
+ */
+import { posix } from 'node:path';
+import { exports as exportsOf, imports as importsOf } from 'resolve.exports';
+import { codedError } from '../kernel/errors.ts';
+import type { Image } from '../kernel/image.ts';
+import { isOutside, parentOf, resolvePath } from './paths.ts';
+import { aliasesOf, readTsconfig, type Tsconfig } from './tsconfig.ts';
+
+export type ImportKind = 'import' | 'require';
+
+export interface Manifest {
+  readonly name?: string;
+  readonly type?: string;
+  readonly main?: unknown;
+  readonly exports?: unknown;
+  readonly imports?: unknown;
+}
+
+export interface Package {
+  readonly folder: string;
+  readonly manifest: Manifest;
+}
+
+const EXTENSIONS = ['.js', '.json', '.node', '.ts', '.tsx', '.mjs', '.cjs', '.mts', '.cts', '.jsx'];
+const RELATIVE = /^(\.\.?(\/|$)|\/)/;
+const PACKAGE_NAME = /^((?:@[^/]+\/)?[^/]+)(.*)$/;
+
+/** Decodes a text file, which some editors save with a byte order mark or as UTF-16. */
+export function textOf(bytes: Uint8Array): string {
+  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
+  const encoding = mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+}
+
+function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
+  if (cache.has(key)) return cache.get(key)!;
+  const value = compute();
+  cache.set(key, value);
+  return value;
+}
+
+/** Keeps its results, so the files must not change. */
+export class Resolver {
+  readonly #image: Image;
+  readonly #found = new Map<string, string | null>();
+  readonly #realPaths = new Map<string, string>();
+  readonly #manifests = new Map<string, Manifest | null>();
+  readonly #tsconfigs = new Map<string, Tsconfig | null>();
+
+  constructor(image: Image) {
+    this.#image = image;
+  }
+
+  /** Returns the real path of a module that a file in `folder` names, or null if there is none. */
+  resolve(specifier: string, folder: string, kind: ImportKind): string | null {
+    return cached(this.#found, `${kind} ${folder}\0${specifier}`, () => {
+      const file = this.#find(specifier, folder, kind);
+      return file === null ? null : this.#realPath(file);
+    });
+  }
+
+  /** Returns the package that contains a folder. */
+  packageOf(folder: string): Package | null {
+    for (const at of this.#ancestors(folder)) {
+      if (posix.basename(at) === 'node_modules') break;
+      const manifest = this.#manifest(at);
+      if (manifest !== null) return { folder: at, manifest };
+    }
+    return null;
+  }
+
+  /** Returns the nearest tsconfig.json. Those of dependencies do not apply. */
+  tsconfigOf(folder: string): Tsconfig | null {
+    if (folder.includes('/node_modules/')) return null;
+    return cached(this.#tsconfigs, folder, () => {
+      const files = this.#ancestors(folder).map((at) => posix.join(at, 'tsconfig.json'));
+      const file = files.find((one) => this.#kindOf(one) === 'file');
+      if (file === undefined) return null;
+      return readTsconfig(file, {
+        read: (path) => textOf(this.#image.read(this.#realPath(path))),
+        resolve: (name, from) => {
+          const names = [`${name}.json`, `${name}/tsconfig.json`, name];
+          const found = names.map((one) => this.#findQuietly(one, from));
+          return found.find((path) => path?.endsWith('.json')) ?? null;
+        },
+      });
+    });
+  }
+
+  /** Lists the folders in which packages are looked up. */
+  modulePaths(folder: string): string[] {
+    return this.#ancestors(folder)
+      .filter((at) => posix.basename(at) !== 'node_modules')
+      .map((at) => posix.join(at, 'node_modules'));
+  }
+
+  #ancestors(folder: string): string[] {
+    const all = [folder];
+    for (let at = folder; at !== '/'; all.push(at)) {
+      at = parentOf(at);
+      if (isOutside(at) && this.#image.stat(at) === null) at = '/';
+    }
+    return all;
+  }
+
+  #findQuietly(specifier: string, folder: string): string | null {
+    try {
+      if (RELATIVE.test(specifier)) return this.#asFile(resolvePath(folder, specifier));
+      return this.#inPackages(specifier, folder, 'require');
+    } catch {
+      return null;
+    }
+  }
+
+  #find(specifier: string, folder: string, kind: ImportKind): string | null {
+    if (RELATIVE.test(specifier)) {
+      const path = resolvePath(folder, specifier);
+      const isFolder = /(^|\/)\.{0,2}$/.test(specifier);
+      return (isFolder ? null : this.#asFile(path)) ?? this.#asFolder(path);
+    }
+
+    const { paths, baseUrl } = aliasesOf(this.tsconfigOf(folder), specifier);
+    return (
+      this.#first(paths) ??
+      (specifier.startsWith('#')
+        ? this.#inImports(specifier, folder, kind)
+        : this.#inPackages(specifier, folder, kind)) ??
+      this.#first(baseUrl)
+    );
+  }
+
+  #first(paths: readonly string[]): string | null {
+    for (const path of paths) {
+      const file = this.#asFile(path) ?? this.#asFolder(path);
+      if (file !== null) return file;
+    }
+    return null;
+  }
+
+  #inImports(specifier: string, folder: string, kind: ImportKind): string | null {
+    const own = this.packageOf(folder);
+    if (own?.manifest.imports === undefined) return null;
+    const [target] = targetsOf(importsOf, own, specifier, kind);
+    return target === undefined ? null : this.#find(target, own.folder, kind);
+  }
+
+  #inPackages(specifier: string, folder: string, kind: ImportKind): string | null {
+    const [, name = '', subpath = ''] = PACKAGE_NAME.exec(specifier) ?? [];
+    const own = this.packageOf(folder);
+    if (own?.manifest.name === name && own.manifest.exports) {
+      return this.#inExports(own, `.${subpath}`, kind);
+    }
+
+    for (const modules of this.modulePaths(folder)) {
+      if (this.#kindOf(modules) !== 'folder') continue;
+      const home = `${modules}/${name}`;
+      const manifest = this.#manifest(home);
+      if (manifest?.exports) {
+        return this.#inExports({ folder: home, manifest }, `.${subpath}`, kind);
+      }
+      const path = resolvePath(home, `.${subpath}`);
+      const file = (subpath.endsWith('/') ? null : this.#asFile(path)) ?? this.#asFolder(path);
+      if (file !== null) return file;
+    }
+    return null;
+  }
+
+  #inExports(found: Package, subpath: string, kind: ImportKind): string | null {
+    const targets = targetsOf(exportsOf, found, subpath, kind);
+    return this.#first(targets.map((target) => resolvePath(found.folder, target)));
+  }
+
+  #asFile(path: string): string | null {
+    const source = path.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');
+    const names = [path, ...EXTENSIONS.map((extension) => path + extension), source, `${source}x`];
+    return names.find((name) => this.#kindOf(name) === 'file') ?? null;
+  }
+
+  #asFolder(folder: string): string | null {
+    if (this.#kindOf(folder) !== 'folder') return null;
+    const { main } = this.#manifest(folder) ?? {};
+    const named = typeof main === 'string' && main !== '' ? resolvePath(folder, main) : null;
+    const file = named === null ? null : (this.#asFile(named) ?? this.#asFile(`${named}/index`));
+    return file ?? this.#asFile(posix.join(folder, 'index'));
+  }
+
+  #manifest(folder: string): Manifest | null {
+    return cached(this.#manifests, folder, () => {
+      const file = posix.join(folder, 'package.json');
+      if (this.#kindOf(file) !== 'file') return null;
+      const text = textOf(this.#image.read(this.#realPath(file)));
+      try {
+        return Object(JSON.parse(text)) as Manifest;
+      } catch (error) {
+        const message = `Invalid package config ${file}: ${(error as Error).message}`;
+        throw codedError(Error, 'ERR_INVALID_PACKAGE_CONFIG', message);
+      }
+    });
+  }
+
+  #kindOf(path: string): string | undefined {
+    return this.#image.stat(this.#realPath(path))?.kind;
+  }
+
+  #realPath(path: string, links = 0): string {
+    if (path === '/' || links > 40) return path;
+    return cached(this.#realPaths, path, () => {
+      const file = posix.join(this.#realPath(posix.dirname(path), links), posix.basename(path));
+      const { target } = this.#image.stat(file) ?? {};
+      return target === undefined ? file : this.#realPath(target, links + 1);
+    });
+  }
+}
+
+/** Looks up a name in `exports` or `imports`. */
+function targetsOf(
+  lookUp: typeof exportsOf | typeof importsOf,
+  { folder, manifest }: Package,
+  name: string,
+  kind: ImportKind,
+): readonly string[] {
+  const options = { require: kind === 'require', conditions: ['module-sync'] };
+  try {
+    return (lookUp(manifest, name, options) as readonly string[] | undefined) ?? [];
+  } catch {
+    const file = `${folder}/package.json`;
+    if (lookUp === importsOf) {
+      const message = `Package import specifier "${name}" is not defined in package ${file}`;
+      throw codedError(TypeError, 'ERR_PACKAGE_IMPORT_NOT_DEFINED', message);
+    }
+    const message = `Package subpath '${name}' is not defined by "exports" in ${file}`;
+    throw codedError(Error, 'ERR_PACKAGE_PATH_NOT_EXPORTED', message);
+  }
+}

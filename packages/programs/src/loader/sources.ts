@@ -1,0 +1,80 @@
+/**
+ * The code that a machine can load: the project's, which is resolved and compiled once for all
+ * runs, and files that only this machine has.
+ */
+import { posix } from 'node:path';
+import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import type { Image } from '../kernel/image.ts';
+import { type Compiled, compile } from './compiler.ts';
+import { isOutside } from './paths.ts';
+import { type ImportKind, Resolver, textOf } from './resolver.ts';
+
+/** A project's files, with what all machines and runs share. */
+export class ProjectCode {
+  readonly image: Image;
+  readonly resolver: Resolver;
+  /** The real file that the module `seedraft` stands for in programs. */
+  readonly seedraftEntry: string | undefined;
+  readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
+  readonly #texts = new Map<string, string>();
+
+  constructor(image: Image, seedraftEntry?: string) {
+    this.image = image;
+    this.resolver = new Resolver(image);
+    this.seedraftEntry = seedraftEntry;
+  }
+
+  text(file: string): string {
+    const text = this.#texts.get(file) ?? textOf(this.image.read(file));
+    this.#texts.set(file, text);
+    return text;
+  }
+
+  /** Throws SyntaxError. */
+  compile(file: string, source = this.text(file), resolver = this.resolver): Compiled {
+    const known = this.#compiled.get(file);
+    if (known?.source === source) return known.code;
+    const code = compile(file, source, resolver);
+    this.#compiled.set(file, { source, code });
+    return code;
+  }
+}
+
+export class Sources {
+  readonly project: ProjectCode;
+  readonly #files: SimulatedFileSystem;
+
+  constructor(project: ProjectCode, files: SimulatedFileSystem) {
+    this.project = project;
+    this.#files = files;
+  }
+
+  /** The project comes first: a file that the program creates hides none of its modules. */
+  resolve(specifier: string, folder: string, kind: ImportKind): string | null {
+    const { resolver, image } = this.project;
+    const file = resolver.resolve(specifier, folder, kind);
+    if (file === null || this.#files.isChanged(file)) {
+      return new Resolver(this.#files.view).resolve(specifier, folder, kind);
+    }
+
+    // Of the folders above the project, a machine only has the packages that its program loads.
+    if (isOutside(file)) {
+      const home = posix.dirname(file);
+      this.#files.mount(resolver.packageOf(home)?.folder ?? home, image);
+    }
+    return file;
+  }
+
+  #isOfProject(file: string): boolean {
+    return !this.#files.isChanged(file) && this.project.image.stat(file)?.kind === 'file';
+  }
+
+  text(file: string): string {
+    return this.#isOfProject(file) ? this.project.text(file) : textOf(this.#files.view.read(file));
+  }
+
+  compile(file: string, source = this.text(file)): Compiled {
+    if (this.#isOfProject(file)) return this.project.compile(file, source);
+    return this.project.compile(file, source, new Resolver(this.#files.view));
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Stack traces of programs. They show the lines of source files, and no real path: a program may
+ * print or send a stack trace, and a run must not depend on where the project is.
+ */
+import { SourceMap } from 'node:module';
+import { PROJECT } from './paths.ts';
+
+/** The source maps of compiled scripts, by name. Each is decoded on first use. */
+const scripts = new Map<string, string | SourceMap | null>();
+let bundles = 0;
+
+const IN_BUNDLE = /(program:\d+):(\d+):(\d+)/g;
+/** Before a bundle's code, the parameters of its function take two lines. */
+const HEADER_LINES = 2;
+const INLINE_MAP = /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
+const IN_PROJECT = new RegExp(`(?<=^|[\\s(])(?:file://)?${PROJECT}/`, 'g');
+/** Matches the real path of a shim, up to its folder. */
+const SHIM = /^.*[/\\]packages[/\\]programs[/\\](?:dist|src)[/\\](?=shims|kernel|loader)/;
+
+/** Registers a script as code of a program. `map` is its source map as JSON. */
+export function registerScript(name: string, map: string | null): void {
+  scripts.set(name, map);
+}
+
+/** Registers a bundle, and returns its code with a name for stack traces. */
+export function registerBundle(bundle: string): string {
+  const [comment, map] = INLINE_MAP.exec(bundle) ?? [];
+  if (comment === undefined || map === undefined) return bundle;
+  const name = `program:${bundles}`;
+  bundles += 1;
+  registerScript(name, Buffer.from(map, 'base64').toString());
+  return `${bundle.slice(0, bundle.length - comment.length)}\n//# sourceURL=${name}`;
+}
+
+/** Returns `FILE:LINE:COLUMN` in the source of a script. */
+function sourcePosition(script: string, line: number, column: number): string {
+  const known = scripts.get(script) ?? null;
+  if (known === null) return `${script}:${line}:${column}`;
+  const map = typeof known === 'string' ? new SourceMap(JSON.parse(known)) : known;
+  scripts.set(script, map);
+
+  const isBundle = script.startsWith('program:');
+  const found = map.findEntry(line - 1 - (isBundle ? HEADER_LINES : 0), column - 1);
+  if (!('originalSource' in found)) return `${isBundle ? 'program' : script}:${line}:${column}`;
+  // A bundle's paths lead from wherever it was built to the installation.
+  const file = isBundle ? found.originalSource.replace(/^(\.\.\/)+/, '') : script;
+  return `${file}:${found.originalLine + 1}:${found.originalColumn + 1}`;
+}
+
+/** Replaces positions in bundles by those in source files. */
+export function withSourceLines(text: string): string {
+  if (!text.includes('program:')) return text;
+  return text.replaceAll(IN_BUNDLE, (_, script: string, line: string, column: string) =>
+    sourcePosition(script, Number(line), Number(column)),
+  );
+}
+
+/** Makes the paths in a stack trace relative to the project, where the user has the files. */
+export function withProjectPaths(text: string): string {
+  return withSourceLines(text).replaceAll(IN_PROJECT, '');
+}
+
+const scriptOf = (site: NodeJS.CallSite): string => site.getScriptNameOrSourceURL() ?? '';
+const isOfProgram = (site: NodeJS.CallSite): boolean => scripts.has(scriptOf(site));
+
+function positionOf(site: NodeJS.CallSite): string {
+  return sourcePosition(scriptOf(site), site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1);
+}
+
+/** Formats a frame. Returns null for those of the simulator, unless `showsShims`. */
+function frameOf(site: NodeJS.CallSite, showsShims: boolean): string | null {
+  const script = scriptOf(site);
+  const text = String(site);
+  if (site.isEval() && !isOfProgram(site)) return 'eval (<anonymous>)';
+  if (script === '' || script.startsWith('node:')) return text;
+  if (isOfProgram(site)) {
+    const position = `${script}:${site.getLineNumber()}:${site.getColumnNumber()}`;
+    return text.replace(position, () => positionOf(site));
+  }
+  if (!showsShims || !SHIM.test(script)) return null;
+  return text.replace(script, () => script.replace(SHIM, 'seedraft:'));
+}
+
+/** The default of `Error.prepareStackTrace` in programs. */
+export function formatStack(error: Error, sites: readonly NodeJS.CallSite[]): string {
+  // Frames below the program's belong to the simulator's event loop.
+  const last = sites.findLastIndex(isOfProgram);
+  const first = last === -1 ? 3 : sites.findIndex(isOfProgram);
+  const frames = sites
+    .slice(0, last === -1 ? first : last + 1)
+    .map((site, at) => frameOf(site, at < first))
+    .filter((frame) => frame !== null);
+
+  const { code } = error as NodeJS.ErrnoException;
+  const isOfNode = typeof code === 'string' && String(error).startsWith(`${error.name} [${code}]`);
+  const plain = Error.prototype.toString.call(error);
+  const heading = isOfNode && !plain.includes(`[${code}]`) ? String(error) : plain;
+  return [heading, ...frames].join('\n    at ');
+}
+
+/** Returns the frames of the caller. */
+export function callSites(): readonly NodeJS.CallSite[] {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  Error.stackTraceLimit = 50;
+  Error.prepareStackTrace = (_, sites) => sites;
+  const { stack } = new Error();
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  return stack as unknown as readonly NodeJS.CallSite[];
+}
+
+/** Returns the calling line of the program as ` at FILE:LINE:COLUMN`, or '' if none is running. */
+export function callerLocation(): string {
+  const site = callSites().find(isOfProgram);
+  return site === undefined ? '' : withProjectPaths(` at ${positionOf(site)}`);
+}

@@ -1,0 +1,112 @@
+/**
+ * `node:async_hooks` and `node:diagnostics_channel`: Node's own, confined to one thread of one
+ * machine, and switched off when it ends.
+ */
+import hooks from 'node:async_hooks';
+import channels, { type Channel, type ChannelListener } from 'node:diagnostics_channel';
+import { running } from '../kernel/context.ts';
+import { invalidType } from '../kernel/errors.ts';
+import type { ThreadHost } from './thread-host.ts';
+
+export function asyncHooksOf(host: ThreadHost): object {
+  // Node's ids count everything that the simulator has ever done.
+  const ids = new Map<number, number>();
+  const idOf = (real: number): number => {
+    if (!ids.has(real)) ids.set(real, ids.size + 1);
+    return ids.get(real)!;
+  };
+
+  const storages = new Set<{ disable(): void }>();
+  host.onEnd(() => {
+    for (const storage of storages) storage.disable();
+  });
+
+  class AsyncLocalStorage<T> extends hooks.AsyncLocalStorage<T> {
+    constructor(...args: []) {
+      super(...args);
+      storages.add(this);
+    }
+  }
+
+  class AsyncResource extends hooks.AsyncResource {
+    override asyncId(): number {
+      return idOf(super.asyncId());
+    }
+    override triggerAsyncId(): number {
+      return idOf(super.triggerAsyncId());
+    }
+  }
+
+  const createHook = (callbacks: hooks.HookCallbacks): hooks.AsyncHook => {
+    // Node checks the callbacks.
+    hooks.createHook(callbacks);
+    const seen = new Set<number>();
+    const own: hooks.HookCallbacks = {
+      init: (id, type, trigger, resource) => {
+        if (running.scope !== host) return;
+        seen.add(id);
+        callbacks.init?.call(hook, idOf(id), type, idOf(trigger), resource);
+      },
+    };
+    // `destroy` is never called, as it depends on garbage collection.
+    for (const name of ['before', 'after', 'promiseResolve'] as const) {
+      own[name] = (id) => {
+        if (seen.has(id) && running.scope === host) callbacks[name]?.call(hook, idOf(id));
+      };
+    }
+    const hook = hooks.createHook(own);
+    storages.add(hook);
+    return hook;
+  };
+
+  return {
+    AsyncLocalStorage,
+    AsyncResource,
+    createHook,
+    executionAsyncId: () => idOf(hooks.executionAsyncId()),
+    triggerAsyncId: () => idOf(hooks.triggerAsyncId()),
+  };
+}
+
+/** Node's own HTTP code publishes on these. */
+const OF_NODE = /^http2?\./;
+const RealChannel = channels.Channel as unknown as new (name: symbol) => Channel;
+const TRACED = ['start', 'end', 'asyncStart', 'asyncEnd', 'error'];
+
+export function diagnosticsChannelOf(host: ThreadHost): object {
+  const known = new Map<string | symbol, Channel>();
+
+  const channel = (name: string | symbol): Channel => {
+    if (typeof name !== 'string' && typeof name !== 'symbol') {
+      throw invalidType('channel', 'of type string or symbol', name);
+    }
+    const found = known.get(name);
+    if (found !== undefined) return found;
+
+    // Node registers a channel under the name that it is created with.
+    const own = Object.assign(new RealChannel(Symbol('machine')), { name });
+    known.set(name, own);
+    if (typeof name === 'string' && OF_NODE.test(name)) {
+      const forward: ChannelListener = (message) => {
+        if (running.scope === host) own.publish(message);
+      };
+      channels.subscribe(name, forward);
+      host.onEnd(() => channels.unsubscribe(name, forward));
+    }
+    return own;
+  };
+
+  const tracingChannel = (name: unknown): unknown => {
+    if (typeof name !== 'string') return channels.tracingChannel(name as never);
+    const parts = TRACED.map((event) => [event, channel(`tracing:${name}:${event}`)]);
+    return channels.tracingChannel(Object.fromEntries(parts));
+  };
+
+  return {
+    channel,
+    tracingChannel,
+    hasSubscribers: (name: string) => known.get(name)?.hasSubscribers ?? false,
+    subscribe: (name: string, listener: ChannelListener) => channel(name).subscribe(listener),
+    unsubscribe: (name: string, listener: ChannelListener) => channel(name).unsubscribe(listener),
+  };
+}

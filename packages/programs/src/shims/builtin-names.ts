@@ -1,0 +1,210 @@
+/**
+ * What programs get for each name of Node's modules. A name is pure (Node's own, which only
+ * computes), simulated (the module's shim has it), or refused (calling it throws). A name that is
+ * in no list is refused too, and fails a test. Numbers, strings and symbols are pure unless a shim
+ * has them.
+ */
+
+export interface Names {
+  /** Node's module is loaded only if this is set: loading some of them has real effects. */
+  readonly pure?: string;
+  readonly refused?: string;
+}
+
+const ASSERT = `Assert AssertionError CallTracker deepEqual deepStrictEqual doesNotMatch
+  doesNotReject doesNotThrow equal fail ifError match notDeepEqual notDeepStrictEqual notEqual
+  notStrictEqual ok partialDeepStrictEqual rejects strict strictEqual throws`;
+const PATH = `_makeLong basename dirname extname format isAbsolute join matchesGlob normalize parse
+  toNamespacedPath`;
+const UTIL: Names = {
+  pure: `_errnoException _exceptionWithHostPort _extend aborted callbackify
+    convertProcessSignalToExitCode diff format formatWithOptions getSystemErrorMap
+    getSystemErrorMessage getSystemErrorName inherits inspect isArray isBoolean isBuffer isDate
+    isDeepStrictEqual isError isFunction isNull isNullOrUndefined isNumber isObject isPrimitive
+    isRegExp isString isSymbol isUndefined MIMEParams MIMEType parseEnv promisify
+    stripVTControlCharacters TextDecoder TextEncoder toUSVString types`,
+  refused: `getCallSite getCallSites log setTraceSigInt transferableAbortController
+    transferableAbortSignal`,
+};
+const INSPECTOR: Names = {
+  refused: 'close console DOMStorage Network NetworkResources open Session waitForDebugger',
+};
+
+export const MODULES: Readonly<Record<string, Names>> = {
+  _http_agent: { refused: 'Agent globalAgent' },
+  _http_client: { refused: 'ClientRequest' },
+  _http_common: {
+    pure: `_checkInvalidHeaderChar _checkIsHttpToken chunkExpression continueExpression HTTPParser
+      isLenient methods prepareError`,
+    refused: 'freeParser parsers',
+  },
+  _http_incoming: { pure: 'IncomingMessage readStart readStop' },
+  _http_outgoing: {
+    pure: 'OutgoingMessage parseUniqueHeadersOption validateHeaderName validateHeaderValue',
+  },
+  _http_server: {
+    pure: 'STATUS_CODES',
+    refused: `_connectionListener httpServerPreClose Server ServerResponse setupConnectionsTracking
+      storeHTTPOptions`,
+  },
+  _stream_duplex: { pure: 'from fromWeb toWeb' },
+  _stream_passthrough: { pure: '' },
+  _stream_readable: { pure: '_fromList from fromWeb ReadableState toWeb wrap' },
+  _stream_transform: { pure: '' },
+  _stream_wrap: { refused: 'StreamWrap' },
+  _stream_writable: { pure: 'fromWeb toWeb WritableState' },
+  _tls_common: { refused: 'createSecureContext SecureContext translatePeerCertificate' },
+  _tls_wrap: { refused: 'connect createServer Server TLSSocket' },
+  assert: { pure: ASSERT },
+  'assert/strict': { pure: ASSERT },
+  async_hooks: { pure: 'asyncWrapProviders executionAsyncResource' },
+  buffer: {
+    pure: 'atob Blob btoa Buffer constants INSPECT_MAX_BYTES isAscii isUtf8 SlowBuffer transcode',
+    refused: 'resolveObjectURL',
+  },
+  child_process: {
+    refused: '_forkChild ChildProcess exec execFile execFileSync execSync fork spawn spawnSync',
+  },
+  cluster: { refused: 'disconnect fork setupMaster setupPrimary Worker' },
+  console: {},
+  constants: { pure: '' },
+  crypto: {
+    pure: `Certificate checkPrimeSync Cipher Cipheriv constants createCipher createCipheriv
+      createDecipher createDecipheriv createHash createHmac createPrivateKey createPublicKey
+      createSecretKey createVerify Decipher Decipheriv fips getCipherInfo getCiphers getCurves
+      getFips getHashes Hash hash hkdfSync Hmac KeyObject pbkdf2Sync privateDecrypt privateEncrypt
+      publicDecrypt scryptSync argon2Sync timingSafeEqual Verify X509Certificate`,
+    refused: 'decapsulate encapsulate secureHeapUsed setEngine setFips',
+  },
+  dgram: { refused: '_createSocketHandle createSocket Socket' },
+  diagnostics_channel: { pure: 'Channel' },
+  dns: { pure: '' },
+  'dns/promises': { pure: '' },
+  domain: { refused: 'create createDomain Domain' },
+  events: {
+    pure: `addAbortListener captureRejections defaultMaxListeners EventEmitter
+      EventEmitterAsyncResource getEventListeners getMaxListeners init listenerCount on once
+      setMaxListeners`,
+  },
+  fs: { pure: 'constants' },
+  'fs/promises': { pure: 'constants' },
+  http: { pure: '' },
+  http2: { pure: '' },
+  https: { pure: '' },
+  inspector: INSPECTOR,
+  'inspector/promises': INSPECTOR,
+  module: {
+    pure: 'builtinModules constants isBuiltin SourceMap',
+    refused: `_debug _initPaths _preloadModules _readPackage _resolveLookupPaths _stat
+      findPackageJSON register registerHooks runMain stripTypeScriptTypes`,
+  },
+  net: { pure: '' },
+  os: { pure: '' },
+  path: { pure: PATH },
+  'path/posix': { pure: PATH },
+  'path/win32': { pure: PATH },
+  perf_hooks: { pure: 'constants createHistogram' },
+  process: {
+    pure: 'allowedNodeEnvironmentFlags config features release versions',
+    refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding _startProfilerIdleNotifier
+      _stopProfilerIdleNotifier _tickCallback assert dlopen execve finalization initgroups setegid
+      seteuid setgid setgroups setuid`,
+  },
+  punycode: { pure: 'decode encode toASCII toUnicode ucs2' },
+  querystring: { pure: 'decode encode escape parse stringify unescape unescapeBuffer' },
+  readline: {
+    pure: `clearLine clearScreenDown createInterface cursorTo emitKeypressEvents Interface
+      moveCursor promises`,
+  },
+  'readline/promises': { pure: 'createInterface Interface Readline' },
+  repl: {
+    refused: '_builtinLibs builtinModules isValidSyntax Recoverable REPLServer start writer',
+  },
+  sea: { refused: 'getAsset getAssetAsBlob getAssetKeys getRawAsset' },
+  sqlite: { refused: 'backup constants DatabaseSync Session StatementSync' },
+  stream: {
+    pure: `_isArrayBufferView _isUint8Array _uint8ArrayToBuffer addAbortSignal compose destroy
+      Duplex duplexPair finished getDefaultHighWaterMark isDestroyed isDisturbed isErrored
+      isReadable isWritable PassThrough pipeline promises Readable setDefaultHighWaterMark Stream
+      Transform Writable`,
+  },
+  'stream/consumers': { pure: 'arrayBuffer blob buffer bytes json text' },
+  'stream/promises': { pure: 'finished pipeline' },
+  'stream/web': {
+    pure: `ByteLengthQueuingStrategy CountQueuingStrategy ReadableByteStreamController
+      ReadableStream ReadableStreamBYOBReader ReadableStreamBYOBRequest
+      ReadableStreamDefaultController ReadableStreamDefaultReader TextDecoderStream
+      TextEncoderStream TransformStream TransformStreamDefaultController WritableStream
+      WritableStreamDefaultController WritableStreamDefaultWriter`,
+  },
+  string_decoder: { pure: 'StringDecoder' },
+  test: {
+    refused: `after afterEach assert before beforeEach describe expectFailure it mock only run skip
+      snapshot suite test todo`,
+  },
+  'test/reporters': { refused: 'dot junit lcov spec tap' },
+  timers: { refused: '_unrefActive active enroll unenroll' },
+  'timers/promises': {},
+  tls: { pure: '' },
+  trace_events: { refused: 'createTracing' },
+  tty: { refused: 'ReadStream WriteStream' },
+  url: {
+    pure: `domainToASCII domainToUnicode fileURLToPath fileURLToPathBuffer format parse resolve
+      resolveObject URL Url URLPattern URLSearchParams urlToHttpOptions`,
+  },
+  util: UTIL,
+  'util/types': {
+    pure: `isAnyArrayBuffer isArgumentsObject isArrayBuffer isArrayBufferView isAsyncFunction
+      isBigInt64Array isBigIntObject isBigUint64Array isBooleanObject isBoxedPrimitive isCryptoKey
+      isDataView isDate isExternal isFloat16Array isFloat32Array isFloat64Array isGeneratorFunction
+      isGeneratorObject isInt16Array isInt32Array isInt8Array isKeyObject isMap isMapIterator
+      isModuleNamespaceObject isNativeError isNumberObject isPromise isProxy isRegExp isSet
+      isSetIterator isSharedArrayBuffer isStringObject isSymbolObject isTypedArray isUint16Array
+      isUint32Array isUint8Array isUint8ClampedArray isWeakMap isWeakSet`,
+  },
+  v8: {
+    pure: `DefaultDeserializer DefaultSerializer deserialize Deserializer
+      isStringOneByteRepresentation serialize Serializer`,
+    refused: `cachedDataVersionTag GCProfiler getCppHeapStatistics getHeapSnapshot promiseHooks
+      queryObjects setHeapSnapshotNearHeapLimit startCpuProfile stopCoverage takeCoverage
+      writeHeapSnapshot`,
+  },
+  vm: {
+    pure: 'compileFunction constants isContext runInContext runInThisContext',
+    refused: 'measureMemory',
+  },
+  wasi: { refused: 'WASI' },
+  worker_threads: {
+    refused: 'BroadcastChannel locks moveMessagePortToContext postMessageToThread',
+  },
+  zlib: {
+    pure: `brotliCompressSync brotliDecompressSync codes constants crc32 deflateRawSync deflateSync
+      gunzipSync gzipSync inflateRawSync inflateSync unzipSync zstdCompressSync zstdDecompressSync`,
+  },
+};
+
+/** Modules that are other names of a module. */
+export const ALIASES: Readonly<Record<string, string>> = { sys: 'util' };
+
+/**
+ * The same for globals. The clock and the locale that some pure ones read are replaced inside them
+ * (realm/).
+ */
+export const GLOBALS: Required<Names> = {
+  pure: `AbortController AbortSignal AggregateError Array ArrayBuffer AsyncDisposableStack atob
+    BigInt BigInt64Array BigUint64Array Blob Boolean btoa Buffer ByteLengthQueuingStrategy
+    CountQueuingStrategy Crypto CryptoKey CustomEvent DataView decodeURI decodeURIComponent
+    DisposableStack DOMException encodeURI encodeURIComponent Error escape eval EvalError Event
+    EventTarget Float16Array Float32Array Float64Array Infinity Int16Array Int32Array Int8Array Intl
+    isFinite isNaN Iterator JSON Map Math NaN Number Object parseFloat parseInt Promise Proxy
+    RangeError ReadableByteStreamController ReadableStream ReadableStreamBYOBReader
+    ReadableStreamBYOBRequest ReadableStreamDefaultController ReadableStreamDefaultReader
+    ReferenceError Reflect RegExp Set SharedArrayBuffer String structuredClone SubtleCrypto
+    SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream TextEncoder TextEncoderStream
+    TransformStream TransformStreamDefaultController TypeError Uint16Array Uint32Array Uint8Array
+    Uint8ClampedArray undefined unescape URIError URL URLPattern URLSearchParams WeakMap WeakSet
+    WritableStream WritableStreamDefaultController WritableStreamDefaultWriter`,
+  refused: 'BroadcastChannel Navigator',
+};
+
+export const namesIn = (list = ''): string[] => list.split(/\s+/).filter((name) => name !== '');

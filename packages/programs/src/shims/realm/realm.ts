@@ -1,0 +1,148 @@
+/** Prepares the JavaScript realm for programs, and cleans it after each run. */
+import { EventEmitter } from 'node:events';
+import process from 'node:process';
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
+import { setTraps } from 'seedraft/sim';
+import { assertInteger } from '../../kernel/errors.ts';
+import { notSimulated } from '../../loader/refusal.ts';
+import { formatStack } from '../../loader/stack-traces.ts';
+import { GLOBALS, namesIn } from '../builtin-names.ts';
+import { replacedGlobals } from '../environment.ts';
+import { runningThread, type ThreadHost } from '../thread-host.ts';
+import { installDate, SimulatedDate } from './date.ts';
+import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
+import { SimulatedFunction } from './language.ts';
+import { installLocale, wrapMethod } from './locale.ts';
+import {
+  type SharedChanges,
+  undoSharedChanges,
+  watchGlobalObject,
+  watchShared,
+} from './shared-objects.ts';
+
+/** Settings in built-in objects, of which each thread has its own. */
+export class Settings {
+  #prepareStackTrace: unknown = formatStack;
+  #stackTraceLimit = 10;
+  #maxListeners = 10;
+  #random: () => number;
+  #now: () => number = NOW;
+
+  constructor(host: ThreadHost) {
+    this.#random = () => host.chance() / 2 ** 32;
+  }
+
+  /** Exchanges these settings with the current ones. */
+  swap(): void {
+    const { prepareStackTrace, stackTraceLimit } = Error;
+    const { defaultMaxListeners } = EventEmitter;
+    const { random } = Math;
+    const { now } = SimulatedDate;
+
+    Error.prepareStackTrace = this.#prepareStackTrace as typeof prepareStackTrace;
+    Math.random = this.#random;
+    if (stackTraceLimit !== this.#stackTraceLimit) Error.stackTraceLimit = this.#stackTraceLimit;
+    if (defaultMaxListeners !== this.#maxListeners)
+      EventEmitter.defaultMaxListeners = this.#maxListeners;
+    if (now !== this.#now) SimulatedDate.now = this.#now;
+
+    this.#prepareStackTrace = prepareStackTrace;
+    this.#stackTraceLimit = stackTraceLimit;
+    this.#maxListeners = defaultMaxListeners;
+    this.#random = random;
+    this.#now = now;
+  }
+}
+
+const { now: NOW } = SimulatedDate;
+
+/** Replaces a function of Node while a program runs. */
+function replaceInPrograms(
+  owner: object,
+  name: string,
+  replacement: (host: ThreadHost, ...args: never[]) => unknown,
+): void {
+  wrapMethod(
+    owner,
+    name,
+    (original) =>
+      function (...args) {
+        const host = runningThread();
+        return host === null
+          ? Reflect.apply(original, this, args)
+          : replacement(host, ...(args as never[]));
+      },
+  );
+}
+
+function installWebApis(): void {
+  replaceInPrograms(AbortSignal, 'timeout', ({ timers }, ms: number) => {
+    assertInteger('delay', ms, 0, 2 ** 32 - 1);
+    const controller = new AbortController();
+    const abort = (): void =>
+      controller.abort(
+        new DOMException('The operation was aborted due to timeout', 'TimeoutError'),
+      );
+    timers.set(abort, ms).unref();
+    return controller.signal;
+  });
+  replaceInPrograms(URL, 'createObjectURL', () => {
+    throw notSimulated('calls URL.createObjectURL');
+  });
+
+  // An event gets its time when that is first read, since Node's constructor has no hook.
+  const times = new WeakMap<object, number>();
+  const realTime = Object.getOwnPropertyDescriptor(Event.prototype, 'timeStamp')!.get!;
+  Object.defineProperty(Event.prototype, 'timeStamp', {
+    get(this: object) {
+      const host = runningThread();
+      if (host === null) return realTime.call(this);
+      if (!times.has(this)) times.set(this, (host.micros() - host.state.started) / 1000);
+      return times.get(this);
+    },
+  });
+
+  // Node prints most of its own warnings once per real process, so a run cannot depend on them.
+  replaceInPrograms(process, 'emitWarning', (host, warning: unknown) => {
+    const isRepeatable = (warning as Error).name === 'MaxListenersExceededWarning';
+    if (isRepeatable) (host.builtin('process') as NodeJS.Process).emitWarning(warning as Error);
+  });
+}
+
+let isInstalled = false;
+
+/** Outside of programs, everything that this replaces behaves as before. */
+function install(): void {
+  isInstalled = true;
+  // The traps would otherwise be set and removed around each step, over the accessors.
+  setTraps();
+  installLocale();
+  installDate();
+  installWebApis();
+  Object.defineProperty(Function.prototype, 'constructor', { value: SimulatedFunction });
+  // Node 20 has no such property until a program sets it.
+  Object.assign(Error, { prepareStackTrace: Error.prepareStackTrace });
+
+  const real = globalThis as unknown as Record<string, unknown>;
+  for (const name of namesIn(GLOBALS.pure)) watchShared(name, real[name]);
+  watchShared('Date', SimulatedDate);
+  watchShared('EventEmitter', EventEmitter);
+
+  for (const name of replacedGlobals()) redirectGlobal(name);
+}
+
+/** Call before a run. Returns the function to call after it. */
+export function prepareRealm(): () => SharedChanges {
+  if (!isInstalled) install();
+  watchGlobalObject();
+  const marks = [getDefaultHighWaterMark(false), getDefaultHighWaterMark(true)] as const;
+  const { captureRejections } = EventEmitter;
+
+  return () => {
+    forgetAddedGlobals();
+    setDefaultHighWaterMark(false, marks[0]);
+    setDefaultHighWaterMark(true, marks[1]);
+    EventEmitter.captureRejections = captureRejections;
+    return undoSharedChanges();
+  };
+}

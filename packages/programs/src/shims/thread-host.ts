@@ -1,0 +1,66 @@
+/** What the shims need of the thread in which a program runs, and of its machine. */
+import { running, type Scope } from '../kernel/context.ts';
+import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import type { Loader } from '../loader/loader.ts';
+import type { NetHost } from './net/net-host.ts';
+
+/** The state that the threads of a process share. */
+export interface ProcessState {
+  cwd: string;
+  umask: number;
+  /** The monotonic clock at the start, in microseconds. */
+  readonly started: number;
+}
+
+export interface WorkerStart {
+  /** A path, a `data:` URL, or with `isText` the code itself. */
+  readonly file: string;
+  readonly isText: boolean;
+  readonly env: Record<string, string>;
+  readonly args: readonly string[];
+  /** Returns the values of `node:worker_threads` inside the thread. */
+  exports(thread: ThreadHost): Readonly<Record<string, unknown>>;
+  /** Receives the output of the thread instead of the machine. */
+  readonly output?: (fd: 1 | 2, text: string) => boolean;
+  /** Called once. `error` is set if the thread threw. */
+  onEnd(code: number, error?: { readonly thrown: unknown }): void;
+}
+
+export interface ThreadHost extends NetHost, Scope {
+  /** The machine's name. */
+  readonly name: string;
+  /** 0 for the main thread. */
+  readonly threadId: number;
+  /** Null for the main thread. */
+  readonly worker: WorkerStart | null;
+  readonly env: Record<string, string>;
+  readonly argv: string[];
+  readonly state: ProcessState;
+  /** Throws `Exit` once the thread has ended, so shims must not keep it. */
+  readonly files: SimulatedFileSystem;
+  readonly loader: Loader;
+  /** Milliseconds since 1970 on the machine's wall clock. */
+  wallMillis(): number;
+  /** Like `micros`, for the program itself: a loop that waits for the clock lets time pass. */
+  readClock(): number;
+  /** Lets time pass while code runs. */
+  spend(micros: number): void;
+  /** Uniform in [0, 2^32). */
+  chance(): number;
+  /** Calls back after the time that work of Node's thread pool takes. */
+  afterWork(cost: 'light' | 'heavy', done: () => void): void;
+  /** Writes to standard output or error. */
+  write(fd: 1 | 2, text: string): void;
+  exit(code: number): void;
+  signal(name: NodeJS.Signals): void;
+  startWorker(start: WorkerStart): ThreadHost;
+  /** Runs a callback of another thread that is due, for a thread that blocks. False if none is. */
+  runOtherThread(): boolean;
+  /** Registers a function that releases real resources when the thread or the run ends. */
+  onEnd(release: () => void): void;
+}
+
+/** Returns the running thread, or null while the simulator's own code runs. */
+export function runningThread(): ThreadHost | null {
+  return running.scope as ThreadHost | null;
+}
