@@ -50,6 +50,26 @@ describe('bytes', () => {
   });
 });
 
+test.each([1_000, 3_000_000])('a reader that pauses for %i ms gets everything', async (ms) => {
+  const slow = (load: Load) =>
+    new Promise<number>((resolve) => {
+      netOf(load)
+        .createServer(async (socket) => {
+          await sleepOf(load)(ms);
+          socket.resume().on('end', () => resolve(socket.bytesRead));
+        })
+        .listen(7000);
+    });
+  const sender = async (load: Load) => {
+    await sleepOf(load)(1);
+    netOf(load).connect(7000, 'm1').end(Buffer.alloc(2_000_000));
+    return 0;
+  };
+  const network = { drop: 50_000, reorder: 300_000, reorderWindow: 50_000 };
+  const { results } = await simulated([slow, sender], { network, within: 3600 });
+  expect(results[0]).toBe(2_000_000);
+});
+
 /** Writes every second, and reports how its connection ended. */
 async function periodicWriter(load: Load): Promise<string> {
   await sleepOf(load)(1);
@@ -122,6 +142,20 @@ describe('a dead peer', () => {
   });
   test('is reported when its machine is back', async () => {
     expect(await ended('dropped', 40)).toMatch(/^ECONNRESET after (4|5|6)\d s$/);
+  });
+  test('is reported by keepalive ten seconds after its delay', async () => {
+    const watcher = async (load: Load) => {
+      await sleepOf(load)(1);
+      const socket = netOf(load).connect(7000, 'm1').setKeepAlive(true, 5000);
+      const error = await new Promise((resolve) => socket.on('error', resolve));
+      const { uptime } = load('process') as NodeJS.Process;
+      return `${(error as NodeJS.ErrnoException).code} after ${Math.round(uptime())} s`;
+    };
+    const { results } = await simulated([silentListener, watcher], {
+      during: (world) =>
+        world.defer(1_000_000, 15, 1, () => world.crash(world.member(1), 'dropped')),
+    });
+    expect(results[1]).toBe('ETIMEDOUT after 15 s');
   });
   test('times out after 15 minutes if its machine stays silent', async () => {
     expect(await ended('dropped', 0)).toMatch(/^ETIMEDOUT after 9\d\d s$/);

@@ -63,10 +63,10 @@ const BUFFER_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
 /**
  * Interval of the probes on a silent connection once keepalive has begun, and the number of
- * unanswered ones before it fails.
+ * unanswered ones before it fails. Node sets these; Linux would wait eleven minutes.
  */
-const PROBE_EVERY_MS = 75_000;
-const MAX_PROBES = 9;
+const PROBE_EVERY_MS = 1000;
+const MAX_PROBES = 10;
 const TIME_WAIT_MS = 60_000;
 /**
  * Probability, in ppm, that a write is split at a random position, since parsers must not rely on
@@ -105,6 +105,8 @@ export class Connection {
   #hasEnded = false;
   #isEndSent = false;
   #retransmissions = 0;
+  /** Probes since the window closed. They become rarer even if they are answered. */
+  #windowProbes = 0;
   /** The oldest segment was retransmitted. */
   #isRecovering = false;
   #duplicateAcks = 0;
@@ -271,7 +273,8 @@ export class Connection {
   #arm(): void {
     this.#timer?.close();
     const first = this.isOpen ? INITIAL_RTO_MS : INITIAL_OPEN_RTO_MS;
-    const wait = Math.min(MAX_RTO_MS, first * 2 ** this.#retransmissions);
+    const doublings = Math.max(this.#retransmissions, this.#windowProbes);
+    const wait = Math.min(MAX_RTO_MS, first * 2 ** doublings);
     this.#timer = this.#stack.timers.set(() => this.#retransmit(), wait);
   }
 
@@ -288,7 +291,10 @@ export class Connection {
 
     this.#isRecovering = oldest !== undefined;
     if (oldest !== undefined) this.#transmit(oldest.kind, oldest);
-    else this.#probe();
+    else {
+      this.#windowProbes += 1;
+      this.#probe();
+    }
     this.#arm();
   }
 
@@ -314,12 +320,21 @@ export class Connection {
   }
 
   #onAcknowledgement({ kind, expected, window }: Segment): void {
-    this.#window = window;
+    // The window of an overtaken segment counts from an earlier byte.
+    if (expected >= (this.#sent[0]?.sequence ?? this.#sequence)) this.#window = window;
     const { length } = this.#sent;
+    if (length === 0 && this.#timer !== null) this.#onProbeAnswered();
     while (this.#sent.length > 0 && this.#sent[0]!.next <= expected) this.#sent.shift();
     if (this.#sent.length < length) this.#onProgress();
     else if (kind === 'ack' && length > 0) this.#onDuplicateAck();
     if (!this.isOpen && expected > 0) this.#opened();
+  }
+
+  #onProbeAnswered(): void {
+    this.#retransmissions = 0;
+    if (this.#window === 0) return;
+    this.#windowProbes = 0;
+    this.#onProgress();
   }
 
   #onProgress(): void {
