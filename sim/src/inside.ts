@@ -8,6 +8,7 @@ export { SimulatedFiles } from './disk/files.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';
+export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';
 export {
@@ -20,13 +21,20 @@ export {
 } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
+export { DRAWN_FAULTS } from './faults/index.ts';
+export type {
+  DnsFault,
+  OpenConnection,
+  ProgramFaultWorld,
+  ResetSide,
+} from './faults/programs/world.ts';
+export { isNamed } from './faults/target.ts';
 export { largestDrift } from './plan/settings.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { ownPatch } from './recording/format/own-state.ts';
-export { marksOf } from './recording/format/shown.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
-export { recordEvents } from './recording/recorder/events.ts';
+export { messageLine, recordEvents } from './recording/recorder/events.ts';
 export { FaultLog } from './recording/recorder/fault-log.ts';
 export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';

@@ -1,18 +1,35 @@
 /**
- * Runs the box offices as their README does. Proves: members embedded in web servers sell each seat
- * once, and a seed finds the stale read.
+ * Runs the box offices with one of them cut off. Proves: members embedded in web servers sell each
+ * seat once, and stale reads are found.
  */
-import { afterAll, expect, test } from 'vitest';
+import path from 'node:path';
+import { loadConfig, simulate } from 'seedraft';
+import { afterAll, expect, test, vi } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('examples/seats');
-afterAll(() => folder.remove());
+afterAll(() => {
+  folder.remove();
+  vi.unstubAllEnvs();
+});
+
+const faults = [{ at: '2500ms', partition: { around: 'office-1' }, for: '4500ms' }];
+const scenario = { name: 'apart', workload: { for: '7s', clients: 6, rate: 12 }, faults };
+
+function configWith(reads: string) {
+  vi.stubEnv('READS', reads);
+  return loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+}
 
 test('a seat that was sold is offered again only by stale reads', async () => {
-  const { code, text } = await folder.seedraft(['fuzz', '--seeds', '3..4']);
-  expect(text).toContain('PASS no rule was violated; 2 runs, ');
-  expect(code).toBe(0);
-  const stale = await folder.seedraft(['fuzz', '--seeds', '3..4'], { READS: 'stale' });
-  expect(stale.text).toMatch(/^FAIL seat \d+ was sold to guest-\d, and then/m);
-  expect(stale.code).toBe(10);
+  const stale = await configWith('stale');
+  // Three of four seeds show it.
+  const seed = [1, 2, 3, 4, 5, 6, 7, 8].find((one) =>
+    /^seat \d+ was sold to guest-\d, and then/.test(simulate(stale, scenario, one).sentence ?? ''),
+  );
+  expect(seed).toBeDefined();
+
+  const { verdict, operations } = simulate(await configWith('linearizable'), scenario, seed!);
+  expect(verdict).toBe('pass');
+  expect(operations.acknowledged).toBeGreaterThan(20);
 });

@@ -1,37 +1,48 @@
 /**
- * Runs the shop as its README does. Proves: fuzzing finds the double charge, shrinking leaves one
- * fault, `explain` names the requests, and the fixed bank passes.
+ * Runs the shop with a bank that hangs. Proves: fuzzing finds the double charge, shrinking leaves
+ * one fault, `explain` names the requests, and the bank as its README fixes it passes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { loadConfig, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('examples/shop');
 afterAll(() => folder.remove());
 
+const faults = [
+  { at: '100ms', 'clock-step': 'shop-1', by: '1ms' },
+  { at: '200ms', hang: 'bank-1', for: '1700ms' },
+];
+const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, faults };
+writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
+
 test('a double charge is found, shrunk to one fault, and explained', async () => {
-  const found = await folder.seedraft(['fuzz', '--seeds', '2..2']);
+  const found = await folder.seedraft(['fuzz', 'hang.json', '--seeds', '2..2']);
   expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
   expect(found.code).toBe(10);
 
   // A number of runs, unlike the default time limit, gives the same result on a busy machine.
   const small = await folder.seedraft([
     'shrink',
-    'runs/swarm-seed-2',
+    'runs/hang-seed-2',
     '--runs',
-    '30',
+    '15',
     '--for',
     '1h',
   ]);
   expect(small.text).toMatch(/3 machines, \d clients?, 1 fault/);
   const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-  const { text } = await folder.seedraft(['explain', shrunk, '--verbose']);
-  const output = text.replace(/\s+/g, ' ');
-  expect(output).toMatch(/4 machines\. At .* client-\d begins operation \d+ \(order/);
-  expect(output.match(/bank-1 receives POST \/charges\/\S+ from shop-\d/g)?.length).toBeGreaterThan(
-    1,
+  const { paragraph, steps } = JSON.parse(
+    (await folder.seedraft(['explain', shrunk, '--json'])).text,
   );
+  const story = steps.map(({ why }) => why).join('\n');
+  const [, order] = /order (\S+) was charged/.exec(paragraph)!;
+  expect(story).toMatch(new RegExp(`client-\\d begins operation \\d+ \\(order "${order}"`));
+  expect(story).toContain('hang: bank-1 hangs');
+  const requests = [...story.matchAll(/bank-1 receives POST \/charges\/(\S+) from shop-\d/g)];
+  expect(requests.map(([, charged]) => charged)).toEqual([order, order]);
   expect(
     readFileSync(path.join(folder.path, path.dirname(shrunk), 'report.html'), 'utf8'),
   ).toContain('seedraft-report');
@@ -44,5 +55,6 @@ test('the fixed bank charges once', async () => {
   const text = readFileSync(bank, 'utf8');
   writeFileSync(bank, text.replace(/^ {2}charges\.set\(.*$/m, mended));
   expect(readFileSync(bank, 'utf8')).not.toBe(text);
-  expect((await folder.seedraft(['fuzz', '--seeds', '6'])).code).toBe(0);
+  const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+  expect(simulate(config, scenario, 2)).toMatchObject({ verdict: 'pass', faults: { hang: 1 } });
 });

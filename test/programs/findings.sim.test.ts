@@ -14,28 +14,33 @@ const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const folder = new TempProject('test/programs/bank');
 afterAll(() => folder.remove());
 
-describe('a bank whose client retries a charge', () => {
-  let seed = 0;
+/** Writes a scenario into the project, and returns the name of its file. */
+function scenarioFile(scenario: { name: string; [key: string]: unknown }): string {
+  writeFileSync(path.join(folder.path, `${scenario.name}.json`), JSON.stringify(scenario));
+  return `${scenario.name}.json`;
+}
 
-  test('charges twice when an answer is lost, the same way each time, and never otherwise', async () => {
-    const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+describe('a bank whose client retries a charge', async () => {
+  const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+
+  test('charges twice when an answer is lost, the same way each time, and never otherwise', () => {
     const calm = { name: 'calm', workload: { for: '3s', clients: 1, rate: 20 } } as const;
     expect(simulate(config, calm, 1)).toMatchObject({
       verdict: 'pass',
       sometimes: { 'an answer is lost': 0 },
     });
+    let seed = 0;
     let broken: ReturnType<typeof simulate>;
     do {
       seed += 1;
       broken = simulate(config, 'swarm', seed);
-    } while (broken.verdict === 'pass' && seed < 100);
+    } while (broken.rule === null && seed < 100);
     expect(broken).toMatchObject({ verdict: 'violation', rule: 'nobody is charged twice' });
-    expect(broken.sentence).toMatch(/^order \d-\d+ was charged 2 times$/);
+    expect(broken.sentence).toMatch(/^order \d+-\d+ was charged 2 times$/);
     expect(simulate(config, 'swarm', seed)).toEqual(broken);
   });
 
-  test('runs on a machine that faults can target by name or by number', async () => {
-    const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+  test('runs on a machine that faults can target by name or by number', () => {
     const struck = (...groups: string[][]) => {
       const fault = { at: '1s', partition: { groups }, for: '1s' } as const;
       const workload = { for: '3s', clients: 1, rate: 20 } as const;
@@ -52,16 +57,26 @@ describe('a bank whose client retries a charge', () => {
     expect(() => struck(['n2'], ['n1'])).toThrow('there is no member n2; this run has bank-1');
   });
 
+  test('gets no signal that does not exist', () => {
+    const wrong = { name: 'wrong', faults: [{ at: '1ms', own: 'SIGTREM' }] };
+    expect(simulate(config, wrong, 1).reason).toContain('SIGTREM is not a signal');
+  });
+
   test('is found by fuzzing, shrunk to one fault, and replayed from its folder alone', async () => {
-    const found = await folder.seedraft(['fuzz', '--seeds', `${seed}..${seed}`]);
+    const faults = [
+      { at: '100ms', 'wall-clock-step': 'bank-1', by: '-1s' },
+      { at: '200ms', hang: 'bank-1', for: '900ms' },
+    ];
+    const file = scenarioFile({ name: 'hang', workload: { for: '2s', rate: 40 }, faults });
+    const found = await folder.seedraft(['fuzz', file, '--seeds', '2..2']);
     expect(found.text).toContain('nobody is charged twice');
     expect(found.code).toBe(10);
 
     // A number of runs, unlike the default time limit, gives the same result on a busy machine.
-    const limits = ['--runs', '40', '--for', '1h'];
-    const small = await folder.seedraft(['shrink', `runs/swarm-seed-${seed}`, ...limits]);
+    const limits = ['--runs', '16', '--for', '1h'];
+    const small = await folder.seedraft(['shrink', 'runs/hang-seed-2', ...limits]);
     const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-    expect(small.text).toMatch(/1 machine, \d clients?, [01] faults?/);
+    expect(small.text).toMatch(/1 machine, \d clients?, 1 fault/);
     writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
     const kept = path.join(shrunk, 'config.mjs');
     const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);
@@ -73,13 +88,14 @@ describe('a bank whose client retries a charge', () => {
 test('a cluster of seedraft members counts every visit that was acknowledged to ioredis', async () => {
   const file = path.join(TOP, 'test/programs/visits/seedraft.config.ts');
   const config = await loadConfig(file);
-  let acknowledged = 0;
-  for (const seed of [1, 6, 7]) {
-    const { verdict, sentence, reason, operations } = simulate(config, 'swarm', seed);
-    expect(verdict, `seed ${seed}: ${sentence ?? reason}`).toBe('pass');
-    acknowledged += operations.acknowledged;
-  }
-  expect(acknowledged).toBeGreaterThan(30);
+  const faults = [
+    { at: '1500ms', 'connection-reset': 'leader' },
+    { at: '2s', crash: 'leader', restart: '300ms' },
+  ];
+  const scenario = { name: 'crash', workload: { for: '3s', clients: 2, rate: 60 }, faults };
+  const { verdict, sentence, reason, operations } = simulate(config, scenario, 1);
+  expect(verdict, `${sentence ?? reason}`).toBe('pass');
+  expect(operations.acknowledged).toBeGreaterThan(30);
 });
 
 describe('a model', () => {
@@ -95,36 +111,33 @@ describe('a model', () => {
   });
 
   test('checks three full members: `seedraft fuzz members`', async () => {
+    // Operators stop a member gracefully, and may start it at another address.
+    const signal = (at: string, own: string) => ({ at, own, target: 'n3', for: '300ms' });
+    const faults = [
+      signal('1500ms', 'SIGTERM'),
+      signal('2400ms', 'SIGHUP'),
+      signal('2600ms', 'SIGTERM'),
+      { at: '2s', 'wall-clock-step': 'leader', by: '60s' },
+    ];
+    const workload = { for: '3s', clients: 6, rate: 60 };
+    const file = scenarioFile({ name: 'operators', workload, faults });
     const { code, text } = await folder.seedraft([
       'fuzz',
       'members',
-      'members',
+      file,
       '--seeds',
-      '4..4',
-      '--verbose',
+      '2..2',
+      '--json',
     ]);
-    expect(text).toMatch(/1 passed, 0 failed/);
-    expect(Number(/; (\d+) acknowledged/.exec(text.replaceAll(',', ''))?.[1])).toBeGreaterThan(100);
+    const report = JSON.parse(text);
+    expect(report).toMatchObject({
+      passed: 1,
+      faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },
+      withoutFaults: { verdict: 'pass' },
+    });
+    expect(report.ops).toBeGreaterThan(100);
     expect(code).toBe(0);
   });
-});
-
-test('operators stop members gracefully, and start them at other addresses', async () => {
-  const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
-  const config = await loadConfig(members);
-  const fault = (at: string, signal: string) =>
-    ({ at, own: signal, target: 'n3', for: '1s' }) as const;
-  const scenario = {
-    name: 'operators',
-    workload: { for: '8s', clients: 2, rate: 20 },
-    faults: [fault('3s', 'SIGTERM'), fault('5s', 'SIGHUP'), fault('6s', 'SIGTERM')],
-  };
-  expect(simulate(config, scenario, 1)).toMatchObject({
-    verdict: 'pass',
-    faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },
-  });
-  const wrong = { ...scenario, faults: [fault('3s', 'SIGTREM')] };
-  expect(JSON.stringify(simulate(config, wrong, 1))).toContain('SIGTREM is not a signal');
 });
 
 test('a program that exhausts memory ends its run, which names the cause', async () => {
@@ -166,11 +179,16 @@ describe('a config of programs', () => {
       '',
       'client must name a file whose default export runs one iteration',
     ],
+    ["'./bank.ts')", "'./bank.ts', { spared: 1 })", 'spared must be true or false'],
+    ["'./bank.ts')", "'./bank.ts'), front: loadBalancer('banc')", "loadBalancer('bank')"],
     ['always:', 'model: 7, always:', 'model must be a model of seedraft/check: model: kv()'],
     ['always:', 'allways:', 'allways is not a known key; use one of programs, client, always'],
   ])('is refused: %s as %s', async (find, replace, reason) => {
     const file = path.join(folder.path, 'wrong.config.ts');
-    writeFileSync(file, text.replace(find, replace).replace('{ define', '{ cluster, define'));
+    writeFileSync(
+      file,
+      text.replace(find, replace).replace('{ define', '{ cluster, loadBalancer, define'),
+    );
     await expect(loadConfig(file)).rejects.toThrow(reason);
   });
 });

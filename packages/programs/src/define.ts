@@ -20,6 +20,7 @@ export interface ProgramDefinition {
   readonly cwd?: string;
   /** The file of an earlier version. */
   readonly before?: string;
+  readonly spared?: boolean;
 }
 
 /** A cluster of seedraft's own members, as `seedraft serve` runs them. */
@@ -31,6 +32,7 @@ export interface ClusterDefinition {
   readonly files: Files;
   /** The folder of an earlier version. */
   readonly before?: string;
+  readonly spared?: boolean;
 }
 
 /**
@@ -69,6 +71,8 @@ export interface ClusterOptions {
    * restarts them.
    */
   readonly before?: string;
+  /** If true, only the network fails for it: no fault strikes its machines unless it names them. */
+  readonly spared?: boolean;
 }
 
 /**
@@ -81,6 +85,7 @@ export function cluster({
   settings = {},
   files = {},
   before,
+  spared,
 }: ClusterOptions = {}): ClusterDefinition {
   return {
     kind: 'cluster',
@@ -89,6 +94,7 @@ export function cluster({
     settings,
     files,
     ...(before !== undefined && { before }),
+    ...(spared !== undefined && { spared }),
   };
 }
 
@@ -111,6 +117,8 @@ export interface ProgramOptions {
    * upgrade.
    */
   readonly before?: string;
+  /** If true, only the network fails for it: no fault strikes its machines unless it names them. */
+  readonly spared?: boolean;
 }
 
 /**
@@ -122,6 +130,30 @@ export function program(
   { instances = 1, env = {}, files = {}, ...more }: ProgramOptions = {},
 ): ProgramDefinition {
   return { ...more, kind: 'program', file, instances, env, files };
+}
+
+export interface LoadBalancerOptions {
+  /** The port on which it listens, and that of the instances. Default 80. */
+  readonly port?: number;
+  /** Whether it chooses an instance for each request of HTTP/1 (default), or each connection. */
+  readonly per?: 'request' | 'connection';
+}
+
+/** A proxy in front of the instances of a program. */
+export interface LoadBalancerDefinition extends Required<LoadBalancerOptions> {
+  readonly kind: 'load balancer';
+  readonly target: string;
+}
+
+/**
+ * Defines a load balancer for the program or cluster that has the name `target` in `programs`. It
+ * takes the instances in turn, skips those that accept no connection, and is spared from faults.
+ */
+export function loadBalancer(
+  target: string,
+  { port = 80, per = 'request' }: LoadBalancerOptions = {},
+): LoadBalancerDefinition {
+  return { kind: 'load balancer', target, port, per };
 }
 
 /**
@@ -156,9 +188,13 @@ export interface Seen {
   readonly healed: number | null;
   /**
    * The largest fraction by which a clock of this run is too fast or too slow, for rules on leases
-   * and TTLs. Infinity if a clock jumps or stands still.
+   * and TTLs. Infinity if a clock jumps or stands still. A step of the date alone does not count.
    */
   readonly clockDrift: number;
+  /**
+   * The largest step of a machine's date in this run, forward or back, in ms. 0 if there is none.
+   */
+  readonly wallClockStep: number;
   /** What programs printed. */
   readonly log: readonly { readonly at: number; readonly program: string; readonly line: string }[];
 }
@@ -174,7 +210,9 @@ export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 /** The configuration that tests programs. */
 export interface ProgramsConfig {
   /** The services and clusters, keyed by host name. */
-  readonly programs: Readonly<Record<string, ProgramDefinition | ClusterDefinition>>;
+  readonly programs: Readonly<
+    Record<string, ProgramDefinition | ClusterDefinition | LoadBalancerDefinition>
+  >;
   /**
    * A file whose default export is one iteration of a client: an asynchronous function that each
    * client calls in a loop.

@@ -9,6 +9,6 @@ export { Host, type HostOptions } from './run/host.ts';
 export type { Copies } from './run/installed-files.ts';
 export { MEMBER, machinesOf, validatePrograms } from './run/machines.ts';
 export { ProgramNemesis } from './run/nemesis.ts';
-export { ProgramRecorder } from './run/recorder.ts';
+export { ProgramRecorder } from './run/recording/recorder.ts';
 export { type LoadedPrograms, ProgramsSystem } from './run/system.ts';
 export { ProgramWorld } from './run/world.ts';

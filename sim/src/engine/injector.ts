@@ -47,11 +47,11 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   /** Schedules all planned faults. */
   schedule(): void {
     for (const planned of this.plan.faults) {
-      this.#engine.defer(planned.at, EventKind.Inject, planned.id, () => this.#inject(planned));
+      this.#engine.defer(planned.at, EventKind.Inject, planned.id, () => this.inject(planned));
     }
   }
 
-  #inject(planned: FaultPlan): void {
+  protected inject(planned: FaultPlan): void {
     const fault = this.#faultNamed(planned.fault);
     if (fault === null) throw new Error(`no fault is named ${planned.fault}`);
     const draw = this.#engine.randomness.draw('fault', planned.id);

@@ -53,6 +53,8 @@ export abstract class Process {
   tickFor = Infinity;
   tickGeneration = 0;
 
+  /** The most waiting inputs that are handled in one event of the queue. */
+  protected readonly inputsPerDrain: number = Infinity;
   readonly #world: ProcessWorld;
   #drainAt: Micros = Infinity;
   /** Random durations of turns, created when first needed. */
@@ -152,6 +154,7 @@ export abstract class Process {
       if (done === inbox.length) this.#inbox = [];
       this.#perform(kind, a, ordinal, item);
       if (this.epoch !== epoch) return;
+      if (done === this.inputsPerDrain) break;
     }
     if (done < inbox.length) this.#inbox = inbox.slice(done);
     this.#scheduleDrain();

@@ -8,6 +8,8 @@ import type { PlayOptions, RunResult } from './result.ts';
 export interface SimulatedPrograms {
   /** The machines that faults can target, in the order of the plan's members. */
   readonly machines: readonly string[];
+  /** Those of them that suffer from the network only, unless a scenario names them. */
+  readonly spared?: readonly string[];
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];

@@ -5,6 +5,7 @@ import type { Checkpoint } from '../time/choices.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
+import type { OperationOutcomes } from './outcomes.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Options for a run of any kind. */
@@ -58,6 +59,12 @@ export interface RunResult {
   readonly events: number;
   readonly simulatedMicros: number;
   readonly operations: Readonly<OperationCounts>;
+  /** For programs: how their operations ended, by name. */
+  readonly outcomes?: readonly OperationOutcomes[];
+  /** For programs: the limits of the simulator that they met, unless `reason` names them. */
+  readonly limits?: readonly string[];
+  /** For programs: what they changed in built-in objects, which all machines of a run share. */
+  readonly sharedChanges?: readonly string[];
   readonly faults: Readonly<Record<string, number>>;
   readonly rules: Readonly<Record<string, number>>;
   readonly messages: Readonly<Record<string, number>>;

@@ -37,6 +37,7 @@ import { own } from './own.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { peerDown } from './peer-down.ts';
+import { PROGRAM_FAULTS } from './programs/index.ts';
 import { promote } from './promote.ts';
 import { remove } from './remove.ts';
 import { replace } from './replace.ts';
@@ -50,7 +51,7 @@ import { transfer } from './transfer.ts';
 import { update } from './update.ts';
 import { wipe } from './wipe.ts';
 
-/** By group, in the order of the documentation. */
+/** The faults of a Raft cluster, by group, in the order of the documentation. */
 export const FAULTS: readonly Fault[] = [
   network,
   clog,
@@ -102,8 +103,11 @@ export const FAULTS: readonly Fault[] = [
   clientStorm,
 ];
 
+/** The faults that a seed can choose for some system. */
+export const DRAWN_FAULTS: readonly Fault[] = [...FAULTS, ...PROGRAM_FAULTS];
+
 /** The faults that scenario files can name. `own` can occur only if a protocol declares it. */
-export const NAMED_FAULTS: readonly Fault[] = [...FAULTS, own];
+export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, own];
 
 const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));
 

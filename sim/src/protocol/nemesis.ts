@@ -63,10 +63,12 @@ export type Peers = Pick<
   'members' | 'messages' | 'leads' | 'faults' | 'without' | 'mayLose'
 >;
 
-/** Programs have no messages and no leader that faults could know, and crash at any moment. */
-export function peersOf({ machines }: SimulatedPrograms): Peers {
-  // Operators stop programs, and start them again.
-  const faults = ['SIGTERM'];
+/**
+ * Programs have no messages and no leader that faults could know, and crash at any moment. With
+ * `areRestarted`, operators stop them and start them again.
+ */
+export function peersOf({ machines }: SimulatedPrograms, areRestarted: boolean): Peers {
+  const faults = areRestarted ? ['SIGTERM'] : [];
   return { members: machines.length, messages: [], without: ['crash:persist-pending'], faults };
 }
 

@@ -8,7 +8,8 @@
 
 import type { RaftConfig } from 'seedraft/core';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
-import { KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
+import { classesOf, KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
+import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
 import { isProtocol, sizesOf } from '../protocol/contract.ts';
@@ -170,15 +171,28 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
 /** The highest drop rate, in ppm, at which TCP still makes progress. */
 const MAX_DROPPED = 30_000;
 /**
- * Divides the number of clients, their rate and the duration for programs, whose operations take
- * many more events than those of a state machine.
+ * Divides the drawn number of clients, their rate and the duration for programs, whose operations
+ * take many more events than those of a state machine.
  */
 const PROGRAM_LOAD_DIVISOR = 4;
 
 function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
-  const plan = planProtocol(scenario, seed, peersOf(programs), PROGRAM_LOAD_DIVISOR);
+  const { machines, spared = [] } = programs;
+  const peers = peersOf(programs, scenario.swarm.includes('process'));
+  const classes = new Set([...classesFor(peers), ...PROGRAM_FAULTS.flatMap(classesOf)]);
+  const plan = planProtocol(scenario, seed, peers, classes, PROGRAM_LOAD_DIVISOR);
   const { network, workload } = plan;
+
+  // A single client would race with nobody.
+  const several = scenario.swarm.includes('clients') ? workload.clients + 1 : CALM_WORKLOAD.clients;
+  const clients = scenario.workload.kind === 'none' ? 0 : (scenario.workload.clients ?? several);
+  const members = plan.members.map((member, position) =>
+    spared.includes(machines[position]!) && scenario.clocks[member.name] === undefined
+      ? { ...member, clock: { offset: 0, drift: 0 } }
+      : member,
+  );
+
   const explicitCount = scenario.faults.length;
   const faults = plan.faults.map((fault, position) =>
     position < explicitCount ? fault : withoutCrashSite(fault),
@@ -186,9 +200,10 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
   return {
     ...plan,
+    members,
     bytes: false,
     network: { ...network, drop },
-    workload: { ...workload, kind: 'programs' },
+    workload: { ...workload, kind: 'programs', clients },
     faults,
   };
 }
@@ -218,8 +233,14 @@ function withoutCrashSite(planned: FaultPlan): FaultPlan {
  * Plans a run without Raft: its settings, snapshots, turns and membership stay at calm defaults,
  * and its faults are never drawn. `divisor` scales down the drawn client load and duration.
  */
-function planProtocol(scenario: Scenario, seed: string, protocol: Peers, divisor = 1): Plan {
-  const base = beginPlan(scenario, seed, classesFor(protocol));
+function planProtocol(
+  scenario: Scenario,
+  seed: string,
+  protocol: Peers,
+  classes = classesFor(protocol),
+  divisor = 1,
+): Plan {
+  const base = beginPlan(scenario, seed, classes);
   const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
 
   const drawn = isDrawn('clients')

@@ -100,7 +100,7 @@ function printFault(planned: FaultPlan): FaultLineInput {
 function printWith(schema: ZodType, value: unknown): unknown {
   if (typeof value === 'number') {
     const unit = metaOf(schema, 'unit');
-    if (unit === 'duration') return formatDuration(value);
+    if (unit === 'duration' || unit === 'signed-duration') return formatDuration(value);
     return unit === 'ratio' ? formatRatio(value) : value;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

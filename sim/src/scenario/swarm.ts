@@ -8,7 +8,14 @@
  */
 
 import type { Fault, FaultGroup } from '../engine/fault.ts';
-import { classesOf, FAULTS, KNOB_CLASSES, KNOB_GROUPS } from '../faults/index.ts';
+import {
+  classesOf,
+  DRAWN_FAULTS,
+  FAULT_CLASSES,
+  FAULTS,
+  KNOB_CLASSES,
+  KNOB_GROUPS,
+} from '../faults/index.ts';
 import { own } from '../faults/own.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
@@ -26,7 +33,7 @@ export function drawIntensity(draw: Draw): Intensity {
   return dice < 10 ? 'calm' : dice < 15 ? 'everything' : 'swarm';
 }
 
-const ALL = { has: () => true };
+const OF_CLUSTERS: ReadonlySet<string> = new Set(FAULT_CLASSES);
 
 /**
  * The enabled classes of settings and faults that apply to this scenario, in the registry's order.
@@ -35,7 +42,7 @@ export function drawSwitches(
   draw: Draw,
   intensity: Intensity,
   groups: readonly SwarmGroup[],
-  supported: { has(name: string): boolean } = ALL,
+  supported: ReadonlySet<string> = OF_CLUSTERS,
 ): string[] {
   if (intensity === 'calm') return [];
   // Faults that damage bytes make runs slower, and most other faults rarer. So half of the seeds
@@ -48,7 +55,7 @@ export function drawSwitches(
   for (const knob of KNOB_CLASSES) {
     if (groups.includes(KNOB_GROUPS[knob]) && supported.has(knob) && on(knob)) classes.push(knob);
   }
-  for (const fault of FAULTS) {
+  for (const fault of DRAWN_FAULTS) {
     if (!(groups as readonly FaultGroup[]).includes(fault.group)) continue;
     if (fault.group === 'disk' && intensity === 'swarm' && !disks) continue;
     for (const name of classesOf(fault)) if (supported.has(name) && on(name)) classes.push(name);
@@ -68,7 +75,7 @@ interface FaultClass {
  */
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
   const classes: FaultClass[] = [];
-  for (const fault of FAULTS) {
+  for (const fault of DRAWN_FAULTS) {
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
       if (switches.has(name)) classes.push({ fault, variant, order: draw.uint32(`order.${name}`) });

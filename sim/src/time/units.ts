@@ -40,7 +40,7 @@ export function formatRatio(ppm: number): string {
 }
 
 /** A field's unit, kept in the schema's metadata: the printer of plans finds it there. */
-export type Unit = 'duration' | 'ratio';
+export type Unit = 'duration' | 'signed-duration' | 'ratio';
 
 /** A duration in microseconds, written with its unit. */
 export function duration() {
@@ -55,6 +55,20 @@ export function duration() {
       return z.NEVER;
     })
     .meta({ unit: 'duration' satisfies Unit });
+}
+
+/** A duration that may be negative: `-500ms`. */
+export function signedDuration() {
+  const error = 'expected a duration of at most an hour with its unit, such as 2s or -500ms';
+  return z
+    .string({ error })
+    .transform((written, context) => {
+      const micros = parseDuration(written.replace(/^[+-]/, ''));
+      if (micros !== null) return written.startsWith('-') ? 0 - micros : micros;
+      context.addIssue({ code: 'custom', message: error });
+      return z.NEVER;
+    })
+    .meta({ unit: 'signed-duration' satisfies Unit });
 }
 
 function ratioWithin(low: number, high: number, meaning: string) {

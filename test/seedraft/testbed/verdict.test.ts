@@ -11,6 +11,7 @@ import {
   VACUITY_RUNS,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { NO_SUCCESS } from '#simulator';
 import type { CampaignResult } from '../../../packages/seedraft/src/testbed/campaign/campaign.ts';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
 import type { UnitVerdict } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
@@ -72,6 +73,17 @@ describe('exit codes', () => {
     ['interrupted after a finding', 10, { verdicts: ['violation'], interrupted: true }],
   ])('%s: %i', (_, exit, of) => {
     expect(exitOf(of)).toBe(exit);
+  });
+
+  test.each([
+    [5, 0],
+    [6, 13],
+  ])('no operation succeeded in %i of 10 runs: %i', (runs, exit) => {
+    const result = resultOf({ verdicts: many(10 - runs, 'pass') });
+    for (let unit = 10 - runs; unit < 10; unit += 1) {
+      result.tally.take(unitResult(unit, { verdict: 'inconclusive', sentence: NO_SUCCESS }));
+    }
+    expect(campaignVerdict(result, [], { runs: 0, isEnforced: false, gaps: [] }).exit).toBe(exit);
   });
 
   test('a failure beyond the counted range counts', () => {

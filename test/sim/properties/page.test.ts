@@ -4,8 +4,9 @@
  */
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { CHECKS, FAULTS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
+import { CHECKS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
+import { DRAWN_FAULTS } from '#simulator';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 
 const file = fileURLToPath(new URL('../../../docs/faults-and-rules.md', import.meta.url));
@@ -34,7 +35,7 @@ it('the documentation lists every rule and every sub-id with its definition', ()
   else expect(words(MARKED.exec(text)![0])).toBe(words(`${table}\n`));
 });
 
-it.each(FAULTS.map((fault) => [fault.name, fault] as const))(
+it.each(DRAWN_FAULTS.map((fault) => [fault.name, fault] as const))(
   'the documentation has a row with every parameter of %s',
   (name, { schema, subject }) => {
     const row = text

@@ -6,6 +6,7 @@
 import { posix } from 'node:path';
 import type { CrashFate, DiskFault, DiskKnobs } from 'seedraft/sim';
 import { type LevelFiles, resolveCrash, SimulatedFiles, TransientFault } from '#simulator';
+import type { FileActivity } from './activity.ts';
 import type { Image } from './image.ts';
 
 /**
@@ -68,6 +69,8 @@ export interface Metadata extends Entry {
 }
 
 export class SimulatedFileSystem {
+  /** Set while a run is recorded. */
+  observer: ((activity: FileActivity) => void) | null = null;
   readonly #host: DiskHost;
   readonly #device: Pick<DiskHost, 'after' | 'draw'>;
   readonly #knobs: DiskKnobs;
@@ -108,12 +111,32 @@ export class SimulatedFileSystem {
     this.#transientFault.crash();
     if (how === 'kept') return;
 
-    this.#files.crash(() => resolveCrash(how, this.#device, this.#knobs));
+    this.#reportingLosses(() =>
+      this.#files.crash(() => resolveCrash(how, this.#device, this.#knobs)),
+    );
     const names = new Set(this.#files.list());
     for (const [path, { isFolder }] of [...this.#entries]) {
       if (!isFolder && !names.has(path)) this.#entries.delete(path);
     }
     for (const name of names) if (!this.#entries.has(name)) this.#add(name, false);
+  }
+
+  #reportingLosses(losePower: () => void): void {
+    const before = this.observer === null ? [] : this.#contents();
+    losePower();
+    const after = this.observer === null ? null : this.#contents();
+    for (const [path, bytes] of before) {
+      const left = after?.get(path);
+      if (left?.equals(bytes)) continue;
+      this.observer?.({ type: 'lost', path, before: bytes.length, after: left?.length ?? null });
+    }
+  }
+
+  #contents(): ReadonlyMap<string, Buffer> {
+    const files = this.#files;
+    return new Map(
+      files.list().map((path) => [path, Buffer.from(files.read(path, 0, files.size(path)) ?? [])]),
+    );
   }
 
   get isBusy(): boolean {
@@ -279,6 +302,7 @@ export class SimulatedFileSystem {
     if (this.#lookUp(path, 'unlink').isFolder) throw fileError('EISDIR', 'unlink', path);
     this.#release(path);
     this.#forget(path);
+    this.observer?.({ type: 'removed', path });
   }
 
   /** Removes a file's name. A program that has the file open can still use it. */
@@ -317,6 +341,7 @@ export class SimulatedFileSystem {
       if (!moved.isFolder) this.#files.rename(path, name);
       for (const open of this.#open.values()) if (open.path === path) open.path = name;
     }
+    this.observer?.({ type: 'renamed', path: from, to });
     for (const path of [from, to])
       this.#lookUp(posix.dirname(path), 'rename').changed = this.#host.micros();
   }
@@ -374,7 +399,11 @@ export class SimulatedFileSystem {
       this.#checkParent(path, 'open');
       entry = this.#add(path, false, mode);
       this.#files.create(path);
-    } else if (flags.startsWith('w')) this.#files.resize(path, 0);
+      this.observer?.({ type: 'created', path });
+    } else if (flags.startsWith('w')) {
+      this.#files.resize(path, 0);
+      this.observer?.({ type: 'truncated', path });
+    }
 
     let fd = 10;
     while (this.#open.has(fd)) fd += 1;
@@ -418,11 +447,14 @@ export class SimulatedFileSystem {
     this.#files.write(open.path, at, bytes);
     if (position === null) open.position = at + bytes.length;
     open.entry.changed = this.#host.micros();
+    this.observer?.({ type: 'wrote', path: open.path, length: bytes.length });
     return bytes.length;
   }
 
   resize(fd: number, size: number): void {
-    this.#files.resize(this.#opened(fd, 'ftruncate').path, size);
+    const { path } = this.#opened(fd, 'ftruncate');
+    this.#files.resize(path, size);
+    this.observer?.({ type: 'truncated', path });
   }
 
   sync(fd: number): void {
@@ -432,6 +464,7 @@ export class SimulatedFileSystem {
       this.#files.failFsync(path);
       throw fileError('EIO', 'fsync');
     } else this.#files.fsync(path);
+    this.observer?.({ type: 'synced', path });
   }
 
   // --- metadata

@@ -6,6 +6,8 @@
  * of a program that dies.
  */
 import type { Stream } from 'seedraft/sim';
+import type { TcpActivity } from './activity.ts';
+import type { Backlog } from './backlog.ts';
 import type { Timer, Timers } from './timers.ts';
 
 /**
@@ -74,8 +76,26 @@ const TIME_WAIT_MS = 60_000;
  */
 const SPLIT_PPM = 50_000;
 
-function otherEnd(id: number): number {
+export function otherEnd(id: number): number {
   return id % 2 === 0 ? id + 1 : id - 1;
+}
+
+function resetOf(connection: number, expected: number): Segment {
+  return {
+    type: 'Segment',
+    connection,
+    kind: 'reset',
+    port: 0,
+    sequence: 0,
+    bytes: null,
+    expected,
+    window: 0,
+  };
+}
+
+/** A NAT or proxy has forgotten a connection. When that is over, it answers with resets. */
+export interface Cut {
+  isOver: boolean;
 }
 
 interface Unacknowledged {
@@ -121,6 +141,8 @@ export class Connection {
   #unread: Uint8Array[] = [];
   #unreadBytes = 0;
   #isPaused = false;
+  /** A delivery waits for the program. */
+  #isHeld = false;
   #hasReceivedEnd = false;
   #isEndDelivered = false;
   #isClosed = false;
@@ -140,6 +162,11 @@ export class Connection {
     this.#owner = owner;
   }
 
+  /** Whether both ends could still use it, as far as this one knows. */
+  get isInUse(): boolean {
+    return this.isOpen && !this.#hasEnded && !this.#hasReceivedEnd;
+  }
+
   open(): void {
     this.#send('open', null, 1);
   }
@@ -152,6 +179,7 @@ export class Connection {
       onTaken();
       return;
     }
+    this.#stack.report(this, { type: 'wrote', bytes });
     this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
     this.#writers.push(onTaken);
@@ -160,6 +188,7 @@ export class Connection {
 
   /** Sends the end of the stream after all written bytes. */
   end(): void {
+    if (!this.#hasEnded && !this.#isClosed) this.#stack.report(this, { type: 'closed' });
     this.#hasEnded = true;
     this.#fill();
   }
@@ -171,8 +200,13 @@ export class Connection {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
+    this.#catchUp(() => this.#deliver());
+  }
+
+  /** Tells the other side if a delivery opens the window. */
+  #catchUp(deliver: () => void): void {
     const wasFull = this.#receiveWindow < SEGMENT_BYTES;
-    this.#deliver();
+    deliver();
     if (wasFull && this.#receiveWindow >= SEGMENT_BYTES) this.#transmit('ack');
   }
 
@@ -194,6 +228,7 @@ export class Connection {
   /** Closes the connection of a program that has died, without calling it back. */
   abandon(): void {
     this.#writers.length = 0;
+    this.#isHeld = false;
     this.close();
   }
 
@@ -201,6 +236,7 @@ export class Connection {
   reset(): void {
     this.#owner = null;
     if (this.#isClosed) return;
+    this.#stack.report(this, { type: 'reset' });
     this.#transmit('reset');
     this.#finish('ECONNRESET');
   }
@@ -221,8 +257,7 @@ export class Connection {
     // After a timeout nothing new is sent until an acknowledgement arrives.
     if (this.#retransmissions === 0) this.#sendUnsent();
     while (this.#writers.length > 0 && this.#unsentBytes < BUFFER_BYTES) {
-      this.#stack.wake();
-      this.#writers.shift()!();
+      this.#stack.backlog.call(this.#writers.shift()!);
     }
     // With a closed window no acknowledgement will arrive, so a timer probes the window.
     if (this.#unsent.length > 0 && this.#sent.length === 0) this.#arm();
@@ -363,7 +398,7 @@ export class Connection {
 
   #opened(): void {
     this.isOpen = true;
-    this.#wakeOwner()?.onOpen();
+    this.#notify((owner) => owner.onOpen());
   }
 
   /**
@@ -399,11 +434,32 @@ export class Connection {
     if (kind === 'end') this.#hasReceivedEnd = true;
   }
 
+  /** The bytes stay in the buffer while the program hangs, so the window closes. */
   #deliver(): void {
+    const { backlog } = this.#stack;
+    const hasEnd = this.#hasReceivedEnd && !this.#isEndDelivered;
+    if (this.#isHeld || (this.#unread.length === 0 && !hasEnd)) return;
+    if (!backlog.isHolding) {
+      if (this.#owner === null) this.#handOver();
+      else backlog.call(() => this.#handOver());
+      return;
+    }
+
+    this.#isHeld = true;
+    backlog.call(() => {
+      this.#isHeld = false;
+      if (this.#isClosed) return;
+      this.#catchUp(() => this.#handOver());
+      this.#finishIfDone();
+    });
+  }
+
+  #handOver(): void {
     while (this.#unread.length > 0 && !this.#isPaused && this.#owner !== null) {
       const bytes = this.#unread.shift()!;
       this.#unreadBytes -= bytes.length;
-      if (!this.#wakeOwner()!.onBytes(bytes)) this.#isPaused = true;
+      this.#stack.report(this, { type: 'read', bytes });
+      if (!this.#owner.onBytes(bytes)) this.#isPaused = true;
     }
     if (this.#owner === null && this.#unreadBytes > 0) {
       // The program will not read these bytes.
@@ -412,7 +468,8 @@ export class Connection {
     }
     if (this.#unread.length > 0 || !this.#hasReceivedEnd || this.#isEndDelivered) return;
     this.#isEndDelivered = true;
-    this.#wakeOwner()?.onEnd();
+    this.#stack.report(this, { type: 'ended' });
+    this.#owner?.onEnd();
   }
 
   #finishIfDone(): void {
@@ -425,15 +482,20 @@ export class Connection {
     this.#isClosed = true;
     for (const timer of [this.#timer, this.#ack, this.#keepAlive]) timer?.close();
     this.#stack.forget(this.id, reason === null ? this.#expected : null);
-    if (this.#writers.length > 0) this.#stack.wake();
-    for (const onTaken of this.#writers.splice(0)) onTaken();
-    this.#wakeOwner()?.onClosed(reason);
+    for (const onTaken of this.#writers.splice(0)) this.#stack.backlog.call(onTaken);
+    this.#notify((owner) => {
+      if (reason !== null) this.#stack.report(this, { type: 'failed', code: reason });
+      owner.onClosed(reason);
+    });
   }
 
-  /** Returns the owner, after telling the host that the program is about to run. */
-  #wakeOwner(): ConnectionOwner | null {
-    if (this.#owner !== null) this.#stack.wake();
-    return this.#owner;
+  /** A connection that waits to be accepted gets its owner before the call is made. */
+  #notify(call: (owner: ConnectionOwner) => void): void {
+    const { backlog } = this.#stack;
+    if (this.#owner === null && !backlog.isHolding) return;
+    backlog.call(() => {
+      if (this.#owner !== null) call(this.#owner);
+    });
   }
 
   // --- keepalive
@@ -465,8 +527,9 @@ export interface TcpHost {
   /** The host's timers, which continue when the program has died. */
   readonly timers: Timers;
   send(to: number, segment: Segment): void;
-  /** Called before each call of the program's code. */
-  wake(): void;
+  /** All calls of the program's code go through this. */
+  readonly backlog: Backlog;
+  report(connection: Connection, activity: TcpActivity): void;
 }
 
 /** All connections and listening ports of one host, from its start until it loses its power. */
@@ -476,6 +539,7 @@ export class TcpStack {
   readonly #connections = new Map<number, Connection>();
   readonly #listeners = new Map<number, (connection: Connection) => void>();
   readonly #ended = new Map<number, number>();
+  readonly #forgotten = new Map<number, Cut>();
   #dialed: number;
 
   constructor(host: TcpHost, boots: number, cuts: Stream) {
@@ -496,8 +560,30 @@ export class TcpStack {
     this.#host.send(to, segment);
   }
 
-  wake(): void {
-    this.#host.wake();
+  get backlog(): Backlog {
+    return this.#host.backlog;
+  }
+
+  report(connection: Connection, activity: TcpActivity): void {
+    this.#host.report(connection, activity);
+  }
+
+  /** The connections that a fault can strike. */
+  *working(): Generator<Connection> {
+    for (const id of this.#connections.keys())
+      if (this.isWorking(id)) yield this.#connections.get(id)!;
+  }
+
+  isWorking(id: number): boolean {
+    return this.#connections.get(id)?.isInUse === true && !this.#forgotten.has(id);
+  }
+
+  /** Cuts this end of a connection off. With `isReset` it is told so, in an event of its own. */
+  cutOff(id: number, cut: Cut, isReset: boolean): void {
+    const connection = this.#connections.get(id)!;
+    this.#forgotten.set(id, cut);
+    this.report(connection, { type: 'cut' });
+    if (isReset) this.timers.setImmediate(() => connection.receive(resetOf(id, 0)));
   }
 
   /** Returns how many of `length` bytes to send in the next segment. */
@@ -523,6 +609,7 @@ export class TcpStack {
     const id = this.#host.id * 2 ** 32 + 2 * this.#dialed;
     const connection = new Connection(this, id, peer, port);
     this.#connections.set(id, connection);
+    this.report(connection, { type: 'dialed' });
     return connection;
   }
 
@@ -545,6 +632,12 @@ export class TcpStack {
 
   receive(from: number, segment: Segment): void {
     const { connection: id, kind, port } = segment;
+    const cut = this.#forgotten.get(id);
+    if (cut !== undefined && (!cut.isOver || kind !== 'reset')) {
+      if (cut.isOver) this.#refuse(from, segment);
+      return;
+    }
+
     const known = this.#connections.get(id);
     if (known !== undefined) {
       known.receive(segment);
@@ -559,8 +652,7 @@ export class TcpStack {
       return;
     }
 
-    const onConnection = kind === 'open' ? this.#listeners.get(port) : undefined;
-    if (onConnection === undefined) {
+    if (kind !== 'open' || !this.#listeners.has(port)) {
       this.#refuse(from, segment);
       return;
     }
@@ -569,18 +661,17 @@ export class TcpStack {
     this.#connections.set(id, connection);
     connection.isOpen = true;
     connection.receive(segment);
-    this.wake();
-    onConnection(connection);
+    this.backlog.call(() => {
+      // A program that hung may have stopped to listen before it gets to this.
+      const onConnection = this.#listeners.get(port);
+      this.report(connection, { type: 'accepted' });
+      if (onConnection === undefined) connection.reset();
+      else onConnection(connection);
+    });
   }
 
   #refuse(to: number, { connection, sequence }: Segment): void {
-    const nothing = { port: 0, sequence: 0, bytes: null, expected: sequence, window: 0 };
-    this.send(to, {
-      type: 'Segment',
-      connection: otherEnd(connection),
-      kind: 'reset',
-      ...nothing,
-    });
+    this.send(to, resetOf(otherEnd(connection), sequence));
   }
 
   /** Notifies the owners of all connections that the program has ended. */

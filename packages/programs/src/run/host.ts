@@ -5,9 +5,10 @@
  */
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
-import { Process } from '#simulator';
+import { type DnsFault, Process } from '#simulator';
+import { Backlog } from '../kernel/backlog.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
-import { type Segment, TcpStack } from '../kernel/tcp.ts';
+import { type Segment, type TcpHost, TcpStack } from '../kernel/tcp.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
 import { PROJECT } from '../loader/paths.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
@@ -56,6 +57,10 @@ export class Host extends Process implements MemberView {
   /** Timers of the machine, which continue when the program has died. */
   systemTimers: Timers;
   tcp: TcpStack;
+  readonly backlog: Backlog = new Backlog(this, () => this.#wake());
+  readonly dnsFaults = new Set<DnsFault>();
+  /** Promises must settle between two inputs, also after a pause. */
+  protected override readonly inputsPerDrain = 1;
   isRunning = false;
   /** True from the start of the program until it ends. */
   isAlive = false;
@@ -116,7 +121,7 @@ export class Host extends Process implements MemberView {
 
   get status(): 'up' | 'down' | 'paused' {
     if (!this.isAlive) return 'down';
-    return this.pauses > 0 ? 'paused' : 'up';
+    return this.pauses > 0 || this.backlog.isHanging ? 'paused' : 'up';
   }
 
   get raft(): MemberView['raft'] {
@@ -134,6 +139,7 @@ export class Host extends Process implements MemberView {
   }
 
   get deadline(): number {
+    if (this.backlog.isHanging) return this.systemTimers.deadline;
     let first = this.systemTimers.deadline;
     for (const { timers } of this.#threads) first = Math.min(first, timers.deadline);
     return first;
@@ -239,6 +245,7 @@ export class Host extends Process implements MemberView {
 
   #forgetProgram(): void {
     this.release();
+    this.backlog.clear();
     this.readRaft = null;
   }
 
@@ -272,7 +279,7 @@ export class Host extends Process implements MemberView {
   }
 
   endIfIdle(): void {
-    if (!this.isAlive || this.files.isBusy) return;
+    if (!this.isAlive || this.files.isBusy || this.backlog.isHolding) return;
     for (const thread of this.#threads) {
       if (this.options.ends === true || thread.worker !== null) thread.endIfIdle();
     }
@@ -280,18 +287,19 @@ export class Host extends Process implements MemberView {
 
   /** Runs code of a thread in a separate event, which does not keep the thread alive. */
   soon(thread: ProgramThread, action: () => void): void {
-    this.systemTimers.setImmediate(() => {
+    const run = (): void => {
       if (!thread.isAlive) return;
       this.#world.enter(this, thread);
       action();
-    });
+    };
+    this.systemTimers.setImmediate(() => (this.backlog.isHanging ? this.backlog.call(run) : run()));
   }
 
   #newStack(): TcpStack {
-    const { id, systemTimers: timers } = this;
+    const { id, backlog, systemTimers: timers } = this;
     const send = (to: number, segment: Segment): void => this.send(to, segment);
-    const wake = (): void => this.#wake();
-    return new TcpStack({ id, timers, send, wake }, this.boots + 1, this.#cuts);
+    const report: TcpHost['report'] = (connection, did) => this.#world.onTcp(this, connection, did);
+    return new TcpStack({ id, timers, send, backlog, report }, this.boots + 1, this.#cuts);
   }
 
   /** Marks the program as running, for a callback of I/O. */
@@ -328,15 +336,13 @@ export class Host extends Process implements MemberView {
         this.#world.network.recycle(flight);
         this.tcp.receive(a, segment);
       } else if (kind === EventKind.Tick) this.#tick();
-      else {
-        this.#wake();
-        (item as () => void)();
-      }
+      else this.backlog.call(item as () => void);
     });
   }
 
   #tick(): void {
     const systemTimer = this.systemTimers.takeDue();
+    if (systemTimer === null && this.backlog.isHanging) return;
     if (systemTimer === null) this.#world.enter(this);
     (systemTimer ?? this.takeTimer())?.fire();
   }

@@ -1,6 +1,13 @@
 /** Validates a configuration of programs, and lists its machines. */
 import { PROTOCOLS } from 'seedraft/api/protocols';
-import type { ClusterDefinition, Files, ProgramsConfig, ServiceRules } from '../define.ts';
+import type {
+  ClusterDefinition,
+  Files,
+  LoadBalancerDefinition,
+  ProgramsConfig,
+  ServiceRules,
+} from '../define.ts';
+import type { Balancing } from './load-balancer.ts';
 import type { MemberOptions } from './member.ts';
 
 export interface Machine {
@@ -13,8 +20,11 @@ export interface Machine {
   readonly files?: Files;
   readonly args?: readonly string[] | undefined;
   readonly cwd?: string | undefined;
+  readonly isSpared?: boolean;
   /** Set if the machine runs a member of a cluster. */
   readonly member?: MemberOptions;
+  /** Set if the machine is a load balancer, which has no file. */
+  readonly balancing?: Balancing;
 }
 
 /** The value of `Machine.file` for a member of a cluster. */
@@ -23,20 +33,31 @@ export const MEMBER = 'a member of a cluster';
 /** Lists the machines that faults can target, in the order of the plan's members. */
 export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
   return Object.entries(programs).flatMap(([name, one]): Machine[] => {
-    const count = one.kind === 'cluster' ? one.members : one.instances;
-    const names = Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
+    const names = namesOf(programs, name);
+    if (one.kind === 'load balancer') {
+      const balancing = { instances: namesOf(programs, one.target), port: one.port, per: one.per };
+      return [{ name: names[0]!, file: one.kind, env: {}, isSpared: true, balancing }];
+    }
+
     const byKind =
       one.kind === 'program'
         ? { file: one.file, env: one.env, args: one.args, cwd: one.cwd }
         : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
-    const { before, files } = one;
+    const { before, files, spared } = one;
     return names.map((machine) => ({
       name: machine,
       files,
+      isSpared: spared === true,
       ...byKind,
       ...(before !== undefined && { before }),
     }));
   });
+}
+
+function namesOf(programs: ProgramsConfig['programs'], name: string): string[] {
+  const one = programs[name]!;
+  const count = one.kind === 'cluster' ? one.members : one.kind === 'program' ? one.instances : 1;
+  return Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
 }
 
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
@@ -75,8 +96,16 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     if (!/^[a-z][a-z0-9-]*$/.test(name) || name === 'client' || name === 'localhost') {
       return `programs.${name} cannot be a host name: use lowercase letters, digits and hyphens, and neither client nor localhost`;
     }
+    if (one?.kind === 'load balancer') {
+      const error = validateLoadBalancer(one, programs);
+      if (error !== null) return `programs.${name}: ${error}`;
+      continue;
+    }
     if (one?.before !== undefined && typeof one.before !== 'string') {
       return `programs.${name}: before must name an earlier version: ${BEFORE_EXAMPLES[one.kind] ?? example}`;
+    }
+    if (one?.spared !== undefined && typeof one.spared !== 'boolean') {
+      return `programs.${name}: spared must be true or false, not ${JSON.stringify(one.spared)}`;
     }
     const relativePath = Object.entries(one?.files ?? {}).find(([path]) => !path.startsWith('/'));
     if (relativePath !== undefined) {
@@ -137,12 +166,28 @@ function validateCluster({ members, api }: ClusterDefinition): string | null {
     if (!Object.hasOwn(PROTOCOLS, protocol)) {
       return `api.${protocol} is not supported; use one of ${Object.keys(PROTOCOLS).join(', ')}`;
     }
-    if (!(Number.isInteger(port) && port > 0 && port < 65_536)) {
+    if (!isPort(port)) {
       return `api.${protocol} must be a port: api: { ${protocol}: 6379 }`;
     }
   }
   return null;
 }
+
+function validateLoadBalancer(
+  { target, port, per }: LoadBalancerDefinition,
+  programs: ProgramsConfig['programs'],
+): string | null {
+  const targets = Object.keys(programs).filter((name) => programs[name]?.kind !== 'load balancer');
+  if (!targets.includes(target)) {
+    return `loadBalancer takes the name of another entry of programs: loadBalancer('${targets[0] ?? 'shop'}')`;
+  }
+  if (!isPort(port)) return `port must be a port: loadBalancer('${target}', { port: 3000 })`;
+  return per === 'request' || per === 'connection'
+    ? null
+    : `per must be 'request' or 'connection', not ${JSON.stringify(per)}`;
+}
+
+const isPort = (port: number): boolean => Number.isInteger(port) && port > 0 && port < 65_536;
 
 function validateRules(kind: string, rules: unknown): string | null {
   const shape = `${kind}: { 'nobody is charged twice': ({ operations }) => ... }`;

@@ -9,10 +9,20 @@ import {
   type CrashFate,
   currentVoters,
   type DiskFault,
+  type FaultPlan,
   faultNamed,
   type MemberView,
 } from 'seedraft/sim';
-import { Injector, OwnMistake } from '#simulator';
+import {
+  type DnsFault,
+  Injector,
+  isNamed,
+  type OpenConnection,
+  OwnMistake,
+  type ProgramFaultWorld,
+  type ResetSide,
+} from '#simulator';
+import { otherEnd } from '../kernel/tcp.ts';
 import type { Host } from './host.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -22,6 +32,8 @@ const CLIENTS = 0;
 export interface NemesisOptions {
   /** Their machines suffer from the network only. */
   readonly clients: readonly Host[];
+  /** So do these, unless a fault names them. */
+  readonly spared?: readonly Host[];
   /**
    * Sets the rate of the clients' operations, in ppm of the planned one; returns a function that
    * restores it.
@@ -31,16 +43,38 @@ export interface NemesisOptions {
   readonly ask?: (id: MemberId, request: ClientRequest) => void;
 }
 
-export class ProgramNemesis extends Injector<Host> {
+const NETWORK_GROUPS: ReadonlySet<string | undefined> = new Set([
+  'network',
+  'partition',
+  'clients',
+]);
+
+export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld {
   readonly #world: ProgramWorld;
   readonly #options: NemesisOptions;
-  readonly #members: readonly Host[];
+  readonly #servers: readonly Host[];
+  /** The machines that the current fault may strike. */
+  #members: readonly Host[];
+  /** Ends the faults of kernels, which `healEverything` does not know. */
+  readonly #undos: (() => void)[] = [];
 
   constructor(world: ProgramWorld, options: NemesisOptions) {
     super(world, faultNamed);
     this.#world = world;
     this.#options = options;
-    this.#members = world.members.filter((host) => !options.clients.includes(host));
+    this.#servers = world.members.filter((host) => !options.clients.includes(host));
+    this.#members = this.#servers;
+  }
+
+  protected override inject(planned: FaultPlan): void {
+    const { spared = [] } = this.#options;
+    const isOfNetwork = NETWORK_GROUPS.has(faultNamed(planned.fault)?.group);
+    this.#members = this.#servers.filter(
+      (host) =>
+        isOfNetwork || !spared.includes(host) || isNamed(host, String(planned.parameters.target)),
+    );
+    super.inject(planned);
+    this.#members = this.#servers;
   }
 
   override get members(): readonly Host[] {
@@ -64,6 +98,54 @@ export class ProgramNemesis extends Injector<Host> {
   }
   restart(id: MemberId): void {
     this.#world.boot(this.#world.member(id));
+  }
+
+  hang(id: MemberId): () => void {
+    const host = this.#world.member(id);
+    const end = host.backlog.hang();
+    return this.#undoable(() => {
+      end();
+      host.arm();
+    });
+  }
+
+  wallClockStep(id: MemberId, by: number): void {
+    this.#world.member(id).wallOffset += by;
+  }
+
+  disturbDns(id: MemberId, fault: DnsFault): () => void {
+    const { dnsFaults } = this.#world.member(id);
+    dnsFaults.add(fault);
+    return this.#undoable(() => dnsFaults.delete(fault));
+  }
+
+  connectionsOf(id: MemberId): readonly OpenConnection[] {
+    const host = this.#world.member(id);
+    return [...host.tcp.working()].flatMap(({ id: own, peer, port }) => {
+      const other = this.#world.member(peer);
+      if (other === host || !other.tcp.isWorking(otherEnd(own))) return [];
+      const isClient = own % 2 === 0;
+      const [client, server] = isClient ? [host, other] : [other, host];
+      const dialed = isClient ? own : otherEnd(own);
+      return [{ client, server, port, cut: (side) => this.#cut(client, server, dialed, side) }];
+    });
+  }
+
+  /** `id` is the number of the connection at its client. */
+  #cut(client: Host, server: Host, id: number, side: ResetSide): () => void {
+    const cut = { isOver: false };
+    client.tcp.cutOff(id, cut, side === 'both' || side === 'client');
+    server.tcp.cutOff(otherEnd(id), cut, side === 'both' || side === 'server');
+    client.arm();
+    server.arm();
+    return this.#undoable(() => {
+      cut.isOver = true;
+    });
+  }
+
+  #undoable(undo: () => void): () => void {
+    this.#undos.push(undo);
+    return undo;
   }
 
   // Permanent damage is not injected here: it needs an operator and the simulator's fault atlas.
@@ -136,6 +218,7 @@ export class ProgramNemesis extends Injector<Host> {
   healAll(latency: number): void {
     const world = this.#world;
     const all = world.members.map(({ id }) => id);
+    for (const undo of this.#undos) undo();
     this.healEverything(all, latency, (host) => {
       host.isSupervised = true;
       host.files.heal(latency);

@@ -4,17 +4,22 @@
 import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
-import { largestDrift, OwnMistake } from '#simulator';
+import { largestDrift, type OperationOutcomes, OutcomeSums, OwnMistake } from '#simulator';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from '../define.ts';
 import type { ProgramWorld } from './world.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Action = () => unknown;
 
+const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
+const STATUS_LINE_BYTES = 12;
+const MAX_ERROR_LENGTH = 120;
+
 /** Observes the operations of a run, for its recording. */
 export interface SeenObserver {
   onInvoke(operation: SeenOperation): void;
   onComplete(operation: SeenOperation): void;
+  onExpose(machine: string, name: string, value: unknown): void;
 }
 
 export class SeenRun implements Seen {
@@ -22,6 +27,7 @@ export class SeenRun implements Seen {
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
   readonly clockDrift: number;
+  readonly wallClockStep: number;
   earlyObserver: SeenObserver | null = null;
   /** Whether anything has changed since the rules were last checked. */
   #isNew = false;
@@ -29,11 +35,32 @@ export class SeenRun implements Seen {
   readonly #positions = new Map<number, { invoked: number; returned: number }>();
   /** Failed operations whose error says that they had no effect. */
   readonly #withoutEffect = new Set<SeenOperation>();
+  /** By the id of a machine: its open operations. */
+  readonly #running = new Map<number, Set<SeenOperation>>();
+  /** The last status of HTTP that an operation was answered with. */
+  readonly #statuses = new Map<SeenOperation, number>();
   readonly #world: ProgramWorld;
 
   constructor(world: ProgramWorld) {
     this.#world = world;
     this.clockDrift = largestDrift(world.plan) / 1_000_000;
+    const steps = world.plan.faults.filter(({ fault }) => fault === 'wall-clock-step');
+    this.wallClockStep =
+      Math.max(0, ...steps.map(({ parameters }) => Math.abs(Number(parameters.by)))) / 1000;
+
+    for (const { id } of world.members) this.#running.set(id, new Set());
+    world.tcpObservers.push((_host, { peer }, activity) => {
+      if (activity.type === 'wrote') this.#noteStatus(peer, activity.bytes);
+    });
+  }
+
+  /** With several open operations it is unknown which one a response belongs to. */
+  #noteStatus(machine: number, bytes: Uint8Array): void {
+    const running = this.#running.get(machine);
+    if (running?.size !== 1) return;
+    const [, status] =
+      STATUS_LINE.exec(String.fromCharCode(...bytes.subarray(0, STATUS_LINE_BYTES))) ?? [];
+    if (status !== undefined) this.#statuses.set([...running][0]!, Number(status));
   }
 
   get log(): Seen['log'] {
@@ -63,6 +90,7 @@ export class SeenRun implements Seen {
       expose: (name: string, value: unknown) => {
         this.exposed[machine] = { ...this.exposed[machine], [name]: copyOf(name, value) };
         this.#isNew = true;
+        this.earlyObserver?.onExpose(machine, name, this.exposed[machine][name]);
       },
     };
   }
@@ -86,6 +114,8 @@ export class SeenRun implements Seen {
       began: this.#world.now / 1000,
       ended: null,
     };
+    const running = this.#running.get(this.#world.hostNamed(client)!.id)!;
+    running.add(operation);
     this.operations.push(operation);
     this.#positions.set(id, { invoked: this.#next(), returned: Infinity });
     this.earlyObserver?.onInvoke(operation);
@@ -103,6 +133,7 @@ export class SeenRun implements Seen {
       if (outcome === 'not applied') this.#withoutEffect.add(operation);
       return undefined;
     } finally {
+      running.delete(operation);
       operation.ended = this.#world.now / 1000;
       this.#isNew = true;
       this.#world.choices.mix(hash64(JSON.stringify(operation)).lo);
@@ -124,6 +155,25 @@ export class SeenRun implements Seen {
       output: outcome === 'ok' ? output : undefined,
       ...this.#positions.get(id)!,
     }));
+  }
+
+  /** An operation that returned although the server reported an error counts as failed here. */
+  outcomes(): OperationOutcomes[] {
+    const sums = new OutcomeSums();
+    for (const operation of this.operations) {
+      const { name, outcome, error } = operation;
+      const status = this.#statuses.get(operation) ?? 0;
+      const problem = outcome === 'ok' && status >= 500 ? `HTTP ${status}` : error;
+      const message = problem === null ? undefined : firstLineOf(problem);
+      sums.add({
+        operation: name,
+        ok: Number(outcome === 'ok' && message === undefined),
+        failed: Number(message !== undefined),
+        open: Number(outcome === 'open'),
+        errors: message === undefined ? [] : [{ message, count: 1 }],
+      });
+    }
+    return sums.list();
   }
 
   countInto(counts: OperationCounts): void {
@@ -195,6 +245,11 @@ function copyOf(name: string, value: unknown): unknown {
   } catch {
     throw new TypeError(`${name}: the value must be plain data, which can be copied`);
   }
+}
+
+function firstLineOf(text: string): string {
+  const [line = ''] = text.split('\n', 1);
+  return line.length <= MAX_ERROR_LENGTH ? line : `${line.slice(0, MAX_ERROR_LENGTH - 1)}…`;
 }
 
 /** Formats an error with its causes: `fetch failed: connect ECONNREFUSED`. */

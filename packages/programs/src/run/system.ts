@@ -6,8 +6,10 @@ import type { RunningNode } from 'seedraft/node';
 import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
 import {
   checkAgainstModel,
+  inconclusive,
   join,
   msg,
+  NO_SUCCESS,
   outcomeOfError,
   PASS,
   type Phase,
@@ -18,11 +20,12 @@ import {
 } from '#simulator';
 import type { MemberStart, ProgramsConfig } from '../define.ts';
 import { resolvePath } from '../loader/paths.ts';
-import type { Program, ProjectProgram } from '../loader/program.ts';
+import { Program, type ProjectProgram } from '../loader/program.ts';
 import type { ProjectCode } from '../loader/sources.ts';
 import { ClientIterations, type ClientModule } from './client-iterations.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
+import { balance } from './load-balancer.ts';
 import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
@@ -47,6 +50,8 @@ const INTERRUPTED = 130;
 export const ALIVE = 'ALIVE';
 export const ANSWERED = 'ANSWERED';
 export const SAME = 'SAME';
+
+const LOAD_BALANCER = new Program('MACHINE.balance(require);', ['MACHINE']);
 
 export interface LoadedPrograms {
   readonly config: ProgramsConfig;
@@ -89,7 +94,7 @@ export class ProgramsSystem implements System {
       plan: { ...plan, bytes: false },
       hosts: all.map((machine) => ({
         name: machine.name,
-        program: programOf(loaded, machine, machine.file),
+        program: machine.balancing ? LOAD_BALANCER : programOf(loaded, machine, machine.file),
         ...(machine.before !== undefined && { before: programOf(loaded, machine, machine.before) }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
         env: machine.env,
@@ -108,6 +113,7 @@ export class ProgramsSystem implements System {
             began: (module: ClientModule) => this.#iterations.add(host, module),
           },
           MACHINE: {
+            balance: (load: (name: string) => unknown) => balance(load, machine.balancing!),
             runs: (node: RunningNode) => {
               host.readRaft = () => raftOf(node);
               this.#nodes.set(machine.name, node);
@@ -125,6 +131,7 @@ export class ProgramsSystem implements System {
     this.#sometimes = new RuleSet(config.sometimes);
     this.#nemesis = new ProgramNemesis(this.world, {
       clients: this.world.members.slice(machines.length),
+      spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
       tune: (rate) => this.#iterations.tune(rate),
     });
 
@@ -225,17 +232,31 @@ export class ProgramsSystem implements System {
   checkHistory(): RunOutcome {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
+    const outcomes = this.seen.outcomes();
+    if (outcomes.length > 0 && outcomes.every(({ ok }) => ok === 0))
+      return inconclusive(NO_SUCCESS);
+
     const { model } = this.#config;
     if (model === undefined) return PASS;
     const history = this.seen.history();
     this.#checkedOperations = history.length;
-    return checkAgainstModel(model, history);
+    return this.#unlessLimited(checkAgainstModel(model, history));
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
     const { eventually = {} } = this.#config;
     const isEventual = (rule: string): boolean => Object.hasOwn(eventually, rule);
-    return outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isEventual(rule));
+    return this.#unlessLimited(
+      outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isEventual(rule)),
+    );
+  }
+
+  /** A program that has caught a refusal of the simulator may break a rule because of it. */
+  #unlessLimited(outcome: RunOutcome): RunOutcome {
+    const [limit] = [...this.world.limits].find(([, isProbe]) => !isProbe) ?? [];
+    if (outcome.rule === null || limit === undefined) return outcome;
+    const [first] = outcome.sentence!.split('\n');
+    return inconclusive(`${limit} That may be why "${outcome.rule}" was broken: ${first}`);
   }
 
   definitionOf(rule: string | null): string | undefined {
@@ -263,6 +284,7 @@ export class ProgramsSystem implements System {
         ...(this.#config.model !== undefined && { LIN: this.#checkedOperations }),
       },
       messages: {},
+      outcomes: this.seen.outcomes(),
       sometimes: this.#sometimes.counts,
     };
   }

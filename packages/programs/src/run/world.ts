@@ -4,6 +4,7 @@
  * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
 import { inspect } from 'node:util';
+import { crc32c, hash64 } from 'seedraft/codec';
 import {
   Clock,
   type CrashFate,
@@ -15,7 +16,9 @@ import {
   type WorldView,
 } from 'seedraft/sim';
 import { Engine, LimitReached, msg, OwnMistake, type Wait } from '#simulator';
+import type { TcpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
+import type { Connection } from '../kernel/tcp.ts';
 import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { isLoadError } from '../loader/loader.ts';
 import { NotSimulated } from '../loader/refusal.ts';
@@ -46,6 +49,8 @@ export interface ProgramObserver {
   onPrint(host: Host, line: string): void;
 }
 
+export type TcpObserver = (host: Host, connection: Connection, activity: TcpActivity) => void;
+
 /** Finds a refusal of the simulator in an error or its causes. */
 function limitIn(thrown: unknown, depth = 0): NotSimulated | null {
   if (thrown instanceof NotSimulated) return thrown;
@@ -56,6 +61,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
   readonly printed: Printed[] = [];
   earlyObserver: ProgramObserver | null = null;
+  readonly tcpObservers: TcpObserver[] = [];
   /**
    * The limits of the simulator that programs have met. The value is true if only the top level of
    * a module met it, as libraries do that look for an optional feature.
@@ -206,8 +212,14 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   print(host: Host, line: string): void {
     const shown = withSourceLines(line);
+    this.choices.mix(hash64(shown).lo);
     this.printed.push({ at: this.now, host: host.name, line: shown });
     this.earlyObserver?.onPrint(host, shown);
+  }
+
+  onTcp(host: Host, connection: Connection, activity: TcpActivity): void {
+    if (activity.type === 'wrote') this.choices.mix(crc32c(activity.bytes));
+    for (const observer of this.tcpObservers) observer(host, connection, activity);
   }
 
   // --- the driver
@@ -246,6 +258,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   /** Ends all programs after the run, without an event. */
   stop(): void {
     this.earlyObserver = null;
+    this.tcpObservers.length = 0;
     for (const host of this.members) host.release();
   }
 

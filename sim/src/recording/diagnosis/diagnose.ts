@@ -40,6 +40,12 @@ export function diagnose(evidence: Evidence, sources: Sources): Diagnosis {
     ...plain,
     ...(evidence.result.verdict === 'violation' && findingsOf(evidence, sources)),
   };
+  // Programs have their own account, from what only their recorder knows.
+  const own = evidence.recording.header.diagnosis;
+  if (own !== undefined) {
+    const details = [...found.details, ...own.details];
+    return { ...found, details, steps: own.steps, isComplete: own.isComplete };
+  }
   return { ...found, steps: found.steps.toSorted((one, other) => one.event - other.event) };
 }
 

@@ -76,7 +76,8 @@ function whoWaitsOfOwn({ header, states: changes, operations }: Recording): read
 
   const open = operations.filter(({ outcome }) => outcome === 'open');
   const unanswered = open.map(({ id, client, f, member, events }): Waiting => {
-    const what = `waits for operation ${id} (${f}), last asked of ${member}`;
+    const asked = member === '' ? '' : `, last asked of ${member}`;
+    const what = `waits for operation ${id} (${f})${asked}`;
     return { who: client, what, event: events[0] ?? null };
   });
   return [...standing, ...unanswered];

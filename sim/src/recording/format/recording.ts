@@ -280,6 +280,8 @@ export interface MessageFacts {
   readonly checksum?: number;
   /** Values that the violation mentions, and that are new to the receiver. */
   readonly brings?: readonly string[];
+  /** Programs: the number of its connection, from 1. */
+  readonly connection?: number;
   /** A client's request or its answer; absent when a session is opened. */
   readonly operation?: number;
   /** The client's attempt, from 1. */

@@ -1,5 +1,6 @@
 /** `node:dns` for one program: the names of the simulated hosts, and nothing else. */
 import { isIP } from 'node:net';
+import { lookUp } from '../../kernel/resolver.ts';
 import { callbackOf, type NetHost, systemError } from './net-host.ts';
 
 interface Address {
@@ -13,12 +14,17 @@ interface LookupOptions {
 type Done = (error: unknown, ...found: unknown[]) => void;
 
 export function dnsOf(host: NetHost): Readonly<Record<string, unknown>> {
-  const find = (name: string, call: string): Address => {
+  const find = async (name: string, call: string): Promise<Address> => {
+    await later(() => {});
     const family = isIP(name);
     if (family !== 0) return { address: name, family };
-    const found = host.resolve(name);
-    if (found !== null) return { address: found.address, family: 4 };
-    throw Object.assign(systemError('ENOTFOUND', call, name), { hostname: name });
+    const found = await new Promise<{ address: string } | string>((done) =>
+      lookUp(host, name, done),
+    );
+    if (typeof found !== 'string') return { address: found.address, family: 4 };
+    // Only getaddrinfo knows EAI_AGAIN.
+    const code = found === 'EAI_AGAIN' && call !== 'getaddrinfo' ? 'ESERVFAIL' : found;
+    throw Object.assign(systemError(code, call, name), { hostname: name });
   };
   /** Settles in a later turn, as Node does. */
   const later = <T>(look: () => T): Promise<T> =>
@@ -36,17 +42,15 @@ export function dnsOf(host: NetHost): Readonly<Record<string, unknown>> {
     typeof options === 'object' && options !== null ? options : { family: options as number };
   const promises: Record<string, (...args: never[]) => unknown> = {
     lookup: (name: string, options?: unknown) =>
-      later(() => {
+      find(name, 'getaddrinfo').then((found) => {
         const { all, family } = lookupOptionsOf(options);
-        const found = find(name, 'getaddrinfo');
         if (family === 6 || family === 'IPv6') throw systemError('ENOTFOUND', 'getaddrinfo', name);
         return all === true ? [found] : found;
       }),
     resolve4: (name: string, options?: { ttl?: boolean }) =>
-      later(() => {
-        const { address } = find(name, 'queryA');
-        return [options?.ttl === true ? { address, ttl: 60 } : address];
-      }),
+      find(name, 'queryA').then(({ address }) => [
+        options?.ttl === true ? { address, ttl: 60 } : address,
+      ]),
     resolve: (name: string, type = 'A') =>
       type === 'A' ? promises.resolve4!(name as never) : none(`query${type}`, name),
     reverse: (address: string) =>
@@ -57,8 +61,7 @@ export function dnsOf(host: NetHost): Readonly<Record<string, unknown>> {
       }),
   };
   const none = (call: string, name: string): Promise<never> =>
-    later(() => {
-      find(name, call);
+    find(name, call).then(() => {
       throw systemError('ENODATA', call, name);
     });
   for (const type of [

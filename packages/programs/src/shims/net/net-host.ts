@@ -1,20 +1,15 @@
 /** The host's interface for sockets and servers, and parsing of the arguments of Node's calls. */
+import type { ResolverHost } from '../../kernel/resolver.ts';
 import type { TcpStack } from '../../kernel/tcp.ts';
-import type { Timers } from '../../kernel/timers.ts';
 
 /** The host's interface for the sockets of its program. */
-export interface NetHost {
+export interface NetHost extends ResolverHost {
   /** Microseconds on the host's clock since it was started. */
   micros(): number;
   readonly address: string;
-  readonly timers: Timers;
   /** Sockets, servers and threads that keep the program running. */
   readonly handles: Set<object>;
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'unlisten' | 'freePort'>;
-  /** Looks up a name or an address. Returns null if it is unknown. */
-  resolve(
-    name: string,
-  ): { readonly id: number; readonly name: string; readonly address: string } | null;
 }
 
 export interface Target {

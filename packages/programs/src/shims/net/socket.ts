@@ -2,8 +2,8 @@
  * Sockets for programs: Node's own streams over the host's TCP, with the names, events and error
  * codes on which libraries rely.
  */
-import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
+import { lookUp, type Resolved } from '../../kernel/resolver.ts';
 import type { CloseReason, Connection, ConnectionOwner } from '../../kernel/tcp.ts';
 import type { Timer } from '../../kernel/timers.ts';
 import {
@@ -124,13 +124,14 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
       return;
     }
 
-    const found = this.#host.resolve(name) ?? (isIP(name) === 0 ? null : { id: 0, address: name });
-    if (found === null) {
-      const error = systemError('ENOTFOUND', 'getaddrinfo', name);
-      this.destroy(Object.assign(error, { hostname: name }));
-      return;
-    }
+    lookUp(this.#host, name, (found) => {
+      if (this.destroyed) return;
+      if (typeof found !== 'string') this.#open(found, name, port);
+      else this.destroy(Object.assign(systemError(found, 'getaddrinfo', name), { hostname: name }));
+    });
+  }
 
+  #open(found: Pick<Resolved, 'id' | 'address'>, name: string, port: Target['port']): void {
     this.emit('lookup', null, found.address, 4, name);
     this.#peer = found.address;
     this.#port = Number(port);

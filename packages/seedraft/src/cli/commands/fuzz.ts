@@ -17,7 +17,7 @@ import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/l
 import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
-import { campaignProgress } from '../../testbed/reporters/campaign-text.ts';
+import { brokenText, campaignProgress } from '../../testbed/reporters/campaign-text.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
 import { assertWritable } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
@@ -228,6 +228,9 @@ function execute(
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
+        onBroken: (result) => {
+          if (!quiet) remark(brokenText(result));
+        },
         onLong: (unit, seconds) => {
           const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
           status.print(slowRunLine(request, { unit, seed }, seconds));

@@ -43,6 +43,8 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
+  /** Called before the first seed if the programs of the config do not work even without faults. */
+  readonly onBroken?: (result: UnitResult) => void;
   /** Chooses the seed of each unit. Default: the seed number. */
   readonly guide?: Guide;
 }
@@ -70,6 +72,8 @@ export interface CampaignResult {
   readonly seeds: SeedRange;
   /** Failures after this range, and runs that timed out. They are reported, but not counted. */
   readonly beyond: readonly UnitResult[];
+  /** For programs: their run without faults, which came first. It is not counted. */
+  readonly withoutFaults?: UnitResult;
   readonly interrupted: boolean;
   readonly wallSeconds: number;
   readonly workers: number;
@@ -124,12 +128,19 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   /** The first unit not yet started, the first not finished, and the first not counted. */
   let [next, contiguous, counted] = [first, first, first];
 
+  let withoutFaults: UnitResult | undefined;
+
   const isOver = (): boolean => {
     // The campaign needs at least one complete seed.
     const hasOne = next - first >= scenarios.length;
     const isLate = wallSeconds() * 1000 >= forMilliseconds;
     const hasEnough = counts.failed >= (options.maxFailures ?? Infinity);
-    return signal.aborted || (hasOne && (isLate || hasEnough)) || unfinished.length > 0;
+    // More seeds tell nothing about a service that does not work at all.
+    const isFutile =
+      withoutFaults?.verdict === 'inconclusive' &&
+      tally.units > 0 &&
+      tally.inconclusive === tally.units;
+    return signal.aborted || (hasOne && (isLate || hasEnough)) || isFutile || unfinished.length > 0;
   };
 
   const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);
@@ -187,6 +198,22 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     return runOneByOne(ended);
   };
 
+  /** A run that hangs or kills its worker gives no result: the first seed will report that. */
+  const runWithoutFaults = async (): Promise<UnitResult | undefined> => {
+    if (config === undefined || signal.aborted) return undefined;
+    const task = { from: first, to: first + 1 };
+    const watched = watch.begin(task);
+    const asked = {
+      ...task,
+      pulse: watched.pulse,
+      seeds: [seedOf(work, first)],
+      isWithoutFaults: true,
+    };
+    const [result] = await pool.run(asked, { signal: watched.signal }).catch(() => []);
+    watch.end(watched);
+    return result;
+  };
+
   const runOneByOne = async (units: readonly number[]): Promise<readonly UnitResult[]> => {
     const results: UnitResult[] = [];
     for (const unit of units) results.push(...(await runTask({ from: unit, to: unit + 1 })));
@@ -230,6 +257,8 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const interrupt = (): void => watch.interrupt();
   signal.addEventListener('abort', interrupt);
   try {
+    withoutFaults = await runWithoutFaults();
+    if (withoutFaults && withoutFaults.verdict !== 'pass') options.onBroken?.(withoutFaults);
     await Promise.all(Array.from({ length: threads }, workerLoop));
   } finally {
     signal.removeEventListener('abort', interrupt);
@@ -242,6 +271,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     tally,
     seeds: { first: seeds.first, last: counted / scenarios.length - 1 },
     beyond: [...failed, ...unfinished].sort((a, b) => a.unit - b.unit),
+    ...(withoutFaults && { withoutFaults }),
     interrupted: signal.aborted,
     wallSeconds: wallSeconds(),
     workers: threads,

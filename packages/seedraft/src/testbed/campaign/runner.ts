@@ -14,6 +14,7 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
+import { NO_SUCCESS } from '#simulator';
 import { parseScenario } from '../scenario-file.ts';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
@@ -30,6 +31,9 @@ const TWICE_EVERY = 32;
 export function isRunTwice(seedNumber: number, scenario: number): boolean {
   return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
 }
+
+/** Enough for most services to show that they work, in µs. */
+const SHORT_RUN = 3_000_000;
 
 type Execute = (plan: Plan, options?: RunOptions) => RunResult;
 
@@ -92,6 +96,24 @@ export class UnitRunner {
     }
   }
 
+  /**
+   * Runs the programs under the workload of a unit, but without faults. Returns no result for other
+   * systems, and for a scenario that expects a violation.
+   */
+  withoutFaults(unit: number, seed: string): UnitResult[] {
+    if (this.#options.programs === undefined) return [];
+    const scenario = this.#scenarioOf(this.#sourceOf(unit));
+    if (scenario.expect !== 'pass') return [];
+
+    const calm = { ...scenario, swarm: [], faults: [], network: {}, disk: {}, clocks: {} };
+    const plan = scenarioToPlan({ ...calm, liveness: false }, seed, this.#options);
+    const short = this.#execute({ ...plan, duration: Math.min(plan.duration, SHORT_RUN) });
+    // A service may need longer to start.
+    const result = short.reason === NO_SUCCESS ? this.#execute({ ...plan, liveness: true }) : short;
+    this.#meter?.reset();
+    return [unitResultOf(unit, plan, result)];
+  }
+
   /** Runs a unit for the second time, and compares the results. */
   again(first: UnitResult): UnitResult {
     if (first.verdict === 'error') return first;
@@ -113,8 +135,11 @@ export class UnitRunner {
   }
 
   #planOf(unit: number, seed: string): Plan {
-    const source = this.#work.scenarios[splitUnit(this.#work, unit).scenario]!;
-    return scenarioToPlan(this.#scenarioOf(source), seed, this.#options);
+    return scenarioToPlan(this.#scenarioOf(this.#sourceOf(unit)), seed, this.#options);
+  }
+
+  #sourceOf(unit: number): ScenarioSource {
+    return this.#work.scenarios[splitUnit(this.#work, unit).scenario]!;
   }
 
   #scenarioOf(source: ScenarioSource): Scenario {
@@ -149,7 +174,8 @@ export const seedOf = (work: CampaignWork, unit: number): string =>
 
 function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
-  const { faults, rules, messages, sometimes, finding, impossible } = result;
+  const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;
+  const { limits, sharedChanges } = result;
   const culprit = finding?.invariant ?? finding?.location ?? impossible?.f;
   return {
     unit,
@@ -169,6 +195,9 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     rules,
     messages,
     sometimes,
+    ...(outcomes !== undefined && { outcomes }),
+    ...(limits !== undefined && { limits }),
+    ...(sharedChanges !== undefined && { sharedChanges }),
     twice: false,
     divergence: null,
   };

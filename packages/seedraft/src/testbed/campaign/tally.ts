@@ -4,6 +4,7 @@
  * of the hashes of all units. It detects accidental differences, not forgery.
  */
 import { hash64, hexOf } from 'seedraft/codec';
+import { type OperationOutcomes, OutcomeSums } from '#simulator';
 import { isFailure, type UnitResult } from './unit.ts';
 
 type Counts = Record<string, number>;
@@ -41,6 +42,10 @@ export interface TallyRecord
   /** One value per unit, in any order, since medians cannot be added up. */
   readonly simulated: readonly number[];
   readonly operations: readonly number[];
+  /** Only for programs. */
+  readonly outcomes?: readonly OperationOutcomes[];
+  readonly limits?: readonly string[];
+  readonly sharedChanges?: readonly string[];
 }
 
 /** Number of inconclusive runs that are kept as examples: those with the lowest numbers. */
@@ -80,6 +85,9 @@ export class CampaignTally {
   #hash = 0n;
   readonly #simulated: number[] = [];
   readonly #operations: number[] = [];
+  readonly #outcomes = new OutcomeSums();
+  readonly #limits = new Set<string>();
+  readonly #sharedChanges = new Set<string>();
 
   take(result: UnitResult): void {
     this.add(recordOf(result));
@@ -105,6 +113,9 @@ export class CampaignTally {
 
     for (const value of other.simulated) this.#simulated.push(value);
     for (const value of other.operations) this.#operations.push(value);
+    for (const one of other.outcomes ?? []) this.#outcomes.add(one);
+    for (const one of other.limits ?? []) this.#limits.add(one);
+    for (const one of other.sharedChanges ?? []) this.#sharedChanges.add(one);
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
@@ -124,9 +135,29 @@ export class CampaignTally {
     return median(this.#operations);
   }
 
+  /** How the operations of programs ended, by name. Empty for other systems. */
+  get outcomes(): readonly OperationOutcomes[] {
+    return this.#outcomes.list();
+  }
+
+  /** The limits of the simulator that programs met, and the built-in objects that they changed. */
+  get caveats(): Pick<TallyRecord, 'limits' | 'sharedChanges'> {
+    return {
+      ...(this.#limits.size > 0 && { limits: [...this.#limits].sort() }),
+      ...(this.#sharedChanges.size > 0 && { sharedChanges: [...this.#sharedChanges].sort() }),
+    };
+  }
+
   record(): TallyRecord {
-    const { hash } = this;
-    return { ...this, hash, simulated: [...this.#simulated], operations: [...this.#operations] };
+    const { hash, outcomes } = this;
+    return {
+      ...this,
+      hash,
+      simulated: [...this.#simulated],
+      operations: [...this.#operations],
+      ...(outcomes.length > 0 && { outcomes }),
+      ...this.caveats,
+    };
   }
 }
 
@@ -155,6 +186,9 @@ function recordOf(result: UnitResult): TallyRecord {
     undecided: isUndecided ? [{ unit, scenario, seed, reason }] : [],
     simulated: [simulatedMicros],
     operations: [result.acknowledged],
+    outcomes: result.outcomes ?? [],
+    limits: result.limits ?? [],
+    sharedChanges: result.sharedChanges ?? [],
   };
 }
 

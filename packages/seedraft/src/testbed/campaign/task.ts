@@ -38,4 +38,6 @@ export interface WatchedWork extends CampaignTask {
   readonly pulse: Int32Array;
   /** The seed of each unit. */
   readonly seeds: readonly string[];
+  /** Runs the unit without its faults instead, if it is about programs. */
+  readonly isWithoutFaults?: boolean;
 }

@@ -12,7 +12,8 @@ export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished'
 /** The result of one run in a campaign; small plain data that can be sent between threads. */
 export interface UnitResult
   extends Pick<RunResult, 'rule' | 'check' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
-    Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'> {
+    Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'>,
+    Pick<RunResult, 'outcomes' | 'limits' | 'sharedChanges'> {
   /** Seed number times the number of scenarios, plus the position of its scenario. */
   readonly unit: number;
   readonly scenario: string;

@@ -2,6 +2,7 @@
  * The result of a campaign as an exit code and a message. The worst outcome wins: an internal error
  * is never reported as a violation, and an interruption or inconclusive runs never hide one.
  */
+import { NO_SUCCESS } from '#simulator';
 import { EXIT } from '../../support/exit-codes.ts';
 import { compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
@@ -15,6 +16,9 @@ export interface CampaignVerdict {
 
 /** With a higher share of inconclusive runs, a campaign has not shown much. */
 const MAX_INCONCLUSIVE_SHARE = 0.05;
+
+/** Faults can keep all operations of a run from succeeding, so more such runs are allowed. */
+const MAX_SHARE_WITHOUT_SUCCESS = 0.5;
 
 const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['error', EXIT.internal, 'seedraft itself failed in'],
@@ -35,13 +39,19 @@ export function campaignVerdict(
     if (matching.length > 0) return { exit, message: `${prefix} ${runsAndRules(matching)}` };
   }
 
-  const { units, inconclusive } = result.tally;
+  const { units, reasons } = result.tally;
+  const withoutSuccess = reasons[NO_SUCCESS] ?? 0;
+  const inconclusive = result.tally.inconclusive - withoutSuccess;
   if (result.interrupted) {
     return { exit: EXIT.interrupted, message: 'interrupted: this covers only what had finished' };
   }
   if (units === 0) {
     const message = 'no seed was completed for every scenario';
     return { exit: EXIT.inconclusive, message };
+  }
+  if (withoutSuccess > MAX_SHARE_WITHOUT_SUCCESS * units) {
+    const where = withoutSuccess === units ? '' : ` in ${withoutSuccess} of ${units} runs`;
+    return { exit: EXIT.inconclusive, message: `inconclusive: ${NO_SUCCESS}${where}` };
   }
   if (inconclusive > MAX_INCONCLUSIVE_SHARE * units) {
     const share = ((100 * inconclusive) / units).toFixed(1);

@@ -26,5 +26,8 @@ const runner = new UnitRunner(
 );
 
 export default function work(task: WatchedWork): MeasuredResult[] {
-  return runner.runAll(task.from, task.to, progressMarker(task.pulse, task), task.seeds);
+  const mark = progressMarker(task.pulse, task);
+  if (!task.isWithoutFaults) return runner.runAll(task.from, task.to, mark, task.seeds);
+  mark(task.from);
+  return runner.withoutFaults(task.from, task.seeds[0]!);
 }

@@ -84,6 +84,19 @@ const verdict: z.ZodType<UnitVerdict> = z.enum([
   'nondeterminism',
 ]);
 
+const outcomes = z.array(
+  z.strictObject({
+    operation: z.string(),
+    ...each(['ok', 'failed', 'open'] as const, count),
+    errors: z.array(z.strictObject({ message: z.string(), count })),
+  }),
+);
+
+const ofPrograms = {
+  outcomes: outcomes.exactOptional(),
+  ...each(['limits', 'sharedChanges'] as const, z.array(z.string()).exactOptional()),
+};
+
 const failure = z.strictObject({
   unit: count,
   scenario: z.string(),
@@ -102,6 +115,7 @@ const failure = z.strictObject({
   rules: counts,
   messages: counts,
   sometimes: counts,
+  ...ofPrograms,
   twice: z.boolean(),
   divergence: z.null(),
 });
@@ -120,6 +134,7 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
   ),
   simulated: z.array(count),
   operations: z.array(count),
+  ...ofPrograms,
 });
 
 const names = z.array(z.string()).readonly();

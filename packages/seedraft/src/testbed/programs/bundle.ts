@@ -64,7 +64,7 @@ export async function withPrograms(
 
 function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies {
   const sources = new Set(
-    Object.values(config.programs).flatMap(({ files }) => Object.values(files).flat()),
+    machinesOf(config).flatMap(({ files = {} }) => Object.values(files).flat()),
   );
   const copies: Record<string, Readonly<Record<string, string>>> = {};
   let left = MAX_BYTES;

@@ -22,6 +22,7 @@ const STUCK_MS = 120_000;
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
+  readonly spared: readonly string[];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   readonly #bundle: Work['bundle'];
@@ -30,6 +31,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
     this.machines = machinesOf(config).map(({ name }) => name);
+    this.spared = machinesOf(config).flatMap(({ name, isSpared }) => (isSpared ? [name] : []));
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);
     this.#bundle = bundle;

@@ -5,12 +5,13 @@
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
-import type { RecordedEvent } from 'seedraft/sim';
+import type { RecordedEvent, RunResult } from 'seedraft/sim';
 import {
   drive,
   Program,
   ProgramRecorder,
   ProgramsSystem,
+  type ProgramWorld,
   ProjectCode,
   withProjectPaths,
 } from '#programs';
@@ -70,10 +71,11 @@ async function execute({ plan, options, isRecorded }: RunRequest): Promise<RunAn
   const observers = () => [{ onFault }];
 
   const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
-  const result = await drive(world, () => {
+  const ran = await drive(world, () => {
     signal[1]! += 1;
     return run.step();
   });
+  const result = { ...ran, ...caveatsOf(world, ran) };
   lastPlan = options.stopAt === undefined ? JSON.stringify(plan) : '';
   isLast ||= !world.sharedChanges.isUndone;
 
@@ -81,6 +83,21 @@ async function execute({ plan, options, isRecorded }: RunRequest): Promise<RunAn
   if (range === null || recording === null) return { result, faults, recording };
   const trace = recording.events.slice(range.from, range.to).flatMap(linesOf);
   return { result: { ...result, trace }, faults, recording: isRecorded ? recording : null };
+}
+
+function caveatsOf(
+  world: ProgramWorld,
+  { reason }: RunResult,
+): Pick<RunResult, 'limits' | 'sharedChanges'> {
+  // A limit begins with the name of a program, where a reason has that of its machine.
+  const isTold = (limit: string): boolean =>
+    reason?.includes(limit.slice(limit.indexOf(' '))) === true;
+  const limits = [...world.limits.keys()].filter((limit) => !isTold(limit));
+  const { names } = world.sharedChanges;
+  return {
+    ...(limits.length > 0 && { limits }),
+    ...(names.length > 0 && { sharedChanges: names }),
+  };
 }
 
 async function valueFor(request: Request): Promise<unknown> {

@@ -5,7 +5,8 @@ import type { CampaignReport } from './campaign-report.ts';
 
 export function campaignJson(report: CampaignReport): Record<string, unknown> {
   const { result, failures, vacuity, verdict } = report;
-  const { tally } = result;
+  const { tally, withoutFaults } = result;
+  const { outcomes } = tally;
   return {
     hash: tally.hash,
     seeds: report.seeds,
@@ -21,6 +22,16 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     simulatedSeconds: Math.round(tally.simulatedMicros / 1e6),
     wallSeconds: Math.round(result.wallSeconds * 1000) / 1000,
     ops: tally.acknowledged,
+    ...(outcomes.length > 0 && { outcomes }),
+    ...tally.caveats,
+    ...(withoutFaults && {
+      withoutFaults: {
+        verdict: withoutFaults.verdict,
+        rule: withoutFaults.rule,
+        sentence: withoutFaults.sentence,
+        outcomes: withoutFaults.outcomes,
+      },
+    }),
     workers: result.workers,
     medianSimulatedSeconds: tally.medianSimulatedSeconds,
     medianOps: tally.medianOperations,

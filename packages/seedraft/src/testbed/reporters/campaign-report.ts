@@ -9,7 +9,10 @@ import type { CampaignVerdict } from '../campaign/verdict.ts';
 
 export interface CampaignReport {
   /** The totals of the campaign. */
-  readonly result: Pick<CampaignResult, 'tally' | 'interrupted' | 'wallSeconds' | 'workers'>;
+  readonly result: Pick<
+    CampaignResult,
+    'tally' | 'interrupted' | 'wallSeconds' | 'workers' | 'withoutFaults'
+  >;
   /** All failures, including those after the counted seeds. */
   readonly failures: readonly DetailedFailure[];
   readonly vacuity: Vacuity;

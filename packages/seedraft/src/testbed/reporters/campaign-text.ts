@@ -2,16 +2,18 @@
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
-import { sanitizeLine } from '../../support/escape.ts';
+import { NO_SUCCESS } from '#simulator';
+import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { shellWord } from '../../support/shell.ts';
 import type { CampaignProgress } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
-import { kindOf } from '../campaign/unit.ts';
+import { kindOf, type UnitResult } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
+import { caveatLines, outcomeLines } from './outcomes.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
@@ -29,13 +31,28 @@ export function campaignProgress(current: CampaignProgress, runs: number, least:
   return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
 }
 
+/** Tells how programs failed in their run without faults. */
+export function brokenText({ rule, sentence, outcomes = [] }: UnitResult): string {
+  const [first = ''] = (sentence ?? '').split('\n');
+  const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
+  const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
+  // Otherwise a limit of the simulator, or a mistake in the config, has ended the run.
+  const isOfService = rule !== null || sentence === NO_SUCCESS;
+  const heading = pc.yellow(
+    isOfService
+      ? 'The service does not work even without faults:'
+      : 'The service cannot be simulated even without faults:',
+  );
+  return [`${heading} ${what}`, ...outcomeLines(failing, false)].join('\n');
+}
+
 export function campaignText(report: CampaignReport, isVerbose: boolean): string {
   const { exit, message } = report.verdict;
   const verdict = `${exit === EXIT.pass ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(message)}`;
   const lines = isVerbose
     ? [...verboseLines(report), `${verdict} (exit ${exit})`]
     : [...briefLines(report), `${verdict}; ${briefCounts(report)}`];
-  return wrap(lines.join('\n'));
+  return wrap([...lines, ...caveatLines(report.result.tally.caveats)].join('\n'));
 }
 
 function briefLines(report: CampaignReport): string[] {
@@ -43,8 +60,20 @@ function briefLines(report: CampaignReport): string[] {
   const blocks = distinct(failures).map(([{ unit, ...detail }, ...others]) => {
     return `${failureText({ ...unit, ...detail, others: others.length }, false)}\n`;
   });
-  if (verdict.exit === EXIT.inconclusive) return [...blocks, ...undecidedLines(report)];
-  return verdict.exit === EXIT.vacuity ? [...blocks, ...vacuityLines(vacuity)] : blocks;
+
+  // A limit of the simulator is worth a line, however few runs met it.
+  const hasUndecided = verdict.exit === EXIT.inconclusive || report.result.withoutFaults;
+  return [
+    ...blocks,
+    ...operationLines(report, false),
+    ...(hasUndecided ? undecidedLines(report) : []),
+    ...(verdict.exit === EXIT.vacuity ? vacuityLines(vacuity) : []),
+  ];
+}
+
+function operationLines({ result }: CampaignReport, isVerbose: boolean): string[] {
+  const lines = outcomeLines(result.tally.outcomes, isVerbose);
+  return lines.length === 0 ? [] : ['Operations:', ...lines];
 }
 
 function briefCounts(report: CampaignReport): string {
@@ -75,6 +104,7 @@ function verboseLines(report: CampaignReport): string[] {
     ...failures.map(failureLines),
     `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
     ...statisticsLines(result, failures.length),
+    ...operationLines(report, true),
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),

@@ -5,11 +5,13 @@
 
 import pc from 'picocolors';
 import type { Diagnosis, Divergence } from 'seedraft/sim';
+import type { OperationOutcomes } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule } from '../rules.ts';
 import { lastEvent } from './last-event.ts';
 import { plural, withCode } from './layout.ts';
+import { outcomeLines } from './outcomes.ts';
 
 export type Cause = Pick<Diagnosis, 'headline' | 'details' | 'kind'>;
 
@@ -25,6 +27,7 @@ export interface FailureReport {
   readonly sentence: string | null;
   readonly simulatedMicros: number;
   readonly events: number;
+  readonly outcomes?: readonly OperationOutcomes[];
   /** Events before the failure in plain English, oldest first. */
   readonly story: readonly string[];
   /** The run folder, or null if none was written. */
@@ -64,6 +67,7 @@ export function failureText(report: FailureReport, isVerbose: boolean): string {
   else if (isFinding)
     lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
   else lines.push(headingLine(report), `  ${sanitizeBlock(report.sentence ?? NO_REASON)}`);
+  if (verdict === 'inconclusive') lines.push(...outcomeLines(report.outcomes ?? [], isVerbose));
 
   if (isVerbose && folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(folder)}`);
   if (note) lines.push(`${pc.bold('No run folder:')} ${sanitizeBlock(note)}`);

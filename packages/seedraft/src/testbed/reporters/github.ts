@@ -9,6 +9,7 @@ import { EXIT } from '../../support/exit-codes.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { ruleDefinition } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
+import { outcomeText } from './outcomes.ts';
 
 /** GitHub shows at most ten annotations per step. */
 const MAX_ANNOTATIONS = 10;
@@ -52,6 +53,9 @@ export function stepSummary(report: CampaignReport): string {
     '',
     `${scenarios} scenario${scenarios === 1 ? '' : 's'}, seeds ${seeds ?? 'none'}, campaign hash ${tally.hash}`,
   ];
+  const outcomes = tally.outcomes.slice(0, MAX_TABLE_ROWS);
+  if (outcomes.length > 0)
+    lines.push('', ...outcomes.map((one) => `- ${escapeCell(outcomeText(one))}`));
   if (failures.length > 0) lines.push('', ...failureTable(failures));
   if (vacuity.isEnforced && vacuity.gaps.length > 0) {
     lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));

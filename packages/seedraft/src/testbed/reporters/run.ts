@@ -7,6 +7,7 @@ import { shellWord } from '../../support/shell.ts';
 import { checkJson } from '../rules.ts';
 import { type Cause, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
+import { caveatLines, outcomeLines } from './outcomes.ts';
 
 export interface RunReport {
   readonly plan: Plan;
@@ -56,10 +57,13 @@ export function runJson({
 export function runText(report: RunReport, isVerbose: boolean): string {
   const { plan, result, ...rest } = report;
   const trace = (result.trace ?? []).map((line) => `${sanitizeLine(line)}\n`).join('');
-  if (result.verdict === 'pass') return wrap(trace + passText(report, isVerbose));
   const sentence = result.sentence ?? result.reason;
   const { scenario, seed } = plan;
-  return wrap(trace + failureText({ ...result, ...rest, sentence, scenario, seed }, isVerbose));
+  const text =
+    result.verdict === 'pass'
+      ? passText(report, isVerbose)
+      : failureText({ ...result, ...rest, sentence, scenario, seed }, isVerbose);
+  return wrap([trace + text, ...caveatLines(result)].join('\n'));
 }
 
 function passText({ plan, subject, result, folder }: RunReport, isVerbose: boolean): string {
@@ -74,6 +78,7 @@ function passText({ plan, subject, result, folder }: RunReport, isVerbose: boole
   return [
     `${pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
     ...(sentence === null || isVerbose ? [`  ${counts.join(', ')}`] : []),
+    ...outcomeLines(result.outcomes ?? [], isVerbose),
     ...(sentence === null ? [] : [`  ${sanitizeBlock(sentence)}`]),
     ...(isVerbose ? [`hash ${hash}`] : []),
     ...(folder === null ? [] : [`run folder ${shellWord(folder)}`]),

@@ -7,6 +7,7 @@ import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { Diagnosis, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { lastEvent } from '../reporters/last-event.ts';
+import { outcomeText } from '../reporters/outcomes.ts';
 import { brokenRule } from '../rules.ts';
 
 /** Thrown by the `assert` functions. The message describes the failure and how to reproduce it. */
@@ -50,6 +51,9 @@ export function describeRun(result: RunResult, details: FailureDetails = {}): st
     lines.push(...cause.map((line) => `  ${sanitizeBlock(line)}`));
   }
 
+  if (verdict === 'inconclusive') {
+    lines.push(...(result.outcomes ?? []).map((one) => `  ${outcomeText(one)}`));
+  }
   const definition = brokenRule(result);
   if (definition !== undefined) {
     const { id, name, definition: text } = definition;

@@ -1,0 +1,16 @@
+/** What a kernel tells about the calls of its program, for hashes and explanations. */
+
+/** At one end of a connection. */
+export type TcpActivity =
+  /** `closed` and `reset` are done by this end; with `ended` it learns of the other's close. */
+  | { readonly type: 'dialed' | 'accepted' | 'closed' | 'reset' | 'ended' | 'cut' }
+  | { readonly type: 'wrote' | 'read'; readonly bytes: Uint8Array }
+  | { readonly type: 'failed'; readonly code: string };
+
+export type FileActivity = { readonly path: string } & (
+  | { readonly type: 'created' | 'truncated' | 'removed' | 'synced' }
+  | { readonly type: 'wrote'; readonly length: number }
+  | { readonly type: 'renamed'; readonly to: string }
+  /** A power loss has changed the file. Its size `after` is null if it is gone. */
+  | { readonly type: 'lost'; readonly before: number; readonly after: number | null }
+);

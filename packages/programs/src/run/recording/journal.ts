@@ -1,0 +1,272 @@
+/**
+ * What the programs of a run did, as they would see it: connections with their messages and closes,
+ * file operations, printed lines. Segments, acknowledgements and probes do not occur.
+ */
+import type { Moment } from '#simulator';
+import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
+import type { Connection } from '../../kernel/tcp.ts';
+import { type Decoder, PROTOCOLS, plainData } from './payloads.ts';
+
+export interface Instant {
+  readonly event: number;
+  readonly time: number;
+  /** Orders the instants, also within one event. */
+  readonly order: number;
+}
+
+export interface Entry extends Instant {
+  /** `cleanup` is a close by the kernel, after the program has ended. */
+  readonly kind:
+    | 'dial'
+    | 'close'
+    | 'cleanup'
+    | 'file'
+    | 'loss'
+    | 'print'
+    | 'expose'
+    | 'start'
+    | 'operation';
+  readonly machine: string;
+  readonly line: string;
+  /** For a loss: the last change of the file. */
+  readonly cause?: Entry;
+}
+
+export interface Message {
+  readonly connection: Conversation;
+  readonly from: string;
+  readonly to: string;
+  readonly type: string;
+  detail: string;
+  readonly sent: Instant;
+  /** When the program at the other end got it. */
+  read: Instant | null;
+}
+
+/** One direction of a connection. */
+interface Direction {
+  written: number;
+  read: number;
+  /** With the offset of their last byte. */
+  readonly unread: { readonly message: Message; end: number }[];
+  /** The close or reset that was sent this way. */
+  closing: Message | null;
+}
+
+export interface Conversation {
+  /** From 1, in the order of connecting. */
+  readonly number: number;
+  readonly client: string;
+  readonly server: string;
+  readonly port: number;
+  /** Its start, and then everything about its end. */
+  readonly entries: Entry[];
+  readonly messages: Message[];
+  /** Whether it ended with an error, or a fault struck it. */
+  isBroken: boolean;
+}
+
+interface Tracked extends Conversation {
+  readonly directions: readonly [fromClient: Direction, fromServer: Direction];
+  decoder: Decoder | null;
+  connecting: Message | null;
+}
+
+interface Machine {
+  readonly name: string;
+  readonly isAlive: boolean;
+}
+
+/** A shorter silence before a close is not worth mentioning, in µs. */
+const IDLE = 500_000;
+const MAX_DETAIL = 4096;
+
+export const seconds = (micros: number): string => `${(micros / 1e6).toFixed(3)} s`;
+
+export class Journal {
+  readonly entries: Entry[] = [];
+  /** In the order of sending, with a `connect`, `close` or `reset` for each such call. */
+  readonly messages: Message[] = [];
+  readonly #moment: Moment;
+  readonly #nameOf: (id: number) => string;
+  readonly #connections = new Map<number, Tracked>();
+  /** By machine and path: the last change, and whether data was written since the last sync. */
+  readonly #files = new Map<string, { readonly entry: Entry; isUnsynced: boolean }>();
+  #order = 0;
+
+  constructor(moment: Moment, nameOf: (id: number) => string) {
+    this.#moment = moment;
+    this.#nameOf = nameOf;
+  }
+
+  get connections(): readonly Conversation[] {
+    return [...this.#connections.values()];
+  }
+
+  add(kind: Entry['kind'], machine: string, line: string, cause?: Entry): Entry {
+    const entry = { ...this.#now(), kind, machine, line, ...(cause && { cause }) };
+    this.entries.push(entry);
+    return entry;
+  }
+
+  #now(): Instant {
+    this.#order += 1;
+    return { event: this.#moment.event, time: this.#moment.now, order: this.#order };
+  }
+
+  // --- connections
+
+  onTcp(machine: Machine, { id, peer, port }: Connection, activity: TcpActivity): void {
+    const side = id % 2;
+    if (activity.type === 'dialed') this.#dialed(id, machine.name, this.#nameOf(peer), port);
+    const connection = this.#connections.get(id - side)!;
+    const [outgoing, incoming] = [connection.directions[side]!, connection.directions[1 - side]!];
+    const { name } = machine;
+    const which = `connection ${connection.number}`;
+    const note = (line: string): void =>
+      void connection.entries.push(this.add(machine.isAlive ? 'close' : 'cleanup', name, line));
+
+    switch (activity.type) {
+      case 'dialed':
+        return;
+      case 'accepted':
+        this.#arrived(connection.connecting);
+        return;
+      case 'wrote':
+        this.#wrote(connection, side, Buffer.from(activity.bytes));
+        return;
+      case 'read':
+        incoming.read += activity.bytes.length;
+        while ((incoming.unread[0]?.end ?? Infinity) <= incoming.read) {
+          this.#arrived(incoming.unread.shift()!.message);
+        }
+        return;
+      case 'closed':
+      case 'reset': {
+        const type = activity.type === 'closed' ? 'close' : 'reset';
+        const who = machine.isAlive ? name : `the kernel of ${name}`;
+        // An end that only follows the other's close is no news.
+        if (incoming.closing?.read == null)
+          note(`${who} ${type}s ${which}${this.#idle(connection, name)}`);
+        outgoing.closing = this.#send(connection, side, type, '');
+        return;
+      }
+      case 'ended':
+        this.#arrived(incoming.closing);
+        if (outgoing.closing === null) note(`${name} sees that ${which} was closed`);
+        return;
+      case 'failed':
+        connection.isBroken = true;
+        if (incoming.closing?.type === 'reset') this.#arrived(incoming.closing);
+        note(`${which} fails at ${name} with ${activity.code}`);
+        return;
+      case 'cut':
+        connection.isBroken = true;
+        if (side === 0) note(`the fault strikes ${which}`);
+    }
+  }
+
+  #dialed(id: number, client: string, server: string, port: number): void {
+    const number = this.#connections.size + 1;
+    const direction = (): Direction => ({ written: 0, read: 0, unread: [], closing: null });
+    const line = `${client} opens connection ${number} to ${server}:${port}`;
+    const connection: Tracked = {
+      number,
+      client,
+      server,
+      port,
+      entries: [this.add('dial', client, line)],
+      messages: [],
+      isBroken: false,
+      directions: [direction(), direction()],
+      decoder: null,
+      connecting: null,
+    };
+    connection.connecting = this.#send(connection, 0, 'connect', `to port ${port}`);
+    this.#connections.set(id, connection);
+  }
+
+  #wrote(connection: Tracked, side: number, bytes: Buffer): void {
+    const direction = connection.directions[side]!;
+    direction.written += bytes.length;
+    if (bytes.length === 0) return;
+    if (side === 0) {
+      connection.decoder ??=
+        PROTOCOLS.find((one) => one.recognises(bytes, connection.port))?.decoder() ?? null;
+    }
+    const payload = (connection.decoder ?? plainData)(bytes, side === 0);
+    if (payload === null) return;
+
+    // A head and its body are often two writes.
+    const last = direction.unread.at(-1);
+    if (payload.type === 'data' && last?.message.sent.time === this.#moment.now) {
+      last.message.detail = `${last.message.detail} ${payload.detail}`.slice(0, MAX_DETAIL);
+      last.end = direction.written;
+      return;
+    }
+    const message = this.#send(connection, side, payload.type, payload.detail);
+    connection.messages.push(message);
+    direction.unread.push({ message, end: direction.written });
+  }
+
+  #send(connection: Conversation, side: number, type: string, detail: string): Message {
+    const { client, server } = connection;
+    const [from, to] = side === 0 ? [client, server] : [server, client];
+    const message = { connection, from, to, type, detail, sent: this.#now(), read: null };
+    this.messages.push(message);
+    return message;
+  }
+
+  #arrived(message: Message | null): void {
+    if (message !== null) message.read ??= this.#now();
+  }
+
+  /** A connection is idle after an answer. Requests on their way are unknown to its server. */
+  #idle({ messages, server }: Conversation, closer: string): string {
+    const last = messages.findLast(({ from, read }) => from === closer || read !== null);
+    if (last?.from !== server) return '';
+    const silence = this.#moment.now - last.sent.time;
+    return silence < IDLE ? '' : `, idle for ${seconds(silence)}`;
+  }
+
+  // --- files
+
+  onFile(machine: string, activity: FileActivity): void {
+    const { type, path } = activity;
+    const known = this.#files.get(`${machine} ${path}`);
+    if (activity.type === 'lost') {
+      const parts = [
+        ...(known?.isUnsynced !== false ? ['the file'] : []),
+        ...(activity.after === null || known?.isUnsynced === false ? ['its folder'] : []),
+      ];
+      const why = `${parts.join(' and ')} ${parts.length > 1 ? 'were' : 'was'} not synced`;
+      this.add('loss', machine, `${machine} ${lossText(activity)}: ${why}`, known?.entry);
+      return;
+    }
+
+    const entry = this.add('file', machine, `${machine} ${fileText(activity)}`);
+    if (type === 'synced') {
+      if (known !== undefined) known.isUnsynced = false;
+      return;
+    }
+    const isUnsynced = type === 'wrote' || type === 'truncated' || known?.isUnsynced === true;
+    this.#files.delete(`${machine} ${path}`);
+    if (type === 'removed') return;
+    const now = activity.type === 'renamed' ? activity.to : path;
+    this.#files.set(`${machine} ${now}`, { entry, isUnsynced });
+  }
+}
+
+const VERBS = { created: 'creates', truncated: 'truncates', removed: 'removes', synced: 'syncs' };
+
+function fileText(activity: Exclude<FileActivity, { type: 'lost' }>): string {
+  const { path } = activity;
+  if (activity.type === 'wrote') return `writes ${activity.length} bytes to ${path}`;
+  if (activity.type === 'renamed') return `renames ${path} to ${activity.to}`;
+  return `${VERBS[activity.type]} ${path}`;
+}
+
+function lossText({ path, before, after }: Extract<FileActivity, { type: 'lost' }>): string {
+  if (after === null) return `loses ${path}`;
+  return `loses changes of ${path}${after === before ? '' : ` (${after} bytes instead of ${before})`}`;
+}

@@ -1,0 +1,103 @@
+/** Describes what programs write to connections. Each protocol is one row of `PROTOCOLS`. */
+
+export interface Payload {
+  /** A word such as `GET` or `200`. The report gives each one a colour. */
+  readonly type: string;
+  /** Searched for the values of operations, and shown in shortened form. */
+  readonly detail: string;
+}
+
+/**
+ * Describes one write, which is never split. It is created for one connection, so it may keep
+ * state. Returns null for what tells nothing, such as pings.
+ */
+export type Decoder = (bytes: Buffer, isFromClient: boolean) => Payload | null;
+
+export interface PayloadProtocol {
+  /** Asked for each write of the client, until some protocol has recognised one. */
+  recognises(bytes: Buffer, port: number): boolean;
+  decoder(): Decoder;
+}
+
+/** Only the start of a large write is read. */
+const MAX_BYTES = 4096;
+
+const textOf = (bytes: Buffer): string => bytes.toString('latin1', 0, MAX_BYTES);
+const printable = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim();
+
+/** Text as it is, and of other data the size and the longer strings in it. */
+export function plainData(bytes: Buffer): Payload {
+  const text = textOf(bytes);
+  const isText = !/[^\t\n\r\x20-\xff]/.test(text);
+  const strings = text.match(/[\x20-\x7e]{6,}/g) ?? [];
+  const detail = isText ? printable(text) : [`of ${bytes.length} bytes`, ...strings].join(' ');
+  return { type: 'data', detail };
+}
+
+const REQUEST = /^([A-Z]+) (\S+) HTTP\/1\.[01]\r\n/;
+const RESPONSE = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
+/** The sizes around the chunks of a body. */
+const CHUNK_SIZES = /(^|\r\n)[0-9a-f]+\r\n/g;
+
+const HTTP: PayloadProtocol = {
+  recognises: (bytes) => REQUEST.test(textOf(bytes)),
+  decoder() {
+    let isWebSocket = false;
+    return (bytes, isFromClient) => {
+      if (isWebSocket) return webSocketFrame(bytes);
+      const text = textOf(bytes);
+      const [, type, rest] = (isFromClient ? REQUEST : RESPONSE).exec(text) ?? [];
+      const start = type === undefined ? 0 : text.indexOf('\r\n\r\n') + 4;
+      const body = start === 3 ? '' : printable(text.slice(start).replace(CHUNK_SIZES, ''));
+      if (type === undefined) return body === '' ? null : { type: 'data', detail: body };
+      isWebSocket = type === '101' && /^upgrade: websocket/im.test(text);
+      return { type, detail: `${rest} ${body}`.trim() };
+    };
+  },
+};
+
+const OPCODE = { close: 8, ping: 9, pong: 10 } as const;
+
+function webSocketFrame(bytes: Buffer): Payload | null {
+  const [first = 0, second = 0] = bytes;
+  const opcode = first & 0x0f;
+  if (opcode === OPCODE.ping || opcode === OPCODE.pong) return null;
+  if (opcode === OPCODE.close) return { type: 'WebSocket', detail: 'close' };
+
+  const lengthBytes = ({ 126: 2, 127: 8 } as Record<number, number>)[second & 0x7f] ?? 0;
+  const mask = bytes.subarray(2 + lengthBytes, 2 + lengthBytes + (second >= 0x80 ? 4 : 0));
+  const masked = bytes.subarray(2 + lengthBytes + mask.length, MAX_BYTES);
+  const data = Buffer.from(masked.map((byte, at) => byte ^ (mask[at % 4] ?? 0)));
+  return { type: 'WebSocket', detail: plainData(data).detail };
+}
+
+const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
+const FRAME_HEADER = 9;
+/** By number. The others only keep the connection going. */
+const FRAMES: Readonly<Record<number, string>> = {
+  0: 'DATA',
+  1: 'HEADERS',
+  3: 'RST_STREAM',
+  7: 'GOAWAY',
+};
+
+/** Headers stay compressed, so streams are known by their number only. */
+const HTTP2: PayloadProtocol = {
+  recognises: (bytes) => textOf(bytes).startsWith(PREFACE),
+  decoder: () => (bytes) => {
+    const hasPreface = textOf(bytes).startsWith(PREFACE);
+    const frames = hasPreface ? ['preface'] : [];
+    let at = hasPreface ? PREFACE.length : 0;
+    while (at + FRAME_HEADER <= bytes.length) {
+      const end = at + FRAME_HEADER + bytes.readUIntBE(at, 3);
+      const name = FRAMES[bytes[at + 3]!];
+      const stream = bytes.readUInt32BE(at + 5);
+      const data = name === 'DATA' ? printable(textOf(bytes.subarray(at + FRAME_HEADER, end))) : '';
+      if (name !== undefined) frames.push(`${name} of stream ${stream} ${data}`.trimEnd());
+      at = end;
+    }
+    return frames.length === 0 ? null : { type: 'HTTP/2', detail: frames.join(', ') };
+  },
+};
+
+export const PROTOCOLS: readonly PayloadProtocol[] = [HTTP2, HTTP];

@@ -1,0 +1,290 @@
+/**
+ * Records a run of programs for explanations and reports, in the format used for protocols.
+ * Machines are the members, and what their programs write to connections are the messages. Segments
+ * occur only as the inputs of events.
+ */
+import type { MemberView, Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
+import { decodeChoices, type Plan } from 'seedraft/sim';
+import {
+  EventNotes,
+  FaultLog,
+  headerOf,
+  type Invocation,
+  MessageLog,
+  messageLine,
+  ownPatch,
+  recordEvents,
+  StateLog,
+  shown,
+} from '#simulator';
+import type { SeenOperation } from '../../define.ts';
+import type { Segment } from '../../kernel/tcp.ts';
+import type { Host } from '../host.ts';
+import type { ProgramsSystem } from '../system.ts';
+import { type Entry, Journal } from './journal.ts';
+import { namedOperations, valuesOf } from './named-operations.ts';
+import { preview, Story } from './story.ts';
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
+/** The number of printed lines shown in a machine's state. */
+const LINES = 8;
+
+class ProgramNotes extends EventNotes {
+  readonly #operations = new Map<number, Mutable<Invocation>>();
+
+  begin(seen: SeenOperation): void {
+    const operation = invocationOf(seen, this.moment.now);
+    this.#operations.set(seen.id, operation);
+    this.onInvoke(operation);
+  }
+
+  end({ id, outcome, output }: SeenOperation): void {
+    const operation = this.#operations.get(id)!;
+    operation.outcome = outcome === 'ok' ? 'ok' : 'info';
+    operation.output = output;
+    this.onComplete(operation);
+  }
+
+  note({ event, machine, line }: Pick<Entry, 'event' | 'machine' | 'line'>): void {
+    this.at(event).push({ type: 'note', member: machine, line });
+  }
+
+  print({ name }: Host, line: string): void {
+    this.did({ type: 'note', member: name, line: `${name} prints: ${line}` });
+  }
+
+  started({ name }: Host): void {
+    this.did({ type: 'start', member: name, line: `${name} starts` });
+  }
+
+  ended({ name }: Host): void {
+    this.downs(name);
+  }
+}
+
+function invocationOf(
+  { id, client, name, input }: SeenOperation,
+  now: number,
+): Mutable<Invocation> {
+  return {
+    id,
+    client,
+    process: 0,
+    f: name,
+    readOnly: false,
+    invokedAt: now,
+    invoked: id,
+    input: typeof input === 'object' ? input : { input },
+    returned: Infinity,
+    outcome: 'open',
+    output: undefined,
+  };
+}
+
+export class ProgramRecorder {
+  readonly #plan: Plan;
+  readonly #system: ProgramsSystem;
+  readonly #nameOf: (endpoint: number) => string;
+  readonly #notes: ProgramNotes;
+  readonly #states: StateLog;
+  readonly #faults: FaultLog;
+  readonly #segments: MessageLog;
+  readonly #journal: Journal;
+  /** By operation: the entries of its start and its end. */
+  readonly #operations = new Map<number, [Entry, Entry?]>();
+  readonly #lines = new Map<string, string[]>();
+
+  constructor(plan: Plan, system: ProgramsSystem) {
+    const { world } = system;
+    this.#plan = plan;
+    this.#system = system;
+    this.#nameOf = (id) => world.members[id - 1]?.name ?? 'an unknown address';
+
+    const moment = {
+      get event() {
+        return world.choices.events - 1;
+      },
+      get now() {
+        return world.now;
+      },
+    };
+    this.#notes = new ProgramNotes(moment);
+    this.#states = new StateLog(moment);
+    this.#faults = new FaultLog(moment, false);
+    this.#journal = new Journal(moment, this.#nameOf);
+
+    const content = (segment: unknown) => ({ detail: segmentText(segment as Segment), facts: {} });
+    const contents = { types: ['Segment'], member: content, client: content };
+    this.#segments = new MessageLog(moment, contents, this.#nameOf);
+  }
+
+  observers(): readonly Observer[] {
+    const { world, seen } = this.#system;
+    const [notes, journal] = [this.#notes, this.#journal];
+
+    world.network.trace = this.#segments;
+    world.tcpObservers.push((host, connection, did) => journal.onTcp(host, connection, did));
+    for (const { files, name } of world.members)
+      files.observer = (did) => journal.onFile(name, did);
+
+    world.earlyObserver = {
+      onStart: (host) => {
+        notes.started(host);
+        if (world.now > 0) journal.add('start', host.name, `${host.name} starts`);
+        this.#faults.onBoot(host as unknown as MemberView);
+        this.#states.note(host.name, { status: 'up' });
+      },
+      onEnd: (host) => {
+        notes.ended(host);
+        this.#faults.onCrash(host as unknown as MemberView);
+        this.#states.note(host.name, { status: 'down' });
+      },
+      onPrint: (host, line) => {
+        notes.print(host, line);
+        journal.add('print', host.name, `${host.name} prints: ${preview(line)}`);
+        const lines = [...(this.#lines.get(host.name) ?? []), line].slice(-LINES);
+        this.#lines.set(host.name, lines);
+        this.#show(host.name);
+      },
+    };
+
+    seen.earlyObserver = {
+      onInvoke: (operation) => {
+        const { id, client, name, input } = operation;
+        const call = input === null ? name : `${name} ${shown(input, 60)}`;
+        const line = `${client} begins operation ${id} (${call})`;
+        notes.begin(operation);
+        this.#operations.set(id, [journal.add('operation', client, line)]);
+      },
+      onComplete: (operation) => {
+        const { id, client, outcome, output, error } = operation;
+        const end = outcome === 'ok' ? `returns ${shown(output, 100)}` : `fails: ${error}`;
+        const entry = journal.add('operation', client, `operation ${id} of ${client} ${end}`);
+        notes.end(operation);
+        if (outcome !== 'ok') notes.note(entry);
+        this.#operations.get(id)![1] = entry;
+      },
+      onExpose: (machine, name, value) => {
+        journal.add('expose', machine, `${machine} exposes ${name}: ${latestOf(value)}`);
+        this.#show(machine);
+      },
+    };
+    return [notes, this.#faults];
+  }
+
+  /** Records a machine's exposed values and its latest printed lines. */
+  #show(name: string): void {
+    const exposed = Object.entries(this.#system.seen.exposed[name] ?? {});
+    const fields = Object.fromEntries([
+      ...exposed.map(([key, value]) => [key, shown(value)]),
+      ...(this.#lines.get(name) ?? []).map((line, index) => [`log ${index + 1}`, line]),
+    ]);
+    const own = ownPatch(this.#states.known(name).own, { fields, records: {} });
+    if (own !== null) this.#states.note(name, { own });
+  }
+
+  recording(result: RunResult): Recording {
+    const notes = this.#notes;
+    for (const entry of this.#journal.entries) if (NOTED.has(entry.kind)) notes.note(entry);
+    const messages = this.#messages();
+    const taken = new Map<number, RecordedMessage>();
+    for (const message of messages) {
+      const { deliveredAt, sentBy } = message;
+      if (deliveredAt === null) continue;
+      notes.asked.set(deliveredAt, [...(notes.asked.get(deliveredAt) ?? []), sentBy]);
+      if (!taken.has(deliveredAt)) taken.set(deliveredAt, message);
+    }
+
+    const choices = decodeChoices(result.choices ?? new Int32Array(0));
+    const events = recordEvents(choices, this.#segments, notes, this.#nameOf).map((event) => {
+      const message = taken.get(event.number);
+      return message === undefined ? event : { ...event, what: messageLine(message) };
+    });
+    const operations = notes.operations([]);
+    const { members } = this.#system.world;
+    const protocol = { name: 'programs', messages: [...new Set(messages.map(({ type }) => type))] };
+    const header = headerOf(this.#plan, result, operations, notes, { members, protocol });
+
+    const recording = {
+      header: { ...header, clients: 0 },
+      events,
+      messages,
+      states: this.#states.changes,
+      faults: this.#faults.bars,
+      operations,
+    };
+    return header.violation === null ? recording : this.#diagnosed(recording, result);
+  }
+
+  #messages(): RecordedMessage[] {
+    const counts = new Map<string, number>();
+    return this.#journal.messages.map(({ connection, from, to, type, detail, sent, read }, id) => {
+      const ordinal = counts.get(`${from} ${to} ${type}`) ?? 0;
+      counts.set(`${from} ${to} ${type}`, ordinal + 1);
+      return {
+        id,
+        from,
+        to: this.#system.world.members.some(({ name }) => name === to) ? to : from,
+        type,
+        ordinal,
+        isCopy: false,
+        detail: `${preview(detail)} (connection ${connection.number})`.trimStart(),
+        facts: { connection: connection.number },
+        sentBy: sent.event,
+        sentAt: sent.time,
+        arrivesAt: read?.time ?? null,
+        deliveredAt: read?.event ?? null,
+        lost: null,
+      };
+    });
+  }
+
+  #diagnosed(recording: Recording, { subject }: RunResult): Recording {
+    const { header, operations, faults } = recording;
+    const story = new Story(this.#journal);
+    const all = this.#system.seen.operations;
+    const named = namedOperations(header, subject !== undefined, all, operations);
+    for (const { id, input } of named) {
+      const [began, ended] = this.#operations.get(id)!;
+      story.addOperation({ began, ended, values: valuesOf(input) });
+    }
+
+    // Without an operation, the rule is about a machine that it names, or that exposed a value.
+    const exposed = this.#journal.entries.findLast(({ kind }) => kind === 'expose');
+    const isExposed =
+      exposed !== undefined && (named.length === 0 || exposed.event === header.violation);
+    const machines = subject?.members ?? (isExposed ? [exposed.machine] : []);
+    for (const machine of machines) story.addMachine(machine);
+
+    const diagnosis = {
+      ...story.told(faults, header),
+      headline: header.sentence!,
+      kind: header.rule!,
+      event: header.violation!,
+      subject: null,
+      isComplete: true,
+      states: [],
+      history: [],
+    };
+    const about = {
+      ...header.about,
+      operations: subject ? header.about.operations : named.map(({ id }) => id),
+    };
+    return { ...recording, header: { ...header, about, diagnosis } };
+  }
+}
+
+/** Entries that no other action of an event tells. */
+const NOTED: ReadonlySet<Entry['kind']> = new Set(['dial', 'close', 'cleanup', 'file', 'loss']);
+
+function segmentText({ kind, bytes }: Segment): string {
+  if (bytes === null) return kind;
+  return bytes.length === 0 ? 'probe' : `${bytes.length} bytes`;
+}
+
+/** A list that a program exposes usually grows at its end. */
+function latestOf(value: unknown): string {
+  if (!Array.isArray(value) || value.length <= 3) return shown(value, 100);
+  return `[…, ${shown(value.slice(-3), 100).slice(1)}`;
+}

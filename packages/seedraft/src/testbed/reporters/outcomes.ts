@@ -1,0 +1,49 @@
+/** What only runs of programs report: how their operations ended, and what was not simulated. */
+import pc from 'picocolors';
+import type { RunResult } from 'seedraft/sim';
+import type { OperationOutcomes } from '#simulator';
+import { sanitizeLine } from '../../support/escape.ts';
+import { plural } from './layout.ts';
+
+const OPERATIONS_SHOWN = 4;
+const CAVEATS_SHOWN = 5;
+
+const number = (count: number): string => count.toLocaleString('en');
+
+/** `pay: 12 ok, 3 failed (2x fetch failed)` */
+export function outcomeText({ operation, ok, failed, open, errors }: OperationOutcomes): string {
+  const [commonest] = errors;
+  const error =
+    commonest === undefined ? '' : ` (${number(commonest.count)}x ${commonest.message})`;
+  const counts = [
+    ok === 0 ? 'never succeeded' : `${number(ok)} ok`,
+    ...(failed > 0 ? [`${number(failed)} failed${error}`] : []),
+    ...(open > 0 ? [`${number(open)} unfinished`] : []),
+  ];
+  return sanitizeLine(`${operation}: ${counts.join(', ')}`);
+}
+
+/** One line for each operation; those that succeed least often come first. */
+export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: boolean): string[] {
+  const share = ({ ok, failed, open }: OperationOutcomes): number => ok / (ok + failed + open);
+  const sorted = outcomes.toSorted((one, other) => share(one) - share(other));
+  const shown = isVerbose ? sorted : sorted.slice(0, OPERATIONS_SHOWN);
+  const lines = shown.map((one) => (one.ok === 0 ? pc.yellow(outcomeText(one)) : outcomeText(one)));
+  const more = sorted.length - shown.length;
+  if (more > 0) lines.push(`and ${plural(more, 'other operation')} (--verbose)`);
+  return lines.map((line) => `  ${line}`);
+}
+
+/** Tells where a run may differ from one on real machines, whatever its verdict. */
+export function caveatLines({
+  limits = [],
+  sharedChanges = [],
+}: Pick<RunResult, 'limits' | 'sharedChanges'>): string[] {
+  const shortened = (all: readonly string[]): string[] =>
+    all.length <= CAVEATS_SHOWN
+      ? [...all]
+      : [...all.slice(0, CAVEATS_SHOWN), `${all.length - CAVEATS_SHOWN} more (--json)`];
+  const changes = `programs changed built-in objects, which all machines of a run share: ${shortened(sharedChanges).join(', ')}`;
+  const texts = [...shortened(limits), ...(sharedChanges.length > 0 ? [changes] : [])];
+  return texts.map((text) => `${pc.yellow('note:')} ${sanitizeLine(text)}`);
+}

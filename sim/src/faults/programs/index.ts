@@ -1,0 +1,16 @@
+/** The faults that only programs can suffer. */
+import type { Fault } from '../../engine/fault.ts';
+import { connectionDrop, connectionReset } from './connection.ts';
+import { dnsFailure, dnsSlow } from './dns.ts';
+import { hang } from './hang.ts';
+import { wallClockStep } from './wall-clock-step.ts';
+import { onlyForPrograms } from './world.ts';
+
+export const PROGRAM_FAULTS: readonly Fault[] = [
+  hang,
+  wallClockStep,
+  connectionReset,
+  connectionDrop,
+  dnsSlow,
+  dnsFailure,
+].map(onlyForPrograms);

@@ -1,0 +1,28 @@
+/** The date of a machine is set, as by NTP or an operator. Its timers and monotonic clock go on. */
+import { described } from '../../engine/fault.ts';
+import { signedDuration } from '../../time/units.ts';
+import { msg } from '../../violations/text.ts';
+import { memberFault } from '../define.ts';
+import type { ProgramFaultWorld } from './world.ts';
+
+const STEPS = [5_000, 50_000, 500_000, 5_000_000, 60_000_000];
+
+export const wallClockStep = memberFault({
+  name: 'wall-clock-step',
+  group: 'clock',
+  summary: "a machine's date jumps forward or back, while its timers go on",
+  targets: ['random'],
+  variants: ['forward', 'back'],
+  parameters: { by: signedDuration() },
+  draw: (draw, variant) => ({ by: draw.pick('by', STEPS) * (variant === 'back' ? -1 : 1) }),
+  hit(world: ProgramFaultWorld, { id, name }, { by }) {
+    world.wallClockStep(id, by);
+    const direction = by < 0 ? 'back' : 'forward';
+    return {
+      ...described(
+        msg`the wall clock of ${{ name }} is set ${direction} by ${Math.abs(by) / 1000} ms`,
+      ),
+      classes: [`wall-clock-step:${direction}`],
+    };
+  },
+});

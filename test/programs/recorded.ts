@@ -1,0 +1,14 @@
+/** Records runs of a config with programs. */
+import path from 'node:path';
+import { loadConfig } from 'seedraft';
+import { readScenario, record, scenarioToPlan } from 'seedraft/sim';
+
+export async function recorderOf(file: string) {
+  const { system } = await loadConfig(path.join(import.meta.dirname, file));
+  const planOf = (given: object, seed = 1) => {
+    const read = readScenario({ name: 'test', ...given }, system.machines);
+    if (!read.ok) throw new Error(JSON.stringify(read.problems));
+    return scenarioToPlan(read.scenario, String(seed), { programs: system });
+  };
+  return { planOf, play: (given: object) => record(planOf(given), { own: system }) };
+}

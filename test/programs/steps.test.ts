@@ -1,0 +1,68 @@
+/**
+ * Proves what the hash of a run covers, and that promises settle between callbacks after a stop.
+ */
+import { expect, test } from 'vitest';
+import type { ProgramWorld } from '#programs';
+import { type Load, simulated } from './simulated.ts';
+
+test('the hash covers the bytes that are sent and the lines that are printed', async () => {
+  const hashOf = async (sent: string, printed: string) => {
+    const program = (load: Load) =>
+      new Promise((resolve) => {
+        const net = load('net');
+        net.createServer((socket) => socket.on('data', resolve)).listen(7);
+        net.connect(7, 'localhost').write(sent);
+        load('process').stdout.write(`${printed}\n`);
+      });
+    return (await simulated([program])).world.choices.hash;
+  };
+  const hashes = [await hashOf('a', 'a'), await hashOf('b', 'a'), await hashOf('a', 'b')];
+  expect(new Set(hashes).size).toBe(3);
+  expect(await hashOf('a', 'a')).toBe(hashes[0]);
+});
+
+const STOPS = {
+  pause: (host) => {
+    host.pauses += 1;
+    return () => {
+      host.pauses -= 1;
+      host.resume();
+    };
+  },
+  hang: (host) => host.backlog.hang(),
+};
+
+test.each(Object.keys(STOPS))(
+  'promises settle between the callbacks that waited in a %s',
+  async (name) => {
+    const program = (load: Load) =>
+      new Promise<string[]>((resolve) => {
+        const [{ setTimeout }, fs] = [load('timers'), load('fs')];
+        const order: string[] = [];
+        const note = (what: string) => () => {
+          order.push(what);
+          queueMicrotask(() => order.push('promise'));
+        };
+        setTimeout(note('callback'), 5);
+        fs.stat('/', note('callback'));
+        fs.stat('/tmp', note('callback'));
+        setTimeout(() => resolve(order), 200);
+        stopped = order;
+      });
+    let stopped: string[] = [];
+    let during: string[] = [];
+    const stop = (world: ProgramWorld) =>
+      world.defer(1, 15, 0, () => {
+        const host = world.member(1);
+        const end = STOPS[name](host);
+        world.defer(100_000, 15, 0, () => {
+          during = [...stopped];
+          end();
+          host.arm();
+        });
+      });
+    const { results } = await simulated([program], { during: stop });
+    expect(during).toEqual([]);
+    expect(results[0]!.join(' ')).toBe('callback promise callback promise callback promise');
+  },
+);

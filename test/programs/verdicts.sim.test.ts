@@ -1,0 +1,66 @@
+/**
+ * Proves: a service that does not work gets no pass, and an explanation follows the operations that
+ * the rule names, down to the file that was not synced.
+ */
+import { relevantPast } from 'seedraft/sim';
+import { afterAll, expect, test } from 'vitest';
+import { caveatLines } from '../../packages/seedraft/src/testbed/reporters/outcomes.ts';
+import { TempProject } from '../tools/temp-project.ts';
+import { recorderOf } from './recorded.ts';
+
+const folder = new TempProject('test/programs/notes');
+afterAll(() => folder.remove());
+
+test('a campaign says that nothing works without faults, stops, and names the errors', async () => {
+  const flags = ['--config', 'broken.config.ts', '--workers', '1', '--results', 'all.ndjson'];
+  const { code, text } = await folder.seedraft(['fuzz', '--seeds', '2..1000', ...flags]);
+  expect(text).toContain('The service does not work even without faults: no operation succeeded');
+  expect(text).toMatch(/save: never succeeded, (\d+) failed \(\1x HTTP 500\)/);
+  expect(text).toMatch(/load: never succeeded, (\d+) failed \(\1x no note 1\)/);
+  expect(text).toMatch(/FAIL inconclusive: no operation succeeded; 4 runs/);
+  expect(code).toBe(13);
+
+  const merged = await folder.seedraft(['corpus', 'merge', 'all.ndjson', '--json']);
+  expect(JSON.parse(merged.text).outcomes).toMatchObject([
+    { operation: 'load', ok: 0 },
+    { operation: 'save', ok: 0, errors: [{ message: 'HTTP 500' }] },
+  ]);
+});
+
+test('a lost file is explained by its requests, its writes, and what was not synced', async () => {
+  const { play } = await recorderOf('notes/seedraft.config.ts');
+  const faults = [{ at: '900ms', crash: 'notes-1', disk: 'dropped', restart: '1ms' }];
+  const { recording } = play({ workload: { for: '3s', clients: 3, rate: 30 }, faults });
+  const [note] = recording.header.sentence!.split(' ');
+  const steps = relevantPast(recording).steps.flatMap(({ why }) => why.split('; '));
+
+  const story = [
+    `begins operation \\d+ \\(save "${note}"\\)`,
+    `notes-1 receives PUT /${note} from client-\\d on connection \\d`,
+    `notes-1 writes 4 bytes to /data/${note}`,
+    `notes-1 syncs /data/${note}`,
+    'crash: notes-1 crashes',
+    `notes-1 loses /data/${note}: its folder was not synced`,
+    `notes-1 receives GET /${note} `,
+    'returns "false"',
+  ];
+  expect(steps.join('\n')).toMatch(new RegExp(story.join('[^]*')));
+  expect(steps.filter((step) => /note-\d/.test(step) && !step.includes(note!))).toEqual([]);
+  expect(recording.header.diagnosis!.details[0]).toContain(`loses /data/${note}`);
+  expect(recording.messages.map(({ type }) => type)).not.toContain('ack');
+});
+
+test('a limit that a program catches is reported, and makes a violation inconclusive', async () => {
+  const { play } = await recorderOf('notes/limited.config.ts');
+  const { result } = play({ workload: { for: '1s', clients: 1 } });
+  expect(result.verdict).toBe('pass');
+  expect(caveatLines(result)).toEqual([
+    expect.stringMatching(/client calls child_process.spawn.*limited-client.js:7.*not simulated/),
+    expect.stringContaining('Array.prototype.newest'),
+  ]);
+
+  expect(play({ workload: { for: '1s', clients: 2 } }).result).toMatchObject({
+    verdict: 'inconclusive',
+    reason: expect.stringMatching(/spawn.*"a saved note stays" was broken: the note is gone$/),
+  });
+});
