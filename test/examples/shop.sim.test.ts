@@ -12,8 +12,9 @@ const folder = new TempProject('examples/shop');
 afterAll(() => folder.remove());
 
 const faults = [
-  { at: '100ms', 'clock-step': 'shop-1', by: '1ms' },
-  { at: '200ms', hang: 'bank-1', for: '1700ms' },
+  { at: '1ms', 'clock-step': 'shop-1', by: '1ms' },
+  // Before any order is through, so that no client waits for a bill instead.
+  { at: '10ms', hang: 'bank-1', for: '1700ms' },
 ];
 const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, faults };
 writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
