@@ -162,7 +162,11 @@ test('a program that exhausts memory ends its run, which names the cause', async
 describe('a config of programs', () => {
   const text = readFileSync(path.join(TOP, 'test/programs/bank/seedraft.config.ts'), 'utf8');
   test.each([
-    ["program('./bank.ts')", "program('./banc.ts')", 'does not exist. Paths are relative to the config.'],
+    [
+      "program('./bank.ts')",
+      "program('./banc.ts')",
+      'does not exist. Paths are relative to the config.',
+    ],
     [
       "program('./bank.ts')",
       "'./bank.ts'",

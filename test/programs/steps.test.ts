@@ -21,6 +21,19 @@ test('the hash covers the bytes that are sent and the lines that are printed', a
   expect(await hashOf('a', 'a')).toBe(hashes[0]);
 });
 
+test('a ping of HTTP/2 sends no real time', async () => {
+  const program = (load: Load) =>
+    new Promise((resolve) => {
+      const http2 = load('http2');
+      http2.createServer().listen(80);
+      const session = http2.connect('http://localhost');
+      session.on('connect', () => session.ping((...pong) => resolve(pong)));
+    });
+  const [first, second] = [await simulated([program]), await simulated([program])];
+  expect(first.results).toEqual(second.results);
+  expect(first.world.choices.hash).toBe(second.world.choices.hash);
+});
+
 const STOPS = {
   pause: (host) => {
     host.pauses += 1;

@@ -15,6 +15,23 @@ interface Stream {
 }
 type Create = (options: object) => EventEmitter;
 
+type OnPong = (error: Error | null, duration: number, payload: Buffer) => void;
+
+/** Node would send the real time in a ping without a payload, and measure a real duration. */
+function withOwnPings<T extends realHttp2.Http2Session>(host: NetHost, session: T): T {
+  const ping = session.ping.bind(session) as (payload: unknown, done: unknown) => boolean;
+  session.ping = (...args: unknown[]): boolean => {
+    const began = host.micros();
+    const time = Buffer.alloc(8);
+    time.writeDoubleLE(began);
+    const [payload, done] = typeof args[0] === 'function' ? [undefined, args[0]] : args;
+    const onPong: OnPong = (error, _real, echoed) =>
+      (done as OnPong)(error, (host.micros() - began) / 1000, echoed);
+    return ping(payload ?? time, typeof done === 'function' ? onPong : done);
+  };
+  return session;
+}
+
 export function http2Of(host: NetHost, hostDate: DateConstructor, tls: Tls): object {
   const dated = (stream: Stream): void => {
     const respond = stream.respond.bind(stream);
@@ -29,6 +46,7 @@ export function http2Of(host: NetHost, hostDate: DateConstructor, tls: Tls): obj
       const options = typeof args[0] === 'object' ? args[0]! : {};
       const server = make(options);
       server.on('stream', dated);
+      server.on('session', (session: realHttp2.Http2Session) => withOwnPings(host, session));
       const onRequest = callbackOf(args);
       if (onRequest !== undefined) server.on('request', onRequest);
       return listen(options).serve(server, connected);
@@ -55,7 +73,10 @@ export function http2Of(host: NetHost, hostDate: DateConstructor, tls: Tls): obj
       isSecure
         ? tls.connect({ ALPNProtocols: ['h2'], ...target, ...given })
         : new SimulatedSocket(host).connect(target);
-    return realHttp2.connect(authority, { createConnection, ...given }, callbackOf(rest));
+    return withOwnPings(
+      host,
+      realHttp2.connect(authority, { createConnection, ...given }, callbackOf(rest)),
+    );
   };
   return { ...realHttp2, createServer, createSecureServer, connect };
 }
