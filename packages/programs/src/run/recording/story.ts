@@ -55,7 +55,8 @@ export class Story {
   readonly #entries = new Set<Entry>();
   readonly #messages = new Set<Message>();
   readonly #machines = new Set<string>();
-  readonly #details = new Set<string>();
+  /** What became of requests, and why for the first of each. */
+  readonly #fates = new Map<string, string>();
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -140,7 +141,8 @@ export class Story {
     const [, end] = connection.entries;
     const why = end === undefined ? '' : `: at ${seconds(end.time)} ${end.line}`;
     const fate = read === null ? `${to} never reads` : `${from} gets no answer to`;
-    this.#details.add(`${fate} ${contentOf(request)}${why}.`);
+    const what = `${fate} ${contentOf(request)}`;
+    if (!this.#fates.has(what)) this.#fates.set(what, `${what}${why}.`);
   }
 
   #addConnection({ entries, server }: Conversation): void {
@@ -165,7 +167,10 @@ export class Story {
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
     const lost = losses.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
-    return { steps: told, details: [...lost.slice(-2), ...this.#details].slice(0, MAX_DETAILS) };
+    return {
+      steps: told,
+      details: [...lost.slice(-2), ...this.#fates.values()].slice(0, MAX_DETAILS),
+    };
   }
 
   /** Prefers the faults that last into the story, and then the latest. */
