@@ -95,6 +95,10 @@ export class Timer {
   }
 }
 
+// Node's names, which programs see in stack traces and when they print a timer.
+class Timeout extends Timer {}
+class Immediate extends Timer {}
+
 /** Node replaces longer delays by 1 ms. */
 export const MAX_DELAY_MS = 2 ** 31 - 1;
 
@@ -145,13 +149,13 @@ export class Timers {
   set(action: () => void, delay: unknown, isInterval = false): Timer {
     const asked = Number(delay);
     const ms = asked >= 1 && asked <= MAX_DELAY_MS ? Math.floor(asked) : 1;
-    const timer = new Timer(this, ms, action, isInterval);
+    const timer = new Timeout(this, ms, action, isInterval);
     this.start(timer);
     return timer;
   }
 
   setImmediate(action: () => void): Timer {
-    const timer = new Timer(this, 0, action, false);
+    const timer = new Immediate(this, 0, action, false);
     this.#immediates.push(timer);
     return timer.wait(true);
   }

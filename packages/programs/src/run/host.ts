@@ -308,6 +308,10 @@ export class Host extends Process implements MemberView {
     this.#main?.timers.polled();
   }
 
+  died(thrown: unknown): void {
+    this.#world.died(this, thrown);
+  }
+
   exit(code: number): void {
     this.#world.exited(this, code);
   }

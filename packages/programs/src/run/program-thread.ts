@@ -29,6 +29,8 @@ const UNSETTLED = 13;
 /** After so many readings of the clock in one callback, each further one takes time. */
 const FREE_READINGS = 1_000;
 const BUNDLE = /^data:text\/javascript;base64,(.*)$/;
+/** Node shows these ids in a promise while the simulator watches for real work. They vary. */
+const ASYNC_IDS = /,\s*\[?Symbol\((?:trigger_)?async_id_symbol\)\]?: \d+/g;
 const PRELOAD = /(?:^|\s)(?:-r|--require|--import)[\s=]+(?:"([^"]+)"|(\S+))/g;
 
 /** The threads of bundled programs, by their URL. */
@@ -149,6 +151,11 @@ export class ProgramThread implements ThreadHost, TimerScope {
     this.end();
     this.#host.removeThread(this);
     this.worker.onEnd(code, error);
+  }
+
+  crash(thrown: unknown): void {
+    if (this.worker !== null) this.exit(1, { thrown });
+    else if (this.isAlive) this.#host.died(thrown);
   }
 
   /** From now on, the thread's code has no effect. */
@@ -321,7 +328,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
     }
     const lines = this.#unfinished[fd] + text.slice(0, end);
     this.#unfinished[fd] = text.slice(end + 1);
-    this.#host.print(lines.trimEnd());
+    this.#host.print(lines.trimEnd().replace(ASYNC_IDS, ''));
   }
 
   #flush(): void {

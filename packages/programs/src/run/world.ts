@@ -166,7 +166,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
   }
 
-  #died(host: Host, thrown: unknown): void {
+  died(host: Host, thrown: unknown): void {
     if (!host.isAlive) return;
     const limit = limitIn(thrown);
     const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
@@ -249,9 +249,9 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const thread = (running.scope as ProgramThread | null) ?? host?.main;
     if (host === null || !thread?.isAlive || thrown instanceof Exit) return;
     try {
-      if (!thread.catches(event, thrown, promise)) this.#died(host, thrown);
+      if (!thread.catches(event, thrown, promise)) this.died(host, thrown);
     } catch (error) {
-      if (!(error instanceof Exit)) this.#died(host, error);
+      if (!(error instanceof Exit)) this.died(host, error);
     }
   }
 

@@ -12,9 +12,12 @@ export function asyncHooksOf(host: ThreadHost): object {
   // Node's ids count everything that the simulator has ever done.
   const ids = new Map<number, number>();
   const idOf = (real: number): number => {
-    if (!ids.has(real)) ids.set(real, ids.size + 1);
+    if (!ids.has(real)) ids.set(real, ids.size);
     return ids.get(real)!;
   };
+
+  // The top level of a program has the id 1, and no resource has 0.
+  ids.set(hooks.executionAsyncId(), 1).set(0, 0);
 
   const storages = new Set<{ disable(): void }>();
   host.onEnd(() => {
@@ -41,17 +44,26 @@ export function asyncHooksOf(host: ThreadHost): object {
     // Node checks the callbacks.
     hooks.createHook(callbacks);
     const seen = new Set<number>();
+    // Node would end the real process if a hook threw.
+    const call = (name: keyof hooks.HookCallbacks, ...args: unknown[]): void => {
+      try {
+        if (callbacks[name] !== undefined) Reflect.apply(callbacks[name], hook, args);
+      } catch (thrown) {
+        host.crash(thrown);
+      }
+    };
     const own: hooks.HookCallbacks = {
       init: (id, type, trigger, resource) => {
-        if (running.scope !== host) return;
+        const isOfDriver = type === 'Immediate' && !(resource instanceof hooks.AsyncResource);
+        if (running.scope !== host || isOfDriver) return;
         seen.add(id);
-        callbacks.init?.call(hook, idOf(id), type, idOf(trigger), resource);
+        call('init', idOf(id), type, idOf(trigger), resource);
       },
     };
     // `destroy` is never called, as it depends on garbage collection.
     for (const name of ['before', 'after', 'promiseResolve'] as const) {
       own[name] = (id) => {
-        if (seen.has(id) && running.scope === host) callbacks[name]?.call(hook, idOf(id));
+        if (seen.has(id) && running.scope === host) call(name, idOf(id));
       };
     }
     const hook = hooks.createHook(own);

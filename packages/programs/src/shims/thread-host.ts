@@ -52,6 +52,8 @@ export interface ThreadHost extends NetHost, Scope {
   /** Writes to standard output or error. */
   write(fd: 1 | 2, text: string): void;
   exit(code: number): void;
+  /** Ends the thread with an error that its handlers do not see. */
+  crash(thrown: unknown): void;
   signal(name: NodeJS.Signals): void;
   startWorker(start: WorkerStart): ThreadHost;
   /** Runs a callback of another thread that is due, for a thread that blocks. False if none is. */

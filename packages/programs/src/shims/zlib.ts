@@ -35,9 +35,8 @@ function continuation(): (this: Handle) => void {
 }
 
 function streamClassOf(host: ThreadHost, make: Make): Make {
-  const construct = (_: unknown, args: unknown[], target: Make): Stream => {
+  const simulate = (stream: Stream): Stream => {
     onWritten ??= continuation();
-    const stream = Reflect.construct(make, args, target);
     const { _handle: handle } = stream;
     handle.write = (...given) => {
       handle.writeSync(...given);
@@ -47,11 +46,11 @@ function streamClassOf(host: ThreadHost, make: Make): Make {
     };
     return stream;
   };
-  const type: Make = new Proxy(make, {
-    construct,
-    apply: (_, __, args) => new type(...args),
+  return new Proxy(make, {
+    construct: (_, args, target) => simulate(Reflect.construct(make, args, target) as Stream),
+    // Node's classes may be called without `new`, or on an object that inherits from them.
+    apply: (_, self, args) => simulate((Reflect.apply(make, self, args) ?? self) as Stream),
   }) as Make;
-  return type;
 }
 
 function withCallback(host: ThreadHost, sync: Callable): Callable {
