@@ -5,6 +5,8 @@ import { localeOf } from './realm/locale.ts';
 import type { ThreadHost } from './thread-host.ts';
 
 export const MEMORY_BYTES = 4 * 1024 ** 3;
+/** The time that a machine has run before the simulation starts. */
+const BOOT_SECONDS = 60;
 
 function interfaceOf(address: string, netmask: string, bits: number): object {
   const internal = address === '127.0.0.1';
@@ -32,7 +34,7 @@ export function osOf(host: ThreadHost): object {
     availableParallelism: () => 1,
     freemem: () => MEMORY_BYTES / 2,
     totalmem: () => MEMORY_BYTES,
-    uptime: () => host.readClock() / 1e6,
+    uptime: () => BOOT_SECONDS + host.readClock() / 1e6,
   };
   // As in Node, these functions convert to their result.
   for (const get of Object.values({ ...texts, ...numbers })) {
