@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { defineScenario, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { bundleService, drive, MEMBER, machinesOf, Program, ProgramsSystem } from '#programs';
+import { bundleProgram, drive, MEMBER, machinesOf, Program, ProgramsSystem } from '#programs';
 import { Run } from '#simulator';
 import { bundleMember, members } from './internals.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
@@ -34,9 +34,11 @@ export type RunMembers = (
 export async function membersWith(bug: Planted | null): Promise<RunMembers> {
   const plugins = [sourceWith(bug)];
   const client = path.join(ROOT, SOURCE, 'client.ts');
+  const contents = `import * as client from ${JSON.stringify(client)}; SEEDRAFT.began(client);`;
+  const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
     [MEMBER]: await bundleMember({ plugins }, path.join(ROOT, 'packages/seedraft/src/main.ts')),
-    [members.client]: await bundleService(client, true, plugins),
+    [members.client]: await bundleProgram(client, { plugins, stdin, entryPoints: [], external: ['seedraft/programs'] }),
   };
   const programs = new Map(
     Object.entries(texts).map(([file, text]) => [file, new Program(text, ['SEEDRAFT', 'MACHINE'])]),

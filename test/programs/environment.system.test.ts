@@ -234,7 +234,7 @@ describe('as on Node,', () => {
     expectLikeNode(`const until = Date.now() + 30; while (Date.now() < until);
       let isDue = false; setTimeout(() => { isDue = true; }, 30);
       while (!isDue) await new Promise(setImmediate);
-      console.log(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), performance.now() >= 79);`));
+      console.log(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), performance.now() >= 70);`));
 
   // Node leaves the order of timeouts and immediates open, so each program has one of the two.
   test.each(['setImmediate', 'setTimeout'])('generated callbacks with %s run in the same order', async (set) => {

@@ -66,8 +66,10 @@ const LIKE_NODE: Record<string, Files> = {
       console.log(esm.default, esm.a, esm.b, esm.whole, esm.__esModule, require('./detected.js').x);
       // import('./not-loaded.js')
       new Function('name', 'return import(name)')('node:path').then(({ sep }) => console.log(sep))
-        .then(() => import('./compiled.cjs')).then((found) => console.log(found.default, found.b));`,
-    'esm.mjs': `import whole from './compiled.cjs'; export * from './compiled.cjs'; export { whole };
+        .then(() => import('./star.mjs')).then((found) => console.log(found.default, found.b, found.c));`,
+    'star.mjs': `import { b } from './inner.mjs'; export * from './inner.mjs'; export const c = b;`,
+    'inner.mjs': `export * from './compiled.cjs';`,
+    'esm.mjs': `import whole from './compiled.cjs'; export { b } from './compiled.cjs'; export { whole };
       export const a = 1; export default 'd';`,
     'compiled.cjs': `Object.defineProperty(exports, '__esModule', { value: true }); exports.b = 2; exports.default = 3;`,
     'detected.js': 'export const x = 4',
@@ -88,7 +90,7 @@ const LIKE_NODE: Record<string, Files> = {
     'node_modules/old/package.json': '{ "main": "lib" }',
     'node_modules/old/lib/index.js': 'module.exports = "old"',
     'node_modules/linked': { link: '.store/linked/node_modules/linked' },
-    'node_modules/.store/linked/node_modules/linked/index.js': 'module.exports = [__dirname, require("peer")]',
+    'node_modules/.store/linked/node_modules/linked/index.js': 'module.exports = __dirname + require("peer")',
     'node_modules/.store/linked/node_modules/peer.js': 'module.exports = "peer"',
   },
   'hooks of tracing libraries see each require': {

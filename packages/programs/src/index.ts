@@ -1,4 +1,4 @@
-export { bundleProgram, bundleService } from './loader/bundle.ts';
+export { bundleProgram } from './loader/bundle.ts';
 export { machinePathOf } from './loader/paths.ts';
 export { Program, type ProjectProgram } from './loader/program.ts';
 export { Project, type SavedProject } from './loader/project.ts';

@@ -74,38 +74,6 @@ const OPTIONAL: Plugin = {
   },
 };
 
-/** Gives programs `operation` and `expose` of their machine. */
-const OWN_FUNCTIONS: Plugin = {
-  name: 'functions of the machine',
-  setup(build) {
-    build.onResolve({ filter: /^seedraft\/programs$/ }, () => ({
-      path: 'seedraft/programs',
-      namespace: 'machine',
-    }));
-    build.onLoad({ filter: /.*/, namespace: 'machine' }, () => ({
-      contents: 'export const { operation, expose } = SEEDRAFT;',
-    }));
-  },
-};
-
-/**
- * Bundles a user's program once for all its machines. With `isClient`, the bundle passes the file's
- * exports to the client loop (run/client-iterations.ts).
- */
-export async function bundleService(
-  file: string,
-  isClient: boolean,
-  plugins: readonly Plugin[] = [],
-): Promise<string> {
-  const contents = `import * as client from ${JSON.stringify(file)}; SEEDRAFT.began(client);`;
-  return await bundleProgram(file, {
-    plugins: [OWN_FUNCTIONS, ...plugins],
-    minifyWhitespace: true,
-    absWorkingDir: path.dirname(file),
-    ...(isClient && { entryPoints: [], stdin: { contents, resolveDir: path.dirname(file) } }),
-  });
-}
-
 /** Matches the export list at the end of a bundle, before its source map. */
 const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/;
 

@@ -61,6 +61,8 @@ export class Loader implements CommonHost {
 
   /** Runs a file as `node FILE` does, and resolves with its exports once it has finished. */
   async runMain(file: string): Promise<unknown> {
+    // seedraft's own modules start their threads from `/seedraft`.
+    if (isOwnModule(file.slice(1))) return this.provided(file.slice(1));
     const found = this.#resolveImport(file, '/');
     if (this.#formatOf(found) === 'module') {
       this.#mainUrl = urlOf(found);
@@ -168,7 +170,7 @@ export class Loader implements CommonHost {
     if (!this.#own.has(specifier)) {
       const require = (name: string): unknown =>
         this.#host.builtin(name) ?? this.Module._load(name, null);
-      const entry = this.#sources?.project.seedraftEntry;
+      const entry = this.#sources?.project.ownModules[specifier];
       this.#own.set(
         specifier,
         this.loading(() => loadOwnModule(specifier, require, entry)),

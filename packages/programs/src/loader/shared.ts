@@ -91,7 +91,7 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
       format: 'cjs',
       target: 'node20',
       external: ['classic-level', LUA, '@aws-sdk/client-s3', ...external],
-      define: { 'import.meta.url': '"file:///program.js"' },
+      define: { 'import.meta.url': '"file:///seedraft/program.js"' },
       supported: { 'dynamic-import': false },
       legalComments: 'none',
       logLevel: 'silent',
@@ -102,21 +102,17 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
   return outputFiles[0]!.text;
 }
 
-/**
- * Loads a module of the running seedraft for a project's program. `entry` is the file that
- * `seedraft` itself stands for.
- */
+/** Loads a module of the running seedraft, from `file`, for a project's program. */
 export function loadOwnModule(
   specifier: string,
   require: (name: string) => unknown,
-  entry = specifier,
+  file = specifier,
 ): unknown {
   if (SHARED_NAMES.includes(specifier)) {
     sharedBundle ??= Buffer.from(bundleOwn(entryOf(SHARED_NAMES), [])).toString('base64');
     return sharedModules(sharedBundle)[specifier];
   }
 
-  const file = specifier === 'seedraft' ? entry : specifier;
   const stdin = { contents: `export * from ${JSON.stringify(file)};`, resolveDir: HERE };
   const program = unshared.get(file) ?? new Program(bundleOwn(stdin, SHARED_NAMES));
   unshared.set(file, program);

@@ -13,15 +13,15 @@ import { type ImportKind, Resolver, textOf } from './resolver.ts';
 export class ProjectCode {
   readonly image: Image;
   readonly resolver: Resolver;
-  /** The real file that the module `seedraft` stands for in programs. */
-  readonly seedraftEntry: string | undefined;
+  /** The real files of modules that seedraft does not export, such as `seedraft` for programs. */
+  readonly ownModules: Readonly<Record<string, string>>;
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
   readonly #texts = new Map<string, string>();
 
-  constructor(image: Image, seedraftEntry?: string) {
+  constructor(image: Image, ownModules: ProjectCode['ownModules'] = {}) {
     this.image = image;
     this.resolver = new Resolver(image);
-    this.seedraftEntry = seedraftEntry;
+    this.ownModules = ownModules;
   }
 
   text(file: string): string {

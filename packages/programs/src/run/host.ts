@@ -191,7 +191,6 @@ export class Host extends Process implements MemberView {
     this.#threadIds = 0;
 
     this.#world.within(this, () => main.run());
-    this.spend(this.#durations.below(2) * START_MICROS);
     this.arm();
   }
 
@@ -201,8 +200,10 @@ export class Host extends Process implements MemberView {
       this.#world.failedToLoad(thread, outcome.thrown);
       return;
     }
+    if (thread.worker !== null || !thread.isAlive) return;
+    this.spend(this.#durations.below(2) * START_MICROS);
     try {
-      if (thread.worker === null) this.options.loaded?.(this, outcome.exports);
+      this.options.loaded?.(this, outcome.exports);
     } catch (error) {
       this.#world.fail(error as Error);
     }

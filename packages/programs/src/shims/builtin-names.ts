@@ -103,7 +103,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   path: { pure: PATH },
   'path/posix': { pure: PATH },
   'path/win32': { pure: PATH },
-  perf_hooks: { pure: 'constants createHistogram' },
+  perf_hooks: { pure: 'constants createHistogram', refused: 'timerify' },
   process: {
     pure: 'allowedNodeEnvironmentFlags config features release versions',
     refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding _startProfilerIdleNotifier

@@ -108,11 +108,15 @@ const SIMULATED_GLOBALS: Readonly<Record<string, Global>> = {
   WebAssembly: () => webAssembly,
 };
 
-/** The globals of this version of Node that programs do not get as they are. */
-export function replacedGlobals(): readonly string[] {
-  const all = [...Object.keys(SIMULATED_GLOBALS), ...namesIn(GLOBALS.refused)];
-  return all.filter((name) => name in globalThis);
-}
+const PURE_GLOBALS: ReadonlySet<string> = new Set(namesIn(GLOBALS.pure));
+
+/**
+ * The globals of this version of Node that programs do not get as they are. Names that begin with
+ * an underscore belong to the test runner.
+ */
+export const REPLACED_GLOBALS: readonly string[] = Object.entries(Object.getOwnPropertyDescriptors(globalThis))
+    .filter(([name, { configurable }]) => configurable && /^[a-z]/i.test(name) && !PURE_GLOBALS.has(name))
+    .map(([name]) => name);
 
 /** The prototype of each thread's globals, which creates them on first use. */
 let lazyGlobals: object | null = null;
@@ -120,7 +124,7 @@ const ENVIRONMENT = Symbol('environment');
 
 function createLazyGlobals(): object {
   const lazy = Object.create(null) as object;
-  for (const name of replacedGlobals()) {
+  for (const name of REPLACED_GLOBALS) {
     const create = SIMULATED_GLOBALS[name] ?? (() => refused(name));
     const { enumerable = false } = Object.getOwnPropertyDescriptor(globalThis, name) ?? {};
     function set(this: object, value: unknown): void {

@@ -157,7 +157,6 @@ export function perfHooksOf(host: ThreadHost): object {
   return {
     performance,
     eventLoopUtilization,
-    timerify,
     Performance,
     PerformanceEntry,
     PerformanceMark,

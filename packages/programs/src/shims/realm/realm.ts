@@ -7,7 +7,7 @@ import { assertInteger } from '../../kernel/errors.ts';
 import { notSimulated } from '../../loader/refusal.ts';
 import { formatStack } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';
-import { replacedGlobals } from '../environment.ts';
+import { REPLACED_GLOBALS } from '../environment.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
@@ -128,7 +128,7 @@ function install(): void {
   watchShared('Date', SimulatedDate);
   watchShared('EventEmitter', EventEmitter);
 
-  for (const name of replacedGlobals()) redirectGlobal(name);
+  for (const name of REPLACED_GLOBALS) redirectGlobal(name);
 }
 
 /** Call before a run. Returns the function to call after it. */

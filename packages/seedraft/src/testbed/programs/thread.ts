@@ -33,8 +33,12 @@ import {
 
 const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
 
-/** What `seedraft` stands for in programs. */
-const ON_MACHINES = fileURLToPath(new URL('./on-machines.js', import.meta.url));
+const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
+
+const OWN_MODULES = {
+  seedraft: beside('./on-machines.js'),
+  'seedraft/http-thread.js': beside('../../server/serve/http-thread.js'),
+};
 
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
@@ -49,7 +53,7 @@ async function load() {
   if (layout === undefined) return { loaded: { config, programs, copies }, files: null };
 
   const files = projectOf(added.seedraftLocation, layout);
-  const project = { ...layout, code: new ProjectCode(files, ON_MACHINES) };
+  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES) };
   return { loaded: { config, programs, copies, project }, files };
 }
 
