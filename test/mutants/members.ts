@@ -38,7 +38,12 @@ export async function membersWith(bug: Planted | null): Promise<RunMembers> {
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
     [MEMBER]: await bundleMember({ plugins }, path.join(ROOT, 'packages/seedraft/src/main.ts')),
-    [members.client]: await bundleProgram(client, { plugins, stdin, entryPoints: [], external: ['seedraft/programs'] }),
+    [members.client]: await bundleProgram(client, {
+      plugins,
+      stdin,
+      entryPoints: [],
+      external: ['seedraft/programs'],
+    }),
   };
   const programs = new Map(
     Object.entries(texts).map(([file, text]) => [file, new Program(text, ['SEEDRAFT', 'MACHINE'])]),

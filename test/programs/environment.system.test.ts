@@ -5,7 +5,12 @@
 import { builtinModules, isBuiltin } from 'node:module';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ALIASES, GLOBALS, MODULES, namesIn } from '../../packages/programs/src/shims/builtin-names.ts';
+import {
+  ALIASES,
+  GLOBALS,
+  MODULES,
+  namesIn,
+} from '../../packages/programs/src/shims/builtin-names.ts';
 import { inSimulator, onNode } from './project.ts';
 
 const simulate = (text: string, options = {}) => inSimulator({ 'main.mjs': text }, options);
@@ -47,16 +52,21 @@ test('every name of every built-in module, and every global, is pure, simulated 
     }
     console.log(JSON.stringify(refused));`);
   const unlisted = (JSON.parse(line!) as [string, string][]).filter(
-    ([name, key]) => !namesIn((name === 'globalThis' ? GLOBALS : MODULES[name])?.refused).includes(key),
+    ([name, key]) =>
+      !namesIn((name === 'globalThis' ? GLOBALS : MODULES[name])?.refused).includes(key),
   );
   expect(unlisted).toEqual([]);
 });
 
 describe('a refusal', () => {
   test('that is not caught ends the run without blaming the program', async () => {
-    await expect(simulate(`import { execSync } from 'node:child_process'; execSync('ls');`)).rejects.toMatchObject({
+    await expect(
+      simulate(`import { execSync } from 'node:child_process'; execSync('ls');`),
+    ).rejects.toMatchObject({
       name: 'LimitReached',
-      message: expect.stringMatching(/^m1 calls child_process\.execSync at main\.mjs:1:48, which is not/),
+      message: expect.stringMatching(
+        /^m1 calls child_process\.execSync at main\.mjs:1:48, which is not/,
+      ),
     });
   });
 
@@ -89,7 +99,10 @@ describe('nothing real reaches a program:', () => {
       console.log((0, eval)('process.env.HOME'), parseArgs({ allowPositionals: true }).positionals);
       process.chdir('/tmp');
       console.log(path.resolve('a'), path.relative('a', '/tmp/b'), pathToFileURL('a').href);`;
-    expect(await linesOf(text, { args: ['x'] })).toEqual(["undefined [ 'x' ]", '/tmp/a ../b file:///tmp/a']);
+    expect(await linesOf(text, { args: ['x'] })).toEqual([
+      "undefined [ 'x' ]",
+      '/tmp/a ../b file:///tmp/a',
+    ]);
   });
 
   test('paths in stack traces, and ids in promises', async () => {
@@ -158,7 +171,9 @@ describe('nothing real reaches a program:', () => {
         }
         console.log((1234.5).toLocaleString(), new Intl.NumberFormat('xx').format(0.5), new Date(NaN).getHours());
         console.log(Intl.DateTimeFormat().resolvedOptions().timeZone, 'ä'.localeCompare('z'));`;
-      await expectLikeNode(text, { env: { TZ, LANG: TZ === 'UTC' ? 'en_US.UTF-8' : 'sv_SE.UTF-8' } });
+      await expectLikeNode(text, {
+        env: { TZ, LANG: TZ === 'UTC' ? 'en_US.UTF-8' : 'sv_SE.UTF-8' },
+      });
     },
   );
 });
@@ -237,20 +252,30 @@ describe('as on Node,', () => {
       console.log(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), performance.now() >= 70);`));
 
   // Node leaves the order of timeouts and immediates open, so each program has one of the two.
-  test.each(['setImmediate', 'setTimeout'])('generated callbacks with %s run in the same order', async (set) => {
-    const { calls } = fc.letrec<{ calls: string; call: string }>((tie) => ({
-      calls: fc.array(tie('call'), { maxLength: 4 }).map((all) => all.join('')),
-      call: fc.oneof(
-        { maxDepth: 3 },
-        fc.nat(99).map((number) => `log(${number});`),
-        fc.nat(5).map((at) => `clear(timers[${at}]);`),
-        ...['timers.push(set(F));', 'timers.push(set(F));', 'process.nextTick(F);', 'queueMicrotask(F);', 'Promise.resolve().then(F);'].map((call) =>
-          fc.tuple(fc.nat(99), tie('calls')).map(([id, inner]) => call.replace('F', `() => { log(${id}); ${inner} }`)),
+  test.each(['setImmediate', 'setTimeout'])(
+    'generated callbacks with %s run in the same order',
+    async (set) => {
+      const { calls } = fc.letrec<{ calls: string; call: string }>((tie) => ({
+        calls: fc.array(tie('call'), { maxLength: 4 }).map((all) => all.join('')),
+        call: fc.oneof(
+          { maxDepth: 3 },
+          fc.nat(99).map((number) => `log(${number});`),
+          fc.nat(5).map((at) => `clear(timers[${at}]);`),
+          ...[
+            'timers.push(set(F));',
+            'timers.push(set(F));',
+            'process.nextTick(F);',
+            'queueMicrotask(F);',
+            'Promise.resolve().then(F);',
+          ].map((call) =>
+            fc
+              .tuple(fc.nat(99), tie('calls'))
+              .map(([id, inner]) => call.replace('F', `() => { log(${id}); ${inner} }`)),
+          ),
         ),
-      ),
-    }));
-    const programs = fc.sample(calls, { numRuns: 150, seed: 1 });
-    await expectLikeNode(`for (const program of [${programs.map((body) => `(set, clear, log, timers) => { ${body} }`).join()}]) {
+      }));
+      const programs = fc.sample(calls, { numRuns: 150, seed: 1 });
+      await expectLikeNode(`for (const program of [${programs.map((body) => `(set, clear, log, timers) => { ${body} }`).join()}]) {
         const order = [];
         await new Promise((done) => setImmediate(() => {
           program(${set}, ${set.replace('set', 'clear')}, (id) => order.push(id), []);
@@ -259,7 +284,8 @@ describe('as on Node,', () => {
         }));
         console.log(order.join());
       }`);
-  });
+    },
+  );
 });
 
 test('seeds explore what Node leaves open: timers against immediates, and work of the thread pool', async () => {
@@ -269,6 +295,7 @@ test('seeds explore what Node leaves open: timers against immediates, and work o
     for (const name of ['a', 'b']) crypto.pbkdf2(name, 'salt', 1, 8, 'sha1', () => order.push(name));
     process.on('exit', () => console.log(order.filter((one) => one.length > 1)[0], order.find((one) => one.length === 1)));`;
   const outcomes = new Set<string>();
-  for (let seed = 1; seed <= 24; seed += 1) outcomes.add((await linesOf(text, { seed: `${seed}` }))[0]!);
+  for (let seed = 1; seed <= 24; seed += 1)
+    outcomes.add((await linesOf(text, { seed: `${seed}` }))[0]!);
   expect([...outcomes].sort()).toEqual(['immediate a', 'immediate b', 'timer a', 'timer b']);
 });

@@ -13,7 +13,8 @@ const LIKE_NODE: Record<string, Files> = {
       try { require('./none'); } catch (error) { console.log(error.code, error.requireStack); }
       module.exports = 1;
       return;`,
-    'lib/a.js': 'exports.early = 1; exports.b = require("./index").sawEarly; exports.at = __dirname;',
+    'lib/a.js':
+      'exports.early = 1; exports.b = require("./index").sawEarly; exports.at = __dirname;',
     'lib/index.js': 'exports.sawEarly = require("./a").early;',
     'data.json': '\ufeff{ "n": 3 }',
   },
@@ -80,7 +81,8 @@ const LIKE_NODE: Record<string, Files> = {
       const require = createRequire(import.meta.url);
       console.log(a, b, c, d, require('dual'), require('old'), require('self'));
       try { require('dual/i.mjs'); } catch (error) { console.log(error.code); }`,
-    'package.json': '{ "name": "self", "exports": "./own.cjs", "imports": { "#own": "./own.cjs" } }',
+    'package.json':
+      '{ "name": "self", "exports": "./own.cjs", "imports": { "#own": "./own.cjs" } }',
     'own.cjs': 'module.exports = "own"',
     'node_modules/dual/package.json':
       '{ "exports": { ".": { "import": "./i.mjs", "require": "./r.cjs" }, "./sub/*": "./in/*.js" } }',
@@ -90,7 +92,8 @@ const LIKE_NODE: Record<string, Files> = {
     'node_modules/old/package.json': '{ "main": "lib" }',
     'node_modules/old/lib/index.js': 'module.exports = "old"',
     'node_modules/linked': { link: '.store/linked/node_modules/linked' },
-    'node_modules/.store/linked/node_modules/linked/index.js': 'module.exports = __dirname + require("peer")',
+    'node_modules/.store/linked/node_modules/linked/index.js':
+      'module.exports = __dirname + require("peer")',
     'node_modules/.store/linked/node_modules/peer.js': 'module.exports = "peer"',
   },
   'hooks of tracing libraries see each require': {
@@ -140,20 +143,23 @@ describe('TypeScript', () => {
   test.each([
     ['commonjs', 'typeof __dirname', 'string'],
     ['module', 'await typeof __dirname', 'undefined'],
-  ])('runs in a package of the type %s, with the paths of tsconfig.json', async (type, probe, seen) => {
-    const { lines } = await inSimulator({
-      'main.ts': `import one, { Word, type T } from '@/word';
+  ])(
+    'runs in a package of the type %s, with the paths of tsconfig.json',
+    async (type, probe, seen) => {
+      const { lines } = await inSimulator({
+        'main.ts': `import one, { Word, type T } from '@/word';
         import { Word as Same } from './src/word.js';
         interface Removed {
           a: T;
         }
         console.log(one, Word.Ok, Word === Same, ${probe});
         console.log(new Error().stack!.match(/main.ts:\\d+/)![0]);`,
-      'package.json': `{ "type": "${type}" }`,
-      ...tsconfig,
-    });
-    expect(lines).toEqual([`1 ok true ${seen}`, 'main.ts:7']);
-  });
+        'package.json': `{ "type": "${type}" }`,
+        ...tsconfig,
+      });
+      expect(lines).toEqual([`1 ok true ${seen}`, 'main.ts:7']);
+    },
+  );
 
   test('that needs the metadata of decorators is refused with a remedy', async () => {
     const files = {
@@ -190,7 +196,10 @@ test('NODE_OPTIONS preloads modules', async () => {
 });
 
 test.each([
-  [{ 'main.mjs': 'import "./a.mjs"', 'a.mjs': '\nlet = = 1' }, /m1 cannot be loaded: a\.mjs:2:\d+: /],
+  [
+    { 'main.mjs': 'import "./a.mjs"', 'a.mjs': '\nlet = = 1' },
+    /m1 cannot be loaded: a\.mjs:2:\d+: /,
+  ],
   [{ 'main.cjs': '\n\nlet x = ;' }, /cannot be loaded: main\.cjs:3: /],
   [{ 'main.ts': 'let x: = 1' }, /cannot be loaded: main\.ts:1:8: /],
   [{ 'main.mjs': 'import "absent"' }, /Cannot find package 'absent' imported from main\.mjs/],

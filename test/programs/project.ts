@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { onTestFinished } from 'vitest';
-import { drive, Project, ProjectCode, ProgramWorld } from '#programs';
+import { drive, ProgramWorld, Project, ProjectCode } from '#programs';
 
 /** Contents by path. `{ link }` makes a symbolic link. The first file is the entry. */
 export type Files = Record<string, string | Uint8Array | { link: string }>;
@@ -56,11 +56,15 @@ export async function inSimulator(
 export function onNode(files: Files, { env = {}, args = [] as string[] } = {}) {
   const root = writeProject(files);
   const entry = path.join(root, Object.keys(files)[0]!);
-  const { stdout, stderr, status } = spawnSync(process.execPath, ['--no-warnings', entry, ...args], {
-    cwd: root,
-    env: { TZ: 'UTC', LANG: 'C', ...env },
-    encoding: 'utf8',
-  });
+  const { stdout, stderr, status } = spawnSync(
+    process.execPath,
+    ['--no-warnings', entry, ...args],
+    {
+      cwd: root,
+      env: { TZ: 'UTC', LANG: 'C', ...env },
+      encoding: 'utf8',
+    },
+  );
   const text = (stdout + stderr).replaceAll(root, '/project');
   return { lines: text.split('\n').slice(0, -1), code: status };
 }

@@ -13,7 +13,7 @@ import {
 import { type Compiled, CompileError, urlOf } from './compiler.ts';
 import { EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
 import { notSimulated } from './refusal.ts';
-import { isOwnModule, loadOwnModule } from './shared.ts';
+import { isOwnModule, loadOwnModule, OWN_FOLDER } from './shared.ts';
 import type { Sources } from './sources.ts';
 
 export interface LoaderHost {
@@ -61,8 +61,8 @@ export class Loader implements CommonHost {
 
   /** Runs a file as `node FILE` does, and resolves with its exports once it has finished. */
   async runMain(file: string): Promise<unknown> {
-    // seedraft's own modules start their threads from `/seedraft`.
-    if (isOwnModule(file.slice(1))) return this.provided(file.slice(1));
+    // A thread of seedraft's own modules.
+    if (file.startsWith(OWN_FOLDER)) return this.provided(`seedraft/${posix.basename(file)}`);
     const found = this.#resolveImport(file, '/');
     if (this.#formatOf(found) === 'module') {
       this.#mainUrl = urlOf(found);

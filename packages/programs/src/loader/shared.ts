@@ -72,6 +72,8 @@ function entryOf(names: readonly string[]): NonNullable<BuildOptions['stdin']> {
 }
 
 const SHARED_NAMES = PACKAGES.map((name) => `seedraft/${name}`);
+/** Where seedraft's own modules see themselves. By this name they know that they work here. */
+export const OWN_FOLDER = '/seedraft/dist/support/';
 let sharedBundle: string | null = null;
 /** seedraft's other modules, which each start evaluates again. */
 const unshared = new Map<string, Program>();
@@ -91,7 +93,7 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
       format: 'cjs',
       target: 'node20',
       external: ['classic-level', LUA, '@aws-sdk/client-s3', ...external],
-      define: { 'import.meta.url': '"file:///seedraft/program.js"' },
+      define: { 'import.meta.url': JSON.stringify(`file://${OWN_FOLDER}bundled.js`) },
       supported: { 'dynamic-import': false },
       legalComments: 'none',
       logLevel: 'silent',
@@ -113,7 +115,10 @@ export function loadOwnModule(
     return sharedModules(sharedBundle)[specifier];
   }
 
-  const stdin = { contents: `export * from ${JSON.stringify(file)};`, resolveDir: HERE };
+  const stdin = {
+    contents: `module.exports = require(${JSON.stringify(file)});`,
+    resolveDir: HERE,
+  };
   const program = unshared.get(file) ?? new Program(bundleOwn(stdin, SHARED_NAMES));
   unshared.set(file, program);
   return program.start({ require }).exports;

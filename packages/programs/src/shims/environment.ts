@@ -114,9 +114,13 @@ const PURE_GLOBALS: ReadonlySet<string> = new Set(namesIn(GLOBALS.pure));
  * The globals of this version of Node that programs do not get as they are. Names that begin with
  * an underscore belong to the test runner.
  */
-export const REPLACED_GLOBALS: readonly string[] = Object.entries(Object.getOwnPropertyDescriptors(globalThis))
-    .filter(([name, { configurable }]) => configurable && /^[a-z]/i.test(name) && !PURE_GLOBALS.has(name))
-    .map(([name]) => name);
+export const REPLACED_GLOBALS: readonly string[] = Object.entries(
+  Object.getOwnPropertyDescriptors(globalThis),
+)
+  .filter(
+    ([name, { configurable }]) => configurable && /^[a-z]/i.test(name) && !PURE_GLOBALS.has(name),
+  )
+  .map(([name]) => name);
 
 /** The prototype of each thread's globals, which creates them on first use. */
 let lazyGlobals: object | null = null;
