@@ -70,7 +70,7 @@ const LAYERS = {
   'packages/store/src': 'format leveldb-reader backup rows log recovery level',
   'packages/replica/src': 'contract sessions rows state member.ts membership snapshots clients',
   'packages/kv/src': 'contract storage values keyspace commands',
-  'packages/programs/src': 'define.ts kernel loader shims run',
+  'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
   'sim/src': `time violations plan disk properties engine faults workloads clients raft steps
     protocol scenario explore run shrink recording`,

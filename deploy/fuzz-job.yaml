@@ -31,8 +31,8 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       containers:
         - name: fuzz
-          # Built from deploy/Dockerfile. With a tag, Kubernetes uses an image that the node has.
-          image: seedraft:0.3.0
+          # Built from deploy/fuzz.Dockerfile. With a tag, Kubernetes uses a local image.
+          image: seedraft-fuzz:0.3.0
           command: [sh, -c]
           args:
             - >-

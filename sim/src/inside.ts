@@ -23,6 +23,7 @@ export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
 export { DRAWN_FAULTS } from './faults/index.ts';
 export type {
+  Database,
   DnsFault,
   OpenConnection,
   ProgramFaultWorld,

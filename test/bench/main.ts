@@ -1,6 +1,6 @@
 /**
- * `npm run bench [-- --json] [core|simulator|programs|check|store|client|machine]` measures each
- * speed beside another implementation or a baseline in the same run. It only prints, and never
+ * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
+ * each speed beside another implementation or a baseline in the same run. It only prints, and never
  * fails for being slow.
  */
 import { cpus } from 'node:os';
@@ -10,6 +10,7 @@ import { benchCore } from './core.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
 import { benchPrograms } from './programs.ts';
+import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
 
@@ -68,6 +69,18 @@ if (wants('programs')) {
     all.push({ rate, ...results });
   }
   report.programs = all;
+}
+if (wants('servers')) {
+  say('\nthe shop example on real PostgreSQL, with random faults, by CPU time of all processes');
+  const seeds = 20 * rounds;
+  const results = await benchServers('faults', seeds);
+  say(
+    `  ${whole(results.seedsPerMinute)} seeds a minute, of ${whole(results.operations)} operations each; a reset takes ${whole(results.resetMillis)} ms, the first use ${results.firstSeconds.toFixed(1)} s`,
+  );
+  say(
+    `  resident after each quarter of ${seeds} seeds: ${results.residentMegabytes.map(whole).join(', ')} MB`,
+  );
+  report.servers = results;
 }
 if (wants('check')) {
   say('\nlinearizability, black-box search');

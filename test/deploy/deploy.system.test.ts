@@ -210,10 +210,16 @@ test("the files for a user's machine extend the image and every member, with the
 
 test('the image that is built is the one that is deployed, and of this version', () => {
   const { version } = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
-  for (const file of ['Dockerfile', 'kubernetes.yaml', 'fuzz-job.yaml', '../docs/deployment.md']) {
+  for (const file of ['Dockerfile', 'kubernetes.yaml', '../docs/deployment.md']) {
     const images = text(file).match(/(?<=image: |-t )seedraft\S*/g);
     expect([file, ...new Set(images)]).toEqual([file, `seedraft:${version}`]);
   }
+
+  for (const file of ['fuzz.Dockerfile', 'fuzz-job.yaml']) {
+    const images = text(file).match(/(?<=image: |-t )seedraft\S*/g);
+    expect([file, ...new Set(images)]).toEqual([file, `seedraft-fuzz:${version}`]);
+  }
+  expect(text('fuzz.Dockerfile')).toContain(`\nFROM seedraft:${version}\n`);
 });
 
 test('a member exports every metric in the alerts, the dashboard and the manual', async () => {

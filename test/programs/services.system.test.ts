@@ -6,7 +6,6 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
-import { newDatabase } from './postgres.ts';
 import { type Played, play } from './services.ts';
 
 /** Lost packets, and a machine that loses its power and returns. */
@@ -79,26 +78,6 @@ describe('ioredis, and three full seedraft members with their directories', () =
   test('lose none while packets are lost and a member is without power', async () => {
     const { lines } = await twice(files, faultsOn('store-3'));
     expect(lines.at(-2)).toMatch(/^client: answered \d+, counted \d+, lost 0$/);
-  });
-});
-
-describe('PostgreSQL, and the pg driver', () => {
-  test('keep every committed transfer while packets are lost and the database is killed', async () => {
-    const during = (world) => {
-      const host = world.hostNamed('postgres')!;
-      world.defer(1_500_000, 15, host.id, () => world.crash(host, 'kept'));
-      world.defer(2_500_000, 15, host.id, () => world.boot(host));
-    };
-    const given = await newDatabase();
-    const options = { given, during, network: { drop: 20_000 } };
-    const { lines } = await twice({ postgres: 'postgres.ts', bank: 'bank.ts' }, options);
-    expect(lines).toContain('bank: connect ECONNREFUSED 10.0.0.1:5432');
-    const [, moved, ann, bob] = /moved (\d+): ann (\d+), bob (\d+)/
-      .exec(lines.at(-3)!)!
-      .map(Number);
-    expect(moved).toBeGreaterThan(5);
-    expect([ann, bob]).toEqual([100 - moved!, 100 + moved!]);
-    expect(lines.at(-2)).toMatch(/^bank: 2027-01-01T00:00:0/);
   });
 });
 

@@ -21,6 +21,8 @@ const join = path.join(ROOT, 'test/dist/soak/join.js');
 const endurance = path.join(ROOT, 'test/dist/soak/endurance.js');
 const protocols = path.join(ROOT, 'test/dist/soak/protocols.js');
 const libraries = path.join(ROOT, 'test/dist/soak/libraries.js');
+const servers = path.join(ROOT, 'test/dist/soak/servers.js');
+const serverBugs = path.join(ROOT, 'test/dist/soak/server-bugs.js');
 const coverage = path.join(ROOT, 'test/dist/soak/coverage.js');
 const vitest = path.join(ROOT, 'node_modules/vitest/vitest.mjs');
 const mutants = path.join(ROOT, 'test/dist/mutants/main.js');
@@ -48,6 +50,8 @@ const tests: readonly (readonly [name: string, title: string, ...args: string[]]
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
   ['coverage', 'the lines that swarm and members reach', coverage],
   ['libraries', 'services with third-party libraries', libraries],
+  ['servers', 'bugs on real PostgreSQL and Redis, and their fixes, each seed twice', servers],
+  ['server-bugs', 'public bug reports of libraries for these servers', serverBugs],
   ['mutants', 'every planted bug', mutants],
   ['flips', '500 changed bytes in each database of real members', flips, '--flips', '500'],
   ['damage', 'one bit on one disk, or in one record of several, 1,000 times', damage],

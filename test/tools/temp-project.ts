@@ -2,10 +2,8 @@
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from '../mutants/root.ts';
 import { runSeedraft } from './command.ts';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 export class TempProject {
   readonly path = mkdtempSync(path.join(tmpdir(), 'seedraft-folder-'));

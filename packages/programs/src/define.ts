@@ -157,6 +157,60 @@ export function loadBalancer(
 }
 
 /**
+ * Settings of a server by its own names: `{ synchronous_commit: 'off' }`, `{ appendonly: true }`.
+ */
+export type ServerSettings = Readonly<Record<string, string | number | boolean>>;
+
+export type SetupStep = string | ProgramDefinition;
+
+export interface RedisOptions {
+  /**
+   * The folder with the server's executable, relative to the config. Default: the first in PATH,
+   * or the newest that the system's packages have installed.
+   */
+  readonly bin?: string;
+  readonly settings?: ServerSettings;
+  /**
+   * What fills the database once, before all runs, in order: programs and, for PostgreSQL, SQL
+   * files and folders of them, relative to the config.
+   */
+  readonly setup?: SetupStep | readonly SetupStep[];
+  /** Adds a second machine that replicates the first, and takes over in a failover. */
+  readonly replica?: boolean;
+  /** Keeps random faults away from its machines, except those of the network. */
+  readonly spared?: boolean;
+}
+
+export interface PostgresOptions extends RedisOptions {
+  /** A superuser to create. Default `postgres`. Any password is accepted. */
+  readonly user?: string;
+  /** A database to create, in which the SQL files of `setup` run. Default: the user's name. */
+  readonly database?: string;
+}
+
+/** A real PostgreSQL or Redis server. */
+export interface ServerDefinition extends PostgresOptions {
+  readonly kind: 'postgres' | 'redis';
+  readonly settings: ServerSettings;
+  readonly setup: readonly SetupStep[];
+}
+
+function server(kind: ServerDefinition['kind'], options: PostgresOptions): ServerDefinition {
+  const { settings = {}, setup = [] } = options;
+  return { ...options, kind, settings, setup: [setup].flat() };
+}
+
+/** Defines a machine that runs the installed PostgreSQL, on port 5432. It needs Linux. */
+export function postgres(options: PostgresOptions = {}): ServerDefinition {
+  return server('postgres', options);
+}
+
+/** Defines a machine that runs the installed Redis or Valkey, on port 6379. It needs Linux. */
+export function redis(options: RedisOptions = {}): ServerDefinition {
+  return server('redis', options);
+}
+
+/**
  * An operation of a client, with the result that the client saw. Times are milliseconds since
  * the start of the run.
  */
@@ -211,7 +265,10 @@ export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 export interface ProgramsConfig {
   /** The services and clusters, keyed by host name. */
   readonly programs: Readonly<
-    Record<string, ProgramDefinition | ClusterDefinition | LoadBalancerDefinition>
+    Record<
+      string,
+      ProgramDefinition | ClusterDefinition | LoadBalancerDefinition | ServerDefinition
+    >
   >;
   /**
    * A file whose default export is one iteration of a client: an asynchronous function that each

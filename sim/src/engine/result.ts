@@ -65,6 +65,8 @@ export interface RunResult {
   readonly limits?: readonly string[];
   /** For programs: what they changed in built-in objects, which all machines of a run share. */
   readonly sharedChanges?: readonly string[];
+  /** Names a real server that has answered the same requests in two ways. */
+  readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;
   readonly rules: Readonly<Record<string, number>>;
   readonly messages: Readonly<Record<string, number>>;

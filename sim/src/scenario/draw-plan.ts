@@ -178,9 +178,10 @@ const PROGRAM_LOAD_DIVISOR = 4;
 
 function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
-  const { machines, spared = [] } = programs;
+  const { machines, spared = [], without = [] } = programs;
   const peers = peersOf(programs, scenario.swarm.includes('process'));
-  const classes = new Set([...classesFor(peers), ...PROGRAM_FAULTS.flatMap(classesOf)]);
+  const possible = PROGRAM_FAULTS.filter(({ name }) => !without.includes(name));
+  const classes = new Set([...classesFor(peers), ...possible.flatMap(classesOf)]);
   const plan = planProtocol(scenario, seed, peers, classes, PROGRAM_LOAD_DIVISOR);
   const { network, workload } = plan;
 

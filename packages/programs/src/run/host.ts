@@ -5,20 +5,22 @@
  */
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
-import { type DnsFault, Process } from '#simulator';
+import { type DnsFault, Process, resolveCrash } from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { type Segment, type TcpHost, TcpStack } from '../kernel/tcp.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
 import { PROJECT } from '../loader/paths.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
+import { ServerMachine, ServerProgram } from '../servers/machine.ts';
+import { EPOCH_MS } from '../shims/realm/date.ts';
 import type { InstalledFiles } from './installed-files.ts';
 import { ProgramThread } from './program-thread.ts';
 import type { ProgramWorld } from './world.ts';
 
 export interface HostOptions {
   readonly name: string;
-  readonly program: Program | ProjectProgram;
+  readonly program: Program | ProjectProgram | ServerProgram;
   /** An earlier version of the program, which runs until an operator upgrades the machine. */
   readonly before?: Program | ProjectProgram;
   readonly env: Readonly<Record<string, string>>;
@@ -71,6 +73,8 @@ export class Host extends Process implements MemberView {
   isSupervised = true;
   /** Microseconds by which the wall clock is ahead of the monotonic one. */
   wallOffset = 0;
+  /** Set if the program is a real server, which has no threads here. */
+  readonly server: ServerMachine | null;
   /** The main thread of the latest start. */
   #main: ProgramThread | null = null;
   /** The running threads. */
@@ -105,9 +109,11 @@ export class Host extends Process implements MemberView {
     this.#durations = world.randomness.stream('program.durations', id);
     this.tcp = this.#newStack();
     this.files = new SimulatedFileSystem(this, world.plan.disk);
+    this.server =
+      options.program instanceof ServerProgram ? new ServerMachine(options.program, this) : null;
     for (const program of [options.program, options.before]) {
-      if (program === undefined || program instanceof Program) continue;
-      this.files.mount(PROJECT, program.project.image);
+      if (program !== undefined && 'project' in program)
+        this.files.mount(PROJECT, program.project.image);
     }
     this.install();
   }
@@ -155,6 +161,11 @@ export class Host extends Process implements MemberView {
     return this.time.micros(Math.max(this.#world.now, this.#spentUntil));
   }
 
+  /** Reads the wall clock, in microseconds since 1970. */
+  wallMicros(): number {
+    return EPOCH_MS * 1000 + this.micros() + this.wallOffset;
+  }
+
   /** Lets time pass while code runs. The machine's next input waits for it. */
   spend(micros: number): void {
     this.#spentUntil = Math.max(this.#spentUntil, this.#world.now) + Math.ceil(micros);
@@ -179,6 +190,12 @@ export class Host extends Process implements MemberView {
 
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;
+    if (program instanceof ServerProgram) {
+      this.#world.within(this, () => this.server!.start());
+      this.arm();
+      return;
+    }
+
     const { cwd = '/' } = program instanceof Program ? {} : program;
     const main = new ProgramThread(this, {
       program,
@@ -211,6 +228,10 @@ export class Host extends Process implements MemberView {
 
   /** Delivers a signal in a separate event. The program exits if it has no handler for it. */
   signal(name: NodeJS.Signals): void {
+    if (this.server !== null) {
+      this.server.signal(name);
+      return;
+    }
     const main = this.#main!;
     const { [name]: number } = constants.signals;
     main.timers.setImmediate(() => {
@@ -226,6 +247,7 @@ export class Host extends Process implements MemberView {
     this.#world.earlyObserver?.onEnd(this);
     this.isAlive = false;
     this.#forgetProgram();
+    this.server?.end('kept');
     this.files.crash('kept');
     this.tcp.abandon();
     this.arm();
@@ -241,6 +263,7 @@ export class Host extends Process implements MemberView {
     this.tcp = this.#newStack();
     this.#hasTick = false;
     this.stopped();
+    this.server?.end(resolveCrash(fate, this, this.#world.plan.disk));
     this.files.crash(fate);
   }
 

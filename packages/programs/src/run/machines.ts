@@ -5,8 +5,11 @@ import type {
   Files,
   LoadBalancerDefinition,
   ProgramsConfig,
+  ServerDefinition,
   ServiceRules,
 } from '../define.ts';
+import { isServer } from '../servers/kinds/index.ts';
+import { validateServer } from '../servers/validate.ts';
 import type { Balancing } from './load-balancer.ts';
 import type { MemberOptions } from './member.ts';
 
@@ -25,6 +28,8 @@ export interface Machine {
   readonly member?: MemberOptions;
   /** Set if the machine is a load balancer, which has no file. */
   readonly balancing?: Balancing;
+  /** Set if the machine runs a real server, which has no file. `name` is its key in the config. */
+  readonly server?: { readonly name: string; readonly definition: ServerDefinition };
 }
 
 /** The value of `Machine.file` for a member of a cluster. */
@@ -37,6 +42,14 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
     if (one.kind === 'load balancer') {
       const balancing = { instances: namesOf(programs, one.target), port: one.port, per: one.per };
       return [{ name: names[0]!, file: one.kind, env: {}, isSpared: true, balancing }];
+    }
+    if (isServer(one)) {
+      const shared = { file: one.kind, env: {}, isSpared: one.spared === true };
+      return names.map((machine) => ({
+        ...shared,
+        name: machine,
+        server: { name, definition: one },
+      }));
     }
 
     const byKind =
@@ -56,8 +69,19 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
 
 function namesOf(programs: ProgramsConfig['programs'], name: string): string[] {
   const one = programs[name]!;
-  const count = one.kind === 'cluster' ? one.members : one.kind === 'program' ? one.instances : 1;
-  return Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
+  return Array.from({ length: countOf(one) }, (_, index) => `${name}-${index + 1}`);
+}
+
+function countOf(definition: ProgramsConfig['programs'][string]): number {
+  if (isServer(definition)) return definition.replica ? 2 : 1;
+  if (definition.kind === 'cluster') return definition.members;
+  return definition.kind === 'program' ? definition.instances : 1;
+}
+
+/** The faults of databases that these machines cannot suffer. */
+export function impossibleFaults(machines: readonly Machine[]): readonly string[] {
+  if (!machines.some(({ server }) => server !== undefined)) return ['commit-cut', 'failover'];
+  return machines.some(({ server }) => server?.definition.replica) ? [] : ['failover'];
 }
 
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
@@ -96,8 +120,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     if (!/^[a-z][a-z0-9-]*$/.test(name) || name === 'client' || name === 'localhost') {
       return `programs.${name} cannot be a host name: use lowercase letters, digits and hyphens, and neither client nor localhost`;
     }
-    if (one?.kind === 'load balancer') {
-      const error = validateLoadBalancer(one, programs);
+    if (one?.kind === 'load balancer' || isServer(one)) {
+      const error = isServer(one) ? validateServer(one) : validateLoadBalancer(one, programs);
       if (error !== null) return `programs.${name}: ${error}`;
       continue;
     }

@@ -14,6 +14,7 @@ import {
   type MemberView,
 } from 'seedraft/sim';
 import {
+  type Database,
   type DnsFault,
   Injector,
   isNamed,
@@ -23,6 +24,7 @@ import {
   type ResetSide,
 } from '#simulator';
 import { otherEnd } from '../kernel/tcp.ts';
+import type { CommitCut } from '../servers/machine.ts';
 import type { Host } from './host.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -34,6 +36,7 @@ export interface NemesisOptions {
   readonly clients: readonly Host[];
   /** So do these, unless a fault names them. */
   readonly spared?: readonly Host[];
+  readonly databases?: readonly Database[];
   /**
    * Sets the rate of the clients' operations, in ppm of the planned one; returns a function that
    * restores it.
@@ -143,6 +146,30 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     });
   }
 
+  databases(): readonly Database[] {
+    return this.#options.databases ?? [];
+  }
+
+  cutAtCommit(
+    id: MemberId,
+    moment: CommitCut['moment'],
+    onCut: (client: MemberView) => void,
+  ): () => void {
+    const host = this.#world.member(id);
+    const cut: CommitCut['cut'] = (connection) => {
+      const client = this.#world.member(connection.peer);
+      const dialed = otherEnd(connection.id);
+      if (!host.tcp.isWorking(connection.id) || !client.tcp.isWorking(dialed)) return false;
+      onCut(client);
+      this.#cut(client, host, dialed, 'both');
+      return true;
+    };
+    const waiting = { moment, cut };
+    const { commitCuts } = host.server!;
+    commitCuts.add(waiting);
+    return this.#undoable(() => commitCuts.delete(waiting));
+  }
+
   #undoable(undo: () => void): () => void {
     this.#undos.push(undo);
     return undo;
@@ -154,6 +181,8 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   amnesia(): void {}
   disk(id: MemberId, fault: DiskFault): boolean {
     const host = this.#world.member(id);
+    // A real server's files are real. Only the time of its flushes is simulated.
+    if (host.server !== null && fault.kind !== 'slow' && fault.kind !== 'stall') return false;
     if (LASTING.has(fault.kind) || !host.files.inject(fault)) return false;
     host.diskFaults = 'hindered';
     return true;

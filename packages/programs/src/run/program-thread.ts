@@ -8,7 +8,6 @@ import { sharedModules } from '../loader/shared.ts';
 import { Sources } from '../loader/sources.ts';
 import { Environment } from '../shims/environment.ts';
 import { CATCH, EXEC_PATH, type SimulatedProcess } from '../shims/process.ts';
-import { EPOCH_MS } from '../shims/realm/date.ts';
 import { Settings } from '../shims/realm/realm.ts';
 import type { ProcessState, ThreadHost, WorkerStart } from '../shims/thread-host.ts';
 import type { Host } from './host.ts';
@@ -273,7 +272,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   }
 
   wallMillis(): number {
-    return EPOCH_MS + Math.floor((this.#host.micros() + this.#host.wallOffset) / 1000);
+    return Math.floor(this.#host.wallMicros() / 1000);
   }
 
   readClock(): number {

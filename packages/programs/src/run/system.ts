@@ -22,7 +22,10 @@ import type { MemberStart, ProgramsConfig } from '../define.ts';
 import { resolvePath } from '../loader/paths.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
 import type { ProjectCode } from '../loader/sources.ts';
+import type { ServerLink } from '../servers/frames.ts';
+import { ServerProgram } from '../servers/machine.ts';
 import { ClientIterations, type ClientModule } from './client-iterations.ts';
+import { databasesOf } from './databases.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
 import { balance } from './load-balancer.ts';
@@ -45,6 +48,7 @@ const CONVERGE_TIMEOUT = 15_000_000;
 
 /** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
+const KILLED = 137;
 
 /** Rules that hold for all programs. */
 export const ALIVE = 'ALIVE';
@@ -67,6 +71,8 @@ export interface LoadedPrograms {
   };
   /** The contents of the files to install on machines. */
   readonly copies?: Copies;
+  /** The real servers of this run, or their recorded replies, by machine. */
+  readonly servers?: ReadonlyMap<string, ServerLink>;
 }
 
 export class ProgramsSystem implements System {
@@ -94,7 +100,7 @@ export class ProgramsSystem implements System {
       plan: { ...plan, bytes: false },
       hosts: all.map((machine) => ({
         name: machine.name,
-        program: machine.balancing ? LOAD_BALANCER : programOf(loaded, machine, machine.file),
+        program: readyProgramOf(loaded, machine) ?? programOf(loaded, machine, machine.file),
         ...(machine.before !== undefined && { before: programOf(loaded, machine, machine.before) }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
         env: machine.env,
@@ -103,6 +109,7 @@ export class ProgramsSystem implements System {
           ended: (code) => this.#memberEnded(machine.name, code),
           settings: (host) => settingsOf(machine.member!, this.#started(host)),
         }),
+        ...(machine.server && { ended: (code) => this.#serverEnded(machine.name, code) }),
         ...(machine.file === config.client && {
           // A bundle passes its exports to `began` instead.
           loaded: (host, exports) => exports && this.#iterations.add(host, clientIn(exports)),
@@ -132,6 +139,7 @@ export class ProgramsSystem implements System {
     this.#nemesis = new ProgramNemesis(this.world, {
       clients: this.world.members.slice(machines.length),
       spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
+      databases: databasesOf(this.world, machines),
       tune: (rate) => this.#iterations.tune(rate),
     });
 
@@ -157,7 +165,17 @@ export class ProgramsSystem implements System {
     this.#nodes.delete(name);
     const isStopped = code === INTERRUPTED && !host.isSupervised;
     if (code === 0 || isStopped || host.diskFaults !== 'none') return;
-    const last = this.world.printed.findLast((printed) => printed.host === name)?.line;
+    this.#failAlive(host, code);
+  }
+
+  /** Fails the run unless an operator has stopped the server. */
+  #serverEnded(name: string, code: number): void {
+    const host = this.world.hostNamed(name)!;
+    if (code !== 0 && code !== KILLED && host.isSupervised) this.#failAlive(host, code);
+  }
+
+  #failAlive(host: Host, code: number): void {
+    const last = this.world.printed.findLast((printed) => printed.host === host.name)?.line;
     this.world.fail(
       new Violation(ALIVE, msg`${host} ended with code ${code}: ${last ?? 'no output'}`),
     );
@@ -288,6 +306,15 @@ export class ProgramsSystem implements System {
       sometimes: this.#sometimes.counts,
     };
   }
+}
+
+/** The program of a machine that runs no file. */
+function readyProgramOf(
+  { servers }: LoadedPrograms,
+  { name, balancing, server }: Machine,
+): Program | ServerProgram | null {
+  if (server !== undefined) return new ServerProgram(server.definition, servers!.get(name)!);
+  return balancing === undefined ? null : LOAD_BALANCER;
 }
 
 function programOf(

@@ -60,6 +60,8 @@ function limitIn(thrown: unknown, depth = 0): NotSimulated | null {
 export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
   readonly printed: Printed[] = [];
+  /** Names that lead to one machine by its role, such as to the primary of a database. */
+  readonly aliases = new Map<string, Host>();
   earlyObserver: ProgramObserver | null = null;
   readonly tcpObservers: TcpObserver[] = [];
   /**
@@ -104,6 +106,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       (host) => host.name === name || host.address === name || `#${host.id}` === name,
     );
     if (found !== undefined) return found;
+    if (this.aliases.has(name)) return this.aliases.get(name)!;
     const group = this.members.filter((host) => host.name.replace(/-\d+$/, '') === name);
     const turn = this.#turns.get(name) ?? 0;
     this.#turns.set(name, turn + 1);
@@ -162,6 +165,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       run();
     } catch (thrown) {
       if (thrown instanceof Violation || thrown instanceof OwnMistake) throw thrown;
+      // A real server runs no code here, so the error is the simulator's.
+      if (this.#current?.server) throw thrown;
       this.uncaught(thrown, 'uncaughtException');
     }
   }

@@ -39,6 +39,10 @@ export interface Attachments {
   of(plan: Plan): Readonly<Record<string, Uint8Array>>;
   /** Returns a file of the project that differs from the one in a run folder, or null. */
   changedSince(runFolder: string): string | null;
+  /** From now on this plan runs with these recorded replies instead of real servers. */
+  useReplies(plan: Plan, replies: Uint8Array): void;
+  /** Sets real servers up, before workers would each do so. Throws UsageError. */
+  prepareServers(): void;
 }
 
 /** First line of a saved bundle. */

@@ -4,6 +4,7 @@
  * bursts between long gaps. An index finds the messages that cross a range of rows.
  */
 import type { RecordedMessage } from 'seedraft/sim';
+import { endsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';
 import type { Lane, Position, RunModel } from './run-model.ts';
 
@@ -43,17 +44,18 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
 
   const busy = new Set(model.run.recording.header.about.members);
   for (const position of rows) {
-    const { where, did } = model.events[position]!;
+    const { number, where, did } = model.events[position]!;
+    for (const name of model.connections.lanesAt.get(number) ?? []) busy.add(name);
     for (const name of [where, ...did.map(({ member }) => member ?? where)]) busy.add(name);
   }
   // A message to an idle member is still drawn, if all events are.
-  if (filter === 'all') for (const { to } of model.run.recording.messages) busy.add(to);
+  if (filter === 'all') for (const one of model.run.recording.messages) busy.add(endsOf(one)[1]);
   const lanes = model.lanes.filter(({ name }) => busy.has(name));
 
   const buckets: PlacedArrow[][] = [];
   for (const message of model.run.recording.messages) {
     const arrow = placed(message, model, exact, rowOf);
-    if (arrow === null || !busy.has(message.from) || !busy.has(message.to)) continue;
+    if (arrow === null || !endsOf(message).every((lane) => busy.has(lane))) continue;
     const [first, last] = [Math.floor(arrow.from / BUCKET), Math.floor(arrow.to / BUCKET)];
     for (let bucket = first; bucket <= last; bucket += 1) {
       const known = buckets[bucket] ?? [];

@@ -12,6 +12,7 @@ import {
   type RecordedMessage,
 } from 'seedraft/sim';
 import type { ReportedRun } from '../report.ts';
+import { type Connections, connectionsOf } from './connections.ts';
 import { countWhile } from './count-while.ts';
 import { StateTimeline } from './state-timeline.ts';
 
@@ -20,7 +21,7 @@ export type Position = number;
 
 export interface Lane {
   readonly name: string;
-  readonly kind: 'member' | 'client';
+  readonly kind: 'member' | 'client' | 'connection';
 }
 
 /** A member's role and term in the events [from, to). */
@@ -36,6 +37,7 @@ export interface RunModel {
   readonly run: ReportedRun;
   readonly events: readonly RecordedEvent[];
   readonly lanes: readonly Lane[];
+  readonly connections: Connections;
   readonly bands: ReadonlyMap<string, readonly Band[]>;
   readonly timeline: StateTimeline;
   /** Messages, by the event that sent them. */
@@ -80,10 +82,12 @@ export function modelOf(run: ReportedRun): RunModel {
   );
 
   const interesting = events.flatMap(({ did }, n) => (did.some(isInteresting) ? [n] : []));
+  const connections = connectionsOf(messages);
   return {
     run,
     events,
-    lanes: lanesOf(run),
+    lanes: lanesOf(run, connections),
+    connections,
     bands: bandsOf(run, positionOf),
     timeline: new StateTimeline(run.recording),
     sent: bySender(messages),
@@ -106,8 +110,8 @@ function bySender(messages: readonly RecordedMessage[]): RunModel['sent'] {
   return sent;
 }
 
-/** Members by id, then clients by number. */
-function lanesOf({ recording }: ReportedRun): Lane[] {
+/** Members by id, each with the connections to it, then clients by number. */
+function lanesOf({ recording }: ReportedRun, { servers }: Connections): Lane[] {
   const { header, events, messages, operations } = recording;
   const known = new Set(header.members.map(({ name }) => name));
   const clients = new Set<string>();
@@ -121,10 +125,17 @@ function lanesOf({ recording }: ReportedRun): Lane[] {
     addName(to);
   }
 
+  const connectionsTo = (member: string): Lane[] =>
+    [...servers].flatMap(([name, server]) =>
+      server === member ? [{ name, kind: 'connection' }] : [],
+    );
   const numberOf = (name: string): number => Number(name.slice(1)) || 0;
   const ordered = [...clients].sort((one, other) => numberOf(one) - numberOf(other));
   return [
-    ...header.members.map(({ name }): Lane => ({ name, kind: 'member' })),
+    ...header.members.flatMap(({ name }): Lane[] => [
+      { name, kind: 'member' },
+      ...connectionsTo(name),
+    ]),
     ...ordered.map((name): Lane => ({ name, kind: 'client' })),
   ];
 }

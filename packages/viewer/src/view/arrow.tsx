@@ -2,6 +2,7 @@
  * A message as an arrow between lanes. A lost one stops halfway and is crossed out; a reply is
  * dashed.
  */
+import { endsOf } from '../model/connections.ts';
 import type { PlacedArrow } from '../model/layout.ts';
 import { fateText, isReply, messageTitle } from './format.ts';
 import { type Geometry, middleOf } from './geometry.ts';
@@ -27,8 +28,9 @@ const HEAD = 7;
 
 export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
   const { message, from, to, fate, isPast } = arrow;
-  const start = { x: geometry.x(message.from), y: middleOf(from) };
-  const goal = { x: geometry.x(message.to), y: middleOf(to) };
+  const [sender, receiver] = endsOf(message);
+  const start = { x: geometry.x(sender), y: middleOf(from) };
+  const goal = { x: geometry.x(receiver), y: middleOf(to) };
   const isStub = fate !== 'delivered' && to === from + 1;
   const end = isStub ? between(start, goal, LOST_AFTER) : between(start, goal, 1, GAP);
   const line = `M${start.x} ${start.y}L${round(end.x)} ${round(end.y)}`;

@@ -49,6 +49,7 @@ export function Lanes(props: Props) {
       <Bands {...props} />
       <Faults {...props} />
       <Operations {...props} />
+      <Transactions {...props} />
       <g class="arrows">
         {arrows.map((arrow) => (
           <Arrow
@@ -202,6 +203,39 @@ function Operations(props: Props) {
   );
 }
 
+function Transactions(props: Props) {
+  const { model, layout, geometry, setTooltip } = props;
+  const lanes = new Set(layout.lanes.map(({ name }) => name));
+  return (
+    <g class="transactions">
+      {model.connections.transactions.map(({ lane, number, first, last }) => {
+        const [from, to] = [model.positionOf(first), model.positionOf(last)];
+        const span = from === null || to === null ? null : spanOf({ from, to: to + 1 }, props);
+        if (span === null || !lanes.has(lane)) return null;
+        const x = geometry.x(lane);
+        return (
+          <g
+            key={number}
+            {...tooltipHandlers(setTooltip, `transaction ${number}`, [`on connection ${lane}`])}
+          >
+            <rect
+              class="operation ok"
+              x={x - 8}
+              y={span[0] + 2}
+              width="16"
+              height={span[1] - 4}
+              rx="4"
+            />
+            <text class="operation-label" x={x + 10} y={middleOf(rowFrom(layout, from!)) + 3}>
+              {number}
+            </text>
+          </g>
+        );
+      })}
+    </g>
+  );
+}
+
 const STAR = 'M0-9L2.6-3.2 8.9-2.6 4.1 1.6 5.6 7.8 0 4.4-5.6 7.8-4.1 1.6-8.9-2.6-2.6-3.2Z';
 
 function Marks({ model, layout, geometry, first, last, setTooltip, onSelect }: Props) {
@@ -211,7 +245,8 @@ function Marks({ model, layout, geometry, first, last, setTooltip, onSelect }: P
       {layout.rows.slice(first, last + 1).map((position, n) => {
         const event = model.events[position];
         if (event === undefined) return null;
-        const [x, y] = [geometry.x(event.where), middleOf(first + n)];
+        const lane = model.connections.lanesAt.get(event.number)?.[0] ?? event.where;
+        const [x, y] = [geometry.x(lane), middleOf(first + n)];
         const isPast = model.past.has(position) ? 'past' : '';
         const isInteresting = model.interesting.has(position);
         const lines = event.did.map(({ line }) => line);

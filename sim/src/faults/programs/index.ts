@@ -1,7 +1,9 @@
 /** The faults that only programs can suffer. */
 import type { Fault } from '../../engine/fault.ts';
+import { commitCut } from './commit-cut.ts';
 import { connectionDrop, connectionReset } from './connection.ts';
 import { dnsFailure, dnsSlow } from './dns.ts';
+import { failover } from './failover.ts';
 import { hang } from './hang.ts';
 import { wallClockStep } from './wall-clock-step.ts';
 import { onlyForPrograms } from './world.ts';
@@ -13,4 +15,6 @@ export const PROGRAM_FAULTS: readonly Fault[] = [
   connectionDrop,
   dnsSlow,
   dnsFailure,
+  commitCut,
+  failover,
 ].map(onlyForPrograms);

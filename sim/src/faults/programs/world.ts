@@ -4,7 +4,10 @@
 import type { MemberId } from 'seedraft/core';
 import type { Fault, FaultWorld } from '../../engine/fault.ts';
 import { OwnMistake } from '../../engine/stop-reason.ts';
+import type { MemberView } from '../../plan/observer.ts';
 import type { Micros } from '../../time/clock.ts';
+import type { Draw } from '../../time/random.ts';
+import { isNamed, MEMBER_NAME } from '../target.ts';
 
 /** The ends of a connection that receive a reset. The client is the one that connected. */
 export type ResetSide = 'both' | 'client' | 'server' | 'none';
@@ -23,6 +26,14 @@ export interface DnsFault {
   readonly code?: 'EAI_AGAIN' | 'ENOTFOUND';
 }
 
+/** A real PostgreSQL or Redis, on one machine or two. */
+export interface Database {
+  readonly primary: MemberView;
+  readonly replica: MemberView | null;
+  readonly canFailOver: boolean;
+  failOver(): void;
+}
+
 export interface ProgramFaultWorld extends FaultWorld {
   /** Runs nothing of the program, while its kernel goes on. */
   hang(id: MemberId): () => void;
@@ -30,6 +41,27 @@ export interface ProgramFaultWorld extends FaultWorld {
   /** The working connections between this machine and others. */
   connectionsOf(id: MemberId): readonly OpenConnection[];
   disturbDns(id: MemberId, fault: DnsFault): () => void;
+  databases(): readonly Database[];
+  /** Resets the connection with the next commit. Returns a function that cancels that. */
+  cutAtCommit(
+    id: MemberId,
+    when: 'before' | 'after',
+    onCut: (client: MemberView) => void,
+  ): () => void;
+}
+
+/** The database that has the named machine. For any other target the seed chooses one. */
+export function chooseServer(
+  databases: readonly Database[],
+  word: string,
+  draw: Draw,
+): Database | undefined {
+  if (!MEMBER_NAME.test(word))
+    return databases.length === 0 ? undefined : draw.pick('database', databases);
+  return databases.find(
+    ({ primary, replica }) =>
+      isNamed(primary, word) || (replica !== null && isNamed(replica, word)),
+  );
 }
 
 /** Makes a fault refuse any system but programs. */

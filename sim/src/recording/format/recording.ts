@@ -282,6 +282,9 @@ export interface MessageFacts {
   readonly brings?: readonly string[];
   /** Programs: the number of its connection, from 1. */
   readonly connection?: number;
+  /** For a statement or its answer: the server, and the number of its transaction block, if any. */
+  readonly database?: string;
+  readonly transaction?: number;
   /** A client's request or its answer; absent when a session is opened. */
   readonly operation?: number;
   /** The client's attempt, from 1. */

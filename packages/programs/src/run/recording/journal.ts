@@ -5,7 +5,8 @@
 import type { Moment } from '#simulator';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
-import { type Decoder, PROTOCOLS, plainData } from './payloads.ts';
+import type { Session, Statement } from '../../servers/sessions/session.ts';
+import { type Decoder, PROTOCOLS, plainData, sessionFor } from './payloads.ts';
 
 export interface Instant {
   readonly event: number;
@@ -41,6 +42,15 @@ export interface Message {
   readonly sent: Instant;
   /** When the program at the other end got it. */
   read: Instant | null;
+
+  /** Set for a request to a database, with its answer once there is one. */
+  statement?: Statement;
+  answer?: Message;
+  /** The statement of another connection that ended its wait, as a COMMIT that frees a lock. */
+  waitedFor?: Message;
+  /** Set for the answer of a database. */
+  request?: Message;
+  isError?: boolean;
 }
 
 /** One direction of a connection. */
@@ -69,6 +79,9 @@ export interface Conversation {
 interface Tracked extends Conversation {
   readonly directions: readonly [fromClient: Direction, fromServer: Direction];
   decoder: Decoder | null;
+  /** Takes the place of the decoder on a connection to a database. */
+  session: Session | null;
+  readonly unanswered: Message[];
   connecting: Message | null;
 }
 
@@ -160,6 +173,9 @@ export class Journal {
         if (incoming.closing?.type === 'reset') this.#arrived(incoming.closing);
         note(`${which} fails at ${name} with ${activity.code}`);
         return;
+      case 'woken':
+        this.#woken(connection, this.#connections.get(activity.by - 1)!);
+        return;
       case 'cut':
         connection.isBroken = true;
         if (side === 0) note(`the fault strikes ${which}`);
@@ -180,6 +196,8 @@ export class Journal {
       isBroken: false,
       directions: [direction(), direction()],
       decoder: null,
+      session: null,
+      unanswered: [],
       connecting: null,
     };
     connection.connecting = this.#send(connection, 0, 'connect', `to port ${port}`);
@@ -190,6 +208,15 @@ export class Journal {
     const direction = connection.directions[side]!;
     direction.written += bytes.length;
     if (bytes.length === 0) return;
+    if (side === 0 && direction.written === bytes.length) connection.session = sessionFor(bytes);
+    if (connection.session !== null) {
+      const messages =
+        side === 0 ? this.#statements(connection, bytes) : this.#answers(connection, bytes);
+      connection.messages.push(...messages);
+      for (const message of messages) direction.unread.push({ message, end: direction.written });
+      return;
+    }
+
     if (side === 0) {
       connection.decoder ??=
         PROTOCOLS.find((one) => one.recognises(bytes, connection.port))?.decoder() ?? null;
@@ -207,6 +234,39 @@ export class Journal {
     const message = this.#send(connection, side, payload.type, payload.detail);
     connection.messages.push(message);
     direction.unread.push({ message, end: direction.written });
+  }
+
+  #statements(connection: Tracked, bytes: Buffer): Message[] {
+    return connection.session!.request(bytes).map((statement) => {
+      const [verb = ''] = /^\w*/.exec(statement.text)!;
+      const detail = statement.text.slice(verb.length).trimStart();
+      const message = this.#send(connection, 0, verb.toUpperCase() || 'query', detail);
+      message.statement = statement;
+      connection.unanswered.push(message);
+      return message;
+    });
+  }
+
+  #answers(connection: Tracked, bytes: Buffer): Message[] {
+    return connection.session!.reply(bytes).map(({ statement, text, isError }) => {
+      const message = this.#send(connection, 1, isError ? 'error' : 'result', text);
+      message.isError = isError;
+      // The server has skipped those before it, after an error.
+      const position = connection.unanswered.findIndex((one) => one.statement === statement);
+      const request = connection.unanswered.splice(0, position + 1).at(-1);
+      if (request === undefined) return message;
+      request.answer = message;
+      message.request = request;
+      return message;
+    });
+  }
+
+  #woken({ unanswered: [waiting] }: Tracked, { messages }: Tracked): void {
+    const waker = messages.findLast(
+      ({ statement, read }) => statement !== undefined && read !== null,
+    );
+    // A session that waits for its own flush is also signalled, by NOTIFY.
+    if (waiting?.read && waker && waiting.type !== 'COMMIT') waiting.waitedFor = waker;
   }
 
   #send(connection: Conversation, side: number, type: string, detail: string): Message {

@@ -25,6 +25,11 @@ export function valuesOf(value: unknown, depth = 0): string[] {
 /** Small numbers occur in any message by chance. */
 const isSmallNumber = (words: string): boolean => /^ \d{1,2} $/.test(words);
 
+/** The values of an operation's input that a rule's message mentions. */
+export function mentionedIn(sentence: string, input: unknown): string[] {
+  return valuesOf(input).filter((one) => !isSmallNumber(one) && wordsOf(sentence).includes(one));
+}
+
 /** `hasSubject` is true for built-in rules, which name their operations as fields. */
 export function namedOperations(
   { about, violation, isJudgedAtEnd, sentence }: RecordingHeader,

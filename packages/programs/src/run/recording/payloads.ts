@@ -1,4 +1,7 @@
 /** Describes what programs write to connections. Each protocol is one row of `PROTOCOLS`. */
+import { PostgresSession } from '../../servers/sessions/postgres-session.ts';
+import { RedisSession } from '../../servers/sessions/redis-session.ts';
+import type { Session } from '../../servers/sessions/session.ts';
 
 export interface Payload {
   /** A word such as `GET` or `200`. The report gives each one a colour. */
@@ -101,3 +104,9 @@ const HTTP2: PayloadProtocol = {
 };
 
 export const PROTOCOLS: readonly PayloadProtocol[] = [HTTP2, HTTP];
+
+/** Recognises the first write of a database's client, whose protocol pairs requests and answers. */
+export function sessionFor(bytes: Buffer): Session | null {
+  if (/^\*\d+\r\n\$/.test(textOf(bytes))) return new RedisSession();
+  return PostgresSession.recognises(bytes) ? new PostgresSession() : null;
+}

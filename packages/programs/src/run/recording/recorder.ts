@@ -21,9 +21,10 @@ import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
 import type { Host } from '../host.ts';
 import type { ProgramsSystem } from '../system.ts';
-import { type Entry, Journal } from './journal.ts';
-import { namedOperations, valuesOf } from './named-operations.ts';
+import { type Entry, Journal, type Message } from './journal.ts';
+import { mentionedIn, namedOperations, valuesOf } from './named-operations.ts';
 import { preview, Story } from './story.ts';
+import { Transactions } from './transactions.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -187,7 +188,8 @@ export class ProgramRecorder {
   recording(result: RunResult): Recording {
     const notes = this.#notes;
     for (const entry of this.#journal.entries) if (NOTED.has(entry.kind)) notes.note(entry);
-    const messages = this.#messages();
+    const transactions = new Transactions(this.#journal.messages);
+    const messages = this.#messages(transactions);
     const taken = new Map<number, RecordedMessage>();
     for (const message of messages) {
       const { deliveredAt, sentBy } = message;
@@ -214,12 +216,13 @@ export class ProgramRecorder {
       faults: this.#faults.bars,
       operations,
     };
-    return header.violation === null ? recording : this.#diagnosed(recording, result);
+    return header.violation === null ? recording : this.#diagnosed(recording, result, transactions);
   }
 
-  #messages(): RecordedMessage[] {
+  #messages(transactions: Transactions): RecordedMessage[] {
     const counts = new Map<string, number>();
-    return this.#journal.messages.map(({ connection, from, to, type, detail, sent, read }, id) => {
+    return this.#journal.messages.map((message, id) => {
+      const { connection, from, to, type, detail, sent, read } = message;
       const ordinal = counts.get(`${from} ${to} ${type}`) ?? 0;
       counts.set(`${from} ${to} ${type}`, ordinal + 1);
       return {
@@ -230,7 +233,7 @@ export class ProgramRecorder {
         ordinal,
         isCopy: false,
         detail: `${preview(detail)} (connection ${connection.number})`.trimStart(),
-        facts: { connection: connection.number },
+        facts: factsOf(message, transactions),
         sentBy: sent.event,
         sentAt: sent.time,
         arrivesAt: read?.time ?? null,
@@ -240,14 +243,15 @@ export class ProgramRecorder {
     });
   }
 
-  #diagnosed(recording: Recording, { subject }: RunResult): Recording {
+  #diagnosed(recording: Recording, { subject }: RunResult, transactions: Transactions): Recording {
     const { header, operations, faults } = recording;
-    const story = new Story(this.#journal);
+    const story = new Story(this.#journal, transactions);
     const all = this.#system.seen.operations;
     const named = namedOperations(header, subject !== undefined, all, operations);
     for (const { id, input } of named) {
       const [began, ended] = this.#operations.get(id)!;
       story.addOperation({ began, ended, values: valuesOf(input) });
+      for (const value of mentionedIn(header.sentence!, input)) story.addMentions(value);
     }
 
     // Without an operation, the rule is about a machine that it names, or that exposed a value.
@@ -277,6 +281,13 @@ export class ProgramRecorder {
 
 /** Entries that no other action of an event tells. */
 const NOTED: ReadonlySet<Entry['kind']> = new Set(['dial', 'close', 'cleanup', 'file', 'loss']);
+
+function factsOf(message: Message, transactions: Transactions): RecordedMessage['facts'] {
+  const { number: connection, server: database } = message.connection;
+  const number = transactions.of(message)?.number;
+  if (number === undefined) return { connection };
+  return number === 0 ? { connection, database } : { connection, database, transaction: number };
+}
 
 function segmentText({ kind, bytes }: Segment): string {
   if (bytes === null) return kind;

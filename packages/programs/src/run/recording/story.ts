@@ -13,6 +13,7 @@ import {
   seconds,
 } from './journal.ts';
 import { wordsOf } from './named-operations.ts';
+import type { Step, Transaction, Transactions } from './transactions.ts';
 
 export interface FollowedOperation {
   readonly began: Entry;
@@ -58,13 +59,27 @@ export class Story {
   /** What became of requests, and why for the first of each. */
   readonly #fates = new Map<string, string>();
 
-  constructor(journal: Journal) {
+  readonly #transactions: Transactions;
+  readonly #told = new Set<Transaction>();
+
+  constructor(journal: Journal, transactions: Transactions) {
     this.#journal = journal;
+    this.#transactions = transactions;
   }
 
   addOperation({ began, ended, values }: FollowedOperation): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
     this.#follow({ machine: began.machine, from: began, to: ended, values, depth: 0 });
+  }
+
+  /** A value that was stored in a database leads to others who worked on it, such as on a job. */
+  addMentions(value: string): void {
+    const mentions = this.#journal.messages.filter(
+      ({ detail, read }) => read !== null && wordsOf(detail).includes(value),
+    );
+    if (!mentions.some((message) => this.#transactions.of(message) !== undefined)) return;
+    const ends = [...mentions.slice(0, MAX_REQUESTS), ...mentions.slice(-MAX_REQUESTS)];
+    for (const message of ends) this.#addMessage(message);
   }
 
   /** Adds the last things that a machine did, for a rule that is about it. */
@@ -85,7 +100,9 @@ export class Story {
   }
 
   #addMessage(message: Message): void {
-    this.#messages.add(message);
+    const transaction = this.#transactions.of(message);
+    if (transaction === undefined) this.#messages.add(message);
+    else this.#told.add(transaction);
     this.#machines.add(message.from).add(message.to);
   }
 
@@ -130,10 +147,13 @@ export class Story {
     const answer = answerTo(request);
     this.#addMessage(request);
     if (answer !== undefined) this.#addMessage(answer);
-    if (read !== null) {
+    if (read !== null && request.statement === undefined) {
       const depth = work.depth + 1;
       this.#follow({ machine: to, from: read, to: answer?.sent, values: work.values, depth });
     }
+    // A statement's own reply may have come, and that of its COMMIT not.
+    const last = this.#transactions.of(request)?.statements.at(-1) ?? request;
+    if (last !== request) this.#followRequest(last, work);
     // Between servers, data of an unknown protocol may need no answer.
     if (answer?.read || (work.depth > 0 && request.type === 'data')) return;
 
@@ -161,7 +181,12 @@ export class Story {
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
     this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
 
-    const steps = [...this.#entries, ...[...this.#messages].map(stepOf)];
+    const transactions = this.#transactions.withRelated(this.#told);
+    const steps = [
+      ...this.#entries,
+      ...[...this.#messages].map(stepOf),
+      ...transactions.flatMap((one) => this.#transactions.stepsOf(one)),
+    ];
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)), header);
     const told = [...bars.map(stepOfFault), ...steps]
       .sort((one, other) => one.event - other.event || one.order - other.order)
@@ -220,12 +245,11 @@ function requestsOf(dialed: readonly Conversation[], work: Work): Message[] {
   return chain.length > 0 ? chain.slice(0, MAX_REQUESTS) : all.slice(0, 1);
 }
 
-function answerTo({ connection, read }: Message): Message | undefined {
+function answerTo({ connection, read, statement, answer }: Message): Message | undefined {
+  if (statement !== undefined) return answer;
   if (read === null) return undefined;
   return connection.messages.find((one) => !isRequest(one) && one.sent.order > read.order);
 }
-
-type Step = Instant & { readonly line: string };
 
 function stepOf(message: Message): Step {
   const { connection, from, to, sent, read } = message;

@@ -124,6 +124,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   const isOpenEnded = flags.seeds === undefined;
   const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
   const activeConfig = await findConfig(isMembers ? shownPath(members) : flags.config);
+  activeConfig.bundle?.attachments?.prepareServers();
 
   const request = {
     activeConfig,

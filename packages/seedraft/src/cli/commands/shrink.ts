@@ -81,6 +81,7 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   const one = await selectRun(name, flags, 'shrink');
   const { plan, activeConfig } = one;
   assertSavable(one, flags);
+  activeConfig.bundle?.attachments?.prepareServers();
 
   const record = { choices: true, history: true };
   const result = run(plan, { record, ...ownOf(activeConfig.config) });

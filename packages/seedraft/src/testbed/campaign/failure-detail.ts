@@ -13,7 +13,7 @@ import { recordStory } from '../reporters/story.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
-import { kindOf, notReproduced, type UnitResult } from './unit.ts';
+import { kindOf, notReproduced, type UnitResult, withUnrepeatableServer } from './unit.ts';
 
 export interface DetailedFailure {
   readonly unit: UnitResult;
@@ -106,6 +106,7 @@ function unrepeatable(cause: Cause): Cause {
 }
 
 function checkReproduced(unit: UnitResult, again: RunResult): UnitResult {
+  if (again.unrepeatable !== undefined) return withUnrepeatableServer(unit, again);
   if (unit.verdict === 'nondeterminism') return unit;
   if (again.hash === unit.hash && again.verdict === unit.verdict) return unit;
   const difference =

@@ -19,7 +19,13 @@ import { parseScenario } from '../scenario-file.ts';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
-import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict } from './unit.ts';
+import {
+  type MeasuredResult,
+  notReproduced,
+  type UnitResult,
+  type UnitVerdict,
+  withUnrepeatableServer,
+} from './unit.ts';
 
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
@@ -116,7 +122,7 @@ export class UnitRunner {
 
   /** Runs a unit for the second time, and compares the results. */
   again(first: UnitResult): UnitResult {
-    if (first.verdict === 'error') return first;
+    if (first.verdict === 'error' || first.verdict === 'nondeterminism') return first;
     const second = this.run(first.unit, first.seed);
     if (second.hash === first.hash && second.verdict === first.verdict) {
       return { ...first, twice: true };
@@ -177,7 +183,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;
   const { limits, sharedChanges } = result;
   const culprit = finding?.invariant ?? finding?.location ?? impossible?.f;
-  return {
+  const unitResult: UnitResult = {
     unit,
     scenario: plan.scenario,
     seed: plan.seed,
@@ -201,6 +207,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     twice: false,
     divergence: null,
   };
+  return withUnrepeatableServer(unitResult, result);
 }
 
 /** Creates the result of a unit that has none, because seedraft failed or the unit timed out. */

@@ -65,3 +65,12 @@ export function notReproduced(
   const { check: _, ...unit } = first;
   return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence };
 }
+
+/** Names a real server that is not deterministic. A failure stays one: its run folder replays. */
+export function withUnrepeatableServer(unit: UnitResult, { unrepeatable }: RunResult): UnitResult {
+  if (unrepeatable === undefined || unit.sentence?.endsWith(unrepeatable)) return unit;
+  if (isFailure(unit) && unit.verdict !== 'nondeterminism') {
+    return { ...unit, sentence: `${unit.sentence}. Besides, ${unrepeatable}` };
+  }
+  return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence: unrepeatable };
+}

@@ -54,8 +54,8 @@ export function layoutOf(
     );
 
   const names = [config.client];
-  for (const { file, before, member, balancing, cwd = '.' } of machinesOf(config)) {
-    if (member === undefined && balancing === undefined) names.push(file, before ?? file);
+  for (const { file, before, member, balancing, server, cwd = '.' } of machinesOf(config)) {
+    if ((member ?? balancing ?? server) === undefined) names.push(file, before ?? file);
     const isFolder = statSync(path.resolve(base, cwd), { throwIfNoEntry: false })?.isDirectory();
     if (cwd !== '/' && isFolder !== true) throw missing(`The folder ${cwd}`);
   }

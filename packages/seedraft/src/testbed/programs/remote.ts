@@ -2,7 +2,7 @@
  * Runs programs in a separate thread and blocks until the result arrives. Programs need an event
  * loop between two events, while campaigns, replays and shrinking run plans synchronously.
  */
-import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { isMainThread, MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type {
   Plan,
@@ -12,10 +12,10 @@ import type {
   RunResult,
   WorldView,
 } from 'seedraft/sim';
-import { machinesOf } from '#programs';
+import { impossibleFaults, machinesOf } from '#programs';
 import type { Attachments } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Answer, Request, RunAnswer, Work } from './work.ts';
+import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 /** The real time after which a callback of a program counts as an endless loop. */
 const STUCK_MS = 120_000;
@@ -23,15 +23,21 @@ const STUCK_MS = 120_000;
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
   readonly spared: readonly string[];
+  readonly without: readonly string[];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   readonly #bundle: Work['bundle'];
+  /** The recorded replies of real servers, by `keyOf` a plan. */
+  readonly #replies = new Map<string, Uint8Array>();
+  #needsPreparing: boolean;
   #send: ((request: Request) => Answer) | null = null;
 
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
     this.machines = machinesOf(config).map(({ name }) => name);
     this.spared = machinesOf(config).flatMap(({ name, isSpared }) => (isSpared ? [name] : []));
+    this.without = impossibleFaults(machinesOf(config));
+    this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
     this.rules = Object.keys({ ...always, ...eventually });
     this.sometimes = Object.keys(sometimes);
     this.#bundle = bundle;
@@ -40,7 +46,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
   play(plan: Plan, { record, stopAt, observers }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
-    const answer = this.#request<RunAnswer>({ plan, options, isRecorded: false });
+    const answer = this.#run({ plan, options, isRecorded: false });
 
     const view = { now: 0, plan, members: [] };
     const listeners = observers?.(view as unknown as WorldView) ?? [];
@@ -53,7 +59,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
 
   record(plan: Plan): Recorded {
     const options = { record: { choices: true, history: true } };
-    const { result, recording } = this.#request<RunAnswer>({ plan, options, isRecorded: true });
+    const { result, recording } = this.#run({ plan, options, isRecorded: true });
     return { result, recording: recording! };
   }
 
@@ -65,6 +71,24 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     return this.#request({ changedSince: runFolder });
   }
 
+  useReplies(plan: Plan, replies: Uint8Array): void {
+    this.#replies.set(keyOf(plan), replies);
+  }
+
+  prepareServers(): void {
+    if (!this.#needsPreparing) return;
+    for (const warning of this.#request<readonly string[]>({ prepare: true })) warn(warning);
+    this.#needsPreparing = false;
+  }
+
+  #run(request: RunRequest): RunAnswer {
+    const replies = this.#replies.size === 0 ? undefined : this.#replies.get(keyOf(request.plan));
+    if (replies === undefined) this.prepareServers();
+    const answer = this.#request<RunAnswer>({ ...request, replies });
+    if (answer.result.unrepeatable !== undefined) warn(answer.result.unrepeatable);
+    return answer;
+  }
+
   #request<T>(request: Request): T {
     this.#send ??= startThread(this.#bundle);
     const answer = this.#send(request);
@@ -72,6 +96,14 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     if (!('error' in answer)) return answer.value as T;
     throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
   }
+}
+
+/** What a plan expects changes only the verdict of its run. */
+const keyOf = (plan: Plan): string => JSON.stringify({ ...plan, expect: null });
+
+/** The workers of a campaign would only repeat what its main thread says. */
+function warn(message: string): void {
+  if (isMainThread) process.stderr.write(`Warning: ${message}.\n`);
 }
 
 function startThread(bundle: Work['bundle']): (request: Request) => Answer {

@@ -13,12 +13,16 @@ import {
   ProgramsSystem,
   type ProgramWorld,
   ProjectCode,
+  playReplies,
+  RealServers,
+  realPathOf,
+  ServerError,
   withProjectPaths,
 } from '#programs';
 import { Run, rangeOf } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
 import { runBundle } from '../config/load.ts';
-import { PROJECT_FILE } from '../run-folder/record.ts';
+import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
 import { encodeSaved, projectOf, readSaved } from './project.ts';
 import {
@@ -40,6 +44,10 @@ const OWN_MODULES = {
   'seedraft/http-thread.js': beside('../../server/serve/http-thread.js'),
 };
 
+/** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */
+const VERIFIED_FIRST = 2;
+const VERIFIED_EVERY = 16;
+
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
   const added = (await import(pathToFileURL(bundle.module).href)) as Added;
@@ -50,22 +58,27 @@ async function load() {
       new Program(text, ['SEEDRAFT', 'MACHINE']),
     ]),
   );
-  if (layout === undefined) return { loaded: { config, programs, copies }, files: null };
+  if (layout === undefined)
+    return { loaded: { config, programs, copies }, files: null, servers: null };
 
   const files = projectOf(added.seedraftLocation, layout);
   const project = { ...layout, code: new ProjectCode(files, OWN_MODULES) };
-  return { loaded: { config, programs, copies, project }, files };
+  const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
+  const servers = new RealServers(config, { ...project, realFolder });
+  return { loaded: { config, programs, copies, project }, files, servers };
 }
 
 let loading: ReturnType<typeof load> | null = null;
 /** The plan that ran last, as JSON. The project has kept all that it read. */
 let lastPlan = '';
 let isLast = false;
+let runs = 0;
 
-async function execute({ plan, options, isRecorded }: RunRequest): Promise<RunAnswer> {
-  const { loaded } = await loading!;
+async function execute({ plan, options, isRecorded, replies }: RunRequest): Promise<RunAnswer> {
+  const { loaded, servers } = await loading!;
+  const links = replies === undefined ? await servers?.begin() : playReplies(replies);
   const faults: FaultEvent[] = [];
-  const system = new ProgramsSystem(plan, loaded, options);
+  const system = new ProgramsSystem(plan, { ...loaded, ...(links && { servers: links }) }, options);
   const { world } = system;
   const onFault = (...fault: FaultEvent['fault']): void =>
     void faults.push({ at: world.now, fault });
@@ -79,8 +92,14 @@ async function execute({ plan, options, isRecorded }: RunRequest): Promise<RunAn
     signal[1]! += 1;
     return run.step();
   });
-  const result = { ...ran, ...caveatsOf(world, ran) };
-  lastPlan = options.stopAt === undefined ? JSON.stringify(plan) : '';
+  runs += 1;
+  const isVerified =
+    runs <= VERIFIED_FIRST ||
+    runs % VERIFIED_EVERY === 0 ||
+    (options.record?.choices && !isRecorded);
+  const unrepeatable = isVerified && replies === undefined ? servers?.verify() : null;
+  const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
+  lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
   isLast ||= !world.sharedChanges.isUndone;
 
   const recording = recorder?.recording(result) ?? null;
@@ -106,7 +125,8 @@ function caveatsOf(
 
 async function valueFor(request: Request): Promise<unknown> {
   loading ??= load();
-  const { files } = await loading;
+  const { files, servers } = await loading;
+  if ('prepare' in request) return await servers?.prepare();
   if ('changedSince' in request) {
     const saved = readSaved(request.changedSince);
     const changed = saved === undefined ? null : (files?.changedSince(saved) ?? null);
@@ -116,7 +136,14 @@ async function valueFor(request: Request): Promise<unknown> {
 
   const { attachmentsOf: plan } = request;
   if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });
-  return files === null ? {} : { [PROJECT_FILE]: encodeSaved(files.save()) };
+  const saved = servers?.saved();
+  return {
+    ...(files && { [PROJECT_FILE]: encodeSaved(files.save()) }),
+    ...(saved && {
+      [SERVERS_FILE]: Buffer.from(`${JSON.stringify(saved.versions, null, 2)}\n`),
+      [REPLIES_FILE]: saved.replies,
+    }),
+  };
 }
 
 /** Formats an event like the lines of other traces. */
@@ -132,7 +159,9 @@ function answer(given: Answer): void {
 }
 
 function fail(error: unknown): void {
-  if (error instanceof UsageError) answer({ error: error.message, isUsage: true });
+  if (error instanceof ServerError)
+    answer({ error: `${bundle.file}: ${error.message}`, isUsage: true });
+  else if (error instanceof UsageError) answer({ error: error.message, isUsage: true });
   else answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
 }
 

@@ -19,10 +19,14 @@ export interface RunRequest {
   /** The options that can be sent to another thread. */
   readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
   readonly isRecorded: boolean;
+  /** Take the place of real servers. */
+  readonly replies?: Uint8Array | undefined;
 }
 
 export type Request =
   | RunRequest
+  /** Sets real servers up, and asks for warnings about them. */
+  | { readonly prepare: true }
   /** Asks for the further files of this plan's run folder. */
   | { readonly attachmentsOf: Plan }
   /** Asks for a file that differs from the one in this run folder. */

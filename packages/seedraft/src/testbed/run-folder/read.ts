@@ -17,6 +17,7 @@ import {
   CONFIG_FILE,
   checksumOf,
   RECORD_FILE,
+  REPLIES_FILE,
   RUN_FILES,
   RUN_FOLDER_FORMAT,
   type RunFile,
@@ -53,7 +54,9 @@ export function readRunFolder(folder: string, config: ConfigHere = null): RunFol
   const record = verifiedRecord(folder, fields);
   assertSameConfig(folder, record, config);
   assertSameNode(folder, record);
-  return { record, ...readParts(folder, record) };
+  const parts = readParts(folder, record);
+  useReplies(folder, record, parts.plan, config);
+  return { record, ...parts };
 }
 
 /**
@@ -65,7 +68,15 @@ export function readRecordedRun(folder: string, config: ConfigHere = null): Reco
   const record = verifiedRecord(folder, fields);
   const otherBuild = describeOtherBuild(fields);
   if (otherBuild === null) assertSameConfig(folder, record, config);
-  return { record, plan: readParts(folder, record).plan, otherBuild };
+  const { plan } = readParts(folder, record);
+  // Another build would ask the servers something else.
+  if (otherBuild === null) useReplies(folder, record, plan, config);
+  return { record, plan, otherBuild };
+}
+
+function useReplies(folder: string, record: RunRecord, plan: Plan, config: ConfigHere): void {
+  if (record.files[REPLIES_FILE] === undefined) return;
+  config?.attachments?.useReplies(plan, verifiedPart(folder, REPLIES_FILE, record));
 }
 
 function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 'choices'> {
@@ -98,7 +109,7 @@ function readPart(folder: string, file: string): Buffer {
   );
 }
 
-function verifiedPart(folder: string, file: RunFile, record: RunRecord): Buffer {
+function verifiedPart(folder: string, file: string, record: RunRecord): Buffer {
   const bytes = readPart(folder, file);
   if (sha256(bytes) === record.files[file]) return bytes;
   if (!file.endsWith('.bin')) {

@@ -19,6 +19,9 @@ export type RunFile = (typeof RUN_FILES)[number];
 
 /** The files of the project that programs read. */
 export const PROJECT_FILE = 'project.json.gz';
+/** The versions of real servers, and their replies, which take their place in a replay. */
+export const SERVERS_FILE = 'servers.json';
+export const REPLIES_FILE = 'replies.bin';
 /** The bundled config. */
 export const CONFIG_FILE = 'config.mjs';
 

@@ -1,6 +1,6 @@
 /**
- * Runs the shop with a bank that hangs. Proves: fuzzing finds the double charge, shrinking leaves
- * one fault, `explain` names the requests, and the bank as its README fixes it passes.
+ * Runs a shop with a bank that hangs. Proves: fuzzing finds the double charge, shrinking leaves
+ * one fault, `explain` names the requests, and an idempotent bank passes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { loadConfig, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 
-const folder = new TempProject('examples/shop');
+const folder = new TempProject('test/programs/shop');
 afterAll(() => folder.remove());
 
 const faults = [
@@ -50,8 +50,7 @@ test('a double charge is found, shrunk to one fault, and explained', async () =>
 });
 
 test('the fixed bank charges once', async () => {
-  const readme = readFileSync(path.join(folder.path, 'README.md'), 'utf8');
-  const [, mended = ''] = /```js\n(.*)\n```/.exec(readme) ?? [];
+  const mended = '  if (!charges.has(order)) charges.set(order, [4200]);';
   const bank = path.join(folder.path, 'bank.js');
   const text = readFileSync(bank, 'utf8');
   writeFileSync(bank, text.replace(/^ {2}charges\.set\(.*$/m, mended));

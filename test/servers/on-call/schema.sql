@@ -1,0 +1,2 @@
+CREATE TABLE doctors (name text PRIMARY KEY, on_call boolean NOT NULL);
+INSERT INTO doctors VALUES ('ann', true), ('bob', true);
