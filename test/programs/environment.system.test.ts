@@ -107,7 +107,9 @@ describe('nothing real reaches a program:', () => {
 
   test('paths in stack traces, and ids in promises', async () => {
     const lines = await linesOf(`setTimeout(() => {
-      try { setTimeout(); } catch (error) { console.log(error.stack, Promise.resolve(1)); } });`);
+      try { setTimeout(); } catch (error) { console.log(error.stack, Promise.resolve(1)); }
+      Error.prepareStackTrace = (_, sites) => sites.join();
+      console.log(new Error().stack); });`);
     expect(lines.join('\n')).toContain('(file:///project/main.mjs:2:13) Promise {');
     expect(lines.join('\n')).not.toMatch(/packages|async_id/);
   });

@@ -1,4 +1,6 @@
 /** Proves: a project's modules load in the simulator as they do on Node. */
+import { createRequire } from 'node:module';
+import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Files, inSimulator, onNode } from './project.ts';
 
@@ -161,12 +163,20 @@ describe('TypeScript', () => {
     },
   );
 
-  test('that needs the metadata of decorators is refused with a remedy', async () => {
+  test("gets the metadata of decorators from the project's compiler, or else a remedy", async () => {
     const files = {
-      'main.ts': '@Injectable()\nclass A { constructor(private b: B) {} }',
-      'tsconfig.json': '{ "compilerOptions": { "emitDecoratorMetadata": true } }',
+      'main.ts': `Object.assign(Reflect, { metadata: (_: string, types: unknown) => console.log(types) });
+        const Injectable = () => () => {};
+        class B {}
+        @Injectable()
+        class A { constructor(private b: B) {} }`,
+      'tsconfig.json':
+        '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true, "target": "es2022" } }',
     };
     await expect(inSimulator(files)).rejects.toThrow(/emitDecoratorMetadata.*Compile the project/);
+    const link = path.dirname(createRequire(import.meta.url).resolve('typescript/package.json'));
+    const { lines } = await inSimulator({ ...files, 'node_modules/typescript': { link } });
+    expect(lines).toEqual(['[ [class B] ]']);
   });
 });
 
@@ -189,10 +199,11 @@ test('files saved with a byte order mark, as UTF-16 or with CRLF load', async ()
   expect(lines).toEqual(['ü']);
 });
 
-test('NODE_OPTIONS preloads modules', async () => {
+test('NODE_OPTIONS preloads modules, and a flag with another effect is refused', async () => {
   const files = { 'main.cjs': 'console.log(early)', 'early.cjs': 'globalThis.early = 1' };
-  const env = { NODE_OPTIONS: '--require ./early.cjs' };
-  expect((await inSimulator(files, { env })).lines).toEqual(['1']);
+  const run = (NODE_OPTIONS: string) => inSimulator(files, { env: { NODE_OPTIONS } });
+  expect((await run('--max-old-space-size=99 --require ./early.cjs')).lines).toEqual(['1']);
+  await expect(run('--conditions=own')).rejects.toThrow(/is started with --conditions=own/);
 });
 
 test.each([

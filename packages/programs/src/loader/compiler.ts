@@ -43,7 +43,7 @@ export function esbuild(): typeof import('esbuild') {
 export const urlOf = (file: string): string => pathToFileURL(file, { windows: false }).href;
 
 /** Throws CompileError. */
-export function compile(file: string, source: string, resolver: Resolver): Compiled {
+export function compile(file: string, source: string, resolver: Resolver, tsc: Tsc): Compiled {
   const folder = posix.dirname(file);
   const [, explicit, language] = /\.([cm]?)([jt]sx?)$/i.exec(file) ?? [];
   const byExtension = { c: 'commonjs', m: 'module' }[explicit?.toLowerCase() ?? ''];
@@ -61,7 +61,7 @@ export function compile(file: string, source: string, resolver: Resolver): Compi
 
   const { options = {} } = resolver.tsconfigOf(folder) ?? {};
   const transpile = (format: 'cjs' | 'esm') =>
-    transpileFile(file, source, { format, options, loader: language.toLowerCase() as 'ts' });
+    transpileFile(file, source, { format, options, tsc, loader: language.toLowerCase() as 'ts' });
   if (type !== 'module' && !source.includes('import.meta')) {
     try {
       return compileScript(file, ...transpile('cjs'));
@@ -73,7 +73,16 @@ export function compile(file: string, source: string, resolver: Resolver): Compi
   return compileModule(file, ...transpile('esm'));
 }
 
+/** The part of TypeScript's API that is needed. Version 7 lacks it. */
+interface TypeScript {
+  transpileModule?(source: string, options: object): { outputText: string; sourceMapText: string };
+}
+
+/** Loads the TypeScript that the project of a file has installed. */
+export type Tsc = (file: string) => TypeScript | null;
+
 interface Transpiling {
+  readonly tsc: Tsc;
   readonly format: 'cjs' | 'esm';
   readonly loader: 'ts' | 'tsx' | 'jsx';
   readonly options: Readonly<Record<string, unknown>>;
@@ -82,16 +91,15 @@ interface Transpiling {
 function transpileFile(
   file: string,
   source: string,
-  { format, loader, options }: Transpiling,
+  { format, loader, options, tsc }: Transpiling,
 ): [code: string, map: string] {
-  if (options.emitDecoratorMetadata === true && hasInjectedTypes(source)) {
-    throw notSimulated(
-      `loads ${file}, whose decorators need emitDecoratorMetadata,`,
-      "Compile the project with tsc, and name the output: program('./dist/main.js')",
-    );
+  const compilerOptions = Object.fromEntries(EMITTING.map((name) => [name, options[name]]));
+  if (options.emitDecoratorMetadata === true && DECORATED.test(source)) {
+    const module = format === 'cjs' ? 'commonjs' : 'esnext';
+    const more = { module, emitDecoratorMetadata: true, esModuleInterop: options.esModuleInterop };
+    return withMetadata(file, source, { ...compilerOptions, ...more }, tsc);
   }
 
-  const compilerOptions = Object.fromEntries(EMITTING.map((name) => [name, options[name]]));
   // tsc turns these into `require` unless the file is a module.
   if (format === 'cjs') delete compilerOptions.verbatimModuleSyntax;
   try {
@@ -116,9 +124,22 @@ function transpileFile(
   }
 }
 
-/** Whether a decorated class has a constructor with a parameter that only its type identifies. */
-function hasInjectedTypes(source: string): boolean {
-  return DECORATED.test(source) && /\bconstructor\s*\(\s*[^@)\s]/.test(source);
+/** esbuild cannot emit the types by which NestJS and TypeORM inject values. */
+function withMetadata(
+  file: string,
+  source: string,
+  options: object,
+  tsc: Tsc,
+): [code: string, map: string] {
+  const compilerOptions = { ...options, sourceMap: true };
+  const output = outside(() =>
+    tsc(file)?.transpileModule?.(source, { fileName: file, compilerOptions }),
+  );
+  if (output !== undefined) return [output.outputText, output.sourceMapText];
+  throw notSimulated(
+    `loads ${file} with emitDecoratorMetadata but without TypeScript 5 or 6,`,
+    "Compile the project with tsc, and name the output: program('./dist/main.js')",
+  );
 }
 
 function syntaxError(

@@ -1,6 +1,7 @@
 /** Loads the modules of one thread of a program. Each start has its own, with fresh modules. */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
+import querystring from 'node:querystring';
 import { fileURLToPath } from 'node:url';
 import { codedError } from '../kernel/errors.ts';
 import {
@@ -63,10 +64,10 @@ export class Loader implements CommonHost {
   async runMain(file: string): Promise<unknown> {
     // A thread of seedraft's own modules.
     if (file.startsWith(OWN_FOLDER)) return this.provided(`seedraft/${posix.basename(file)}`);
-    const found = this.#resolveImport(file, '/');
+    const found = this.#resolveImport(urlOf(file), '/');
     if (this.#formatOf(found) === 'module') {
       this.#mainUrl = urlOf(found);
-      return await this.import(found, '/');
+      return await this.import(this.#mainUrl, '/');
     }
     return this.Module._load(found, null, true);
   }
@@ -137,7 +138,9 @@ export class Loader implements CommonHost {
     }
 
     const isUrl = specifier.startsWith('file:');
-    const name = isUrl ? fileURLToPath(specifier, { windows: false }) : specifier;
+    const name = isUrl
+      ? fileURLToPath(specifier, { windows: false })
+      : querystring.unescape(specifier);
     const file = this.#sources?.resolve(name, posix.dirname(parent), 'import') ?? null;
     if (file !== null) return file;
     const what = /^[./]/.test(name) ? 'module' : 'package';

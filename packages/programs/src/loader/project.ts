@@ -3,6 +3,7 @@
  * that all runs of a campaign see the same contents, and a run folder can store what was read.
  */
 import { lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import type { Image, ImageEntry } from '../kernel/image.ts';
 import { machinePathOf, realPathOf } from './paths.ts';
 import { notSimulated } from './refusal.ts';
@@ -99,6 +100,15 @@ export class Project implements Image {
         `reads ${path}, whose original gives ${code},`,
         'Run seedraft in the project, with permission to read its files.',
       );
+    }
+  }
+
+  /** Loads a package of the project into the simulator itself. Returns null if it is missing. */
+  tool(from: string, name: string): object | null {
+    try {
+      return createRequire(realPathOf(this.#root, from) ?? `${this.#root}/`)(name) as object;
+    } catch {
+      return null;
     }
   }
 

@@ -7,18 +7,21 @@ import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import type { Image } from '../kernel/image.ts';
 import { type Compiled, compile } from './compiler.ts';
 import { isOutside } from './paths.ts';
+import type { Project } from './project.ts';
 import { type ImportKind, Resolver, textOf } from './resolver.ts';
+
+type Files = Image & Partial<Pick<Project, 'tool'>>;
 
 /** A project's files, with what all machines and runs share. */
 export class ProjectCode {
-  readonly image: Image;
+  readonly image: Files;
   readonly resolver: Resolver;
   /** The real files of modules that seedraft does not export, such as `seedraft` for programs. */
   readonly ownModules: Readonly<Record<string, string>>;
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
   readonly #texts = new Map<string, string>();
 
-  constructor(image: Image, ownModules: ProjectCode['ownModules'] = {}) {
+  constructor(image: Files, ownModules: ProjectCode['ownModules'] = {}) {
     this.image = image;
     this.resolver = new Resolver(image);
     this.ownModules = ownModules;
@@ -34,7 +37,12 @@ export class ProjectCode {
   compile(file: string, source = this.text(file), resolver = this.resolver): Compiled {
     const known = this.#compiled.get(file);
     if (known?.source === source) return known.code;
-    const code = compile(file, source, resolver);
+    const code = compile(
+      file,
+      source,
+      resolver,
+      (path) => this.image.tool?.(path, 'typescript') ?? null,
+    );
     this.#compiled.set(file, { source, code });
     return code;
   }

@@ -3,6 +3,7 @@
  * print or send a stack trace, and a run must not depend on where the project is.
  */
 import { SourceMap } from 'node:module';
+import { outside, running } from '../kernel/context.ts';
 import { PROJECT } from './paths.ts';
 
 /** The source maps of compiled scripts, by name. Each is decoded on first use. */
@@ -82,7 +83,7 @@ function frameOf(site: NodeJS.CallSite, showsShims: boolean): string | null {
 }
 
 /** The default of `Error.prepareStackTrace` in programs. */
-export function formatStack(error: Error, sites: readonly NodeJS.CallSite[]): string {
+function formatStack(error: Error, sites: readonly NodeJS.CallSite[]): string {
   // Frames below the program's belong to the simulator's event loop.
   const last = sites.findLastIndex(isOfProgram);
   const first = last === -1 ? 3 : sites.findIndex(isOfProgram);
@@ -98,14 +99,48 @@ export function formatStack(error: Error, sites: readonly NodeJS.CallSite[]): st
   return [heading, ...frames].join('\n    at ');
 }
 
-/** Returns the frames of the caller. */
+type Prepare = (error: Error, sites: NodeJS.CallSite[]) => unknown;
+
+const filtering = new WeakSet<Prepare>([formatStack]);
+
+/** Wraps a program's `Error.prepareStackTrace`, so that it sees no frames of the simulator. */
+function withoutSimulator(prepare: unknown): Prepare {
+  if (typeof prepare !== 'function') return formatStack;
+  if (filtering.has(prepare as Prepare)) return prepare as Prepare;
+  const wrapped: Prepare = (error, sites) => {
+    const own = sites.slice(0, sites.findLastIndex(isOfProgram) + 1);
+    const isShown = (site: NodeJS.CallSite): boolean =>
+      isOfProgram(site) || /^(node:|$)/.test(scriptOf(site));
+    return (prepare as Prepare)(error, own.filter(isShown));
+  };
+  filtering.add(wrapped);
+  return wrapped;
+}
+
+/** Gives each thread its own `Error.prepareStackTrace`. */
+export function installStackTraces(): void {
+  const own = new WeakMap<object, Prepare>();
+  let outer: unknown = Error.prepareStackTrace;
+  Object.defineProperty(Error, 'prepareStackTrace', {
+    configurable: true,
+    get: () => (running.scope === null ? outer : (own.get(running.scope) ?? formatStack)),
+    set: (prepare: unknown) => {
+      if (running.scope === null) outer = prepare;
+      else own.set(running.scope, withoutSimulator(prepare));
+    },
+  });
+}
+
+/** Returns all frames of the caller. */
 export function callSites(): readonly NodeJS.CallSite[] {
-  const { stackTraceLimit, prepareStackTrace } = Error;
-  Error.stackTraceLimit = 50;
-  Error.prepareStackTrace = (_, sites) => sites;
-  const { stack } = new Error();
-  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
-  return stack as unknown as readonly NodeJS.CallSite[];
+  return outside(() => {
+    const { stackTraceLimit, prepareStackTrace } = Error;
+    Error.stackTraceLimit = 50;
+    Error.prepareStackTrace = (_, sites) => sites;
+    const { stack } = new Error();
+    Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+    return stack as unknown as readonly NodeJS.CallSite[];
+  });
 }
 
 /** Returns the calling line of the program as ` at FILE:LINE:COLUMN`, or '' if none is running. */

@@ -3,6 +3,7 @@ import { Context, Exit, running, switchTo } from '../kernel/context.ts';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { type TimerScope, Timers } from '../kernel/timers.ts';
 import { Loader } from '../loader/loader.ts';
+import { preloadsIn } from '../loader/node-options.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
 import { sharedModules } from '../loader/shared.ts';
 import { Sources } from '../loader/sources.ts';
@@ -30,7 +31,6 @@ const FREE_READINGS = 1_000;
 const BUNDLE = /^data:text\/javascript;base64,(.*)$/;
 /** Node shows these ids in a promise while the simulator watches for real work. They vary. */
 const ASYNC_IDS = /,\s*\[?Symbol\((?:trigger_)?async_id_symbol\)\]?: \d+/g;
-const PRELOAD = /(?:^|\s)(?:-r|--require|--import)[\s=]+(?:"([^"]+)"|(\S+))/g;
 
 /** The threads of bundled programs, by their URL. */
 const bundles = new Map<string, Program>();
@@ -115,9 +115,8 @@ export class ProgramThread implements ThreadHost, TimerScope {
       return await loader.loading(() => bundle.start(values)).loaded;
     }
 
-    for (const [, quoted, plain] of this.env.NODE_OPTIONS?.matchAll(PRELOAD) ?? []) {
-      await loader.import(quoted ?? plain, `${this.state.cwd}/[preload]`);
-    }
+    const flags = [this.env.NODE_OPTIONS ?? '', ...(worker?.flags ?? [])].join(' ');
+    for (const name of preloadsIn(flags)) await loader.import(name, `${this.state.cwd}/[preload]`);
     if (worker?.isText) return loader.runText('[worker eval]', worker.file);
     return await loader.runMain(this.argv[1]!);
   }

@@ -18,6 +18,8 @@ export interface WorkerStart {
   readonly isText: boolean;
   readonly env: Record<string, string>;
   readonly args: readonly string[];
+  /** Flags of Node. */
+  readonly flags: readonly string[];
   /** Returns the values of `node:worker_threads` inside the thread. */
   exports(thread: ThreadHost): Readonly<Record<string, unknown>>;
   /** Receives the output of the thread instead of the machine. */

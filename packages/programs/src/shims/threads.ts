@@ -16,6 +16,7 @@ interface WorkerOptions {
   readonly env?: Readonly<Record<string, unknown>> | symbol | null;
   readonly eval?: boolean;
   readonly argv?: readonly unknown[];
+  readonly execArgv?: readonly string[];
   readonly stdin?: boolean;
   readonly stdout?: boolean;
   readonly stderr?: boolean;
@@ -76,6 +77,7 @@ export function threadsOf(host: ThreadHost): object {
         file: isText ? String(file) : fileOf(host, file),
         env: envOf(host, options.env),
         args: options.argv?.map(String) ?? [],
+        flags: options.execArgv ?? [],
         exports: () => exports,
         output: (fd, text) => {
           const name = fd === 1 ? 'stdout' : 'stderr';

@@ -5,7 +5,7 @@ import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
 import { setTraps } from 'seedraft/sim';
 import { assertInteger } from '../../kernel/errors.ts';
 import { notSimulated } from '../../loader/refusal.ts';
-import { formatStack } from '../../loader/stack-traces.ts';
+import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';
 import { REPLACED_GLOBALS } from '../environment.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
@@ -22,7 +22,6 @@ import {
 
 /** Settings in built-in objects, of which each thread has its own. */
 export class Settings {
-  #prepareStackTrace: unknown = formatStack;
   #stackTraceLimit = 10;
   #maxListeners = 10;
   #random: () => number;
@@ -34,19 +33,17 @@ export class Settings {
 
   /** Exchanges these settings with the current ones. */
   swap(): void {
-    const { prepareStackTrace, stackTraceLimit } = Error;
+    const { stackTraceLimit } = Error;
     const { defaultMaxListeners } = EventEmitter;
     const { random } = Math;
     const { now } = SimulatedDate;
 
-    Error.prepareStackTrace = this.#prepareStackTrace as typeof prepareStackTrace;
     Math.random = this.#random;
     if (stackTraceLimit !== this.#stackTraceLimit) Error.stackTraceLimit = this.#stackTraceLimit;
     if (defaultMaxListeners !== this.#maxListeners)
       EventEmitter.defaultMaxListeners = this.#maxListeners;
     if (now !== this.#now) SimulatedDate.now = this.#now;
 
-    this.#prepareStackTrace = prepareStackTrace;
     this.#stackTraceLimit = stackTraceLimit;
     this.#maxListeners = defaultMaxListeners;
     this.#random = random;
@@ -120,8 +117,7 @@ function install(): void {
   installDate();
   installWebApis();
   Object.defineProperty(Function.prototype, 'constructor', { value: SimulatedFunction });
-  // Node 20 has no such property until a program sets it.
-  Object.assign(Error, { prepareStackTrace: Error.prepareStackTrace });
+  installStackTraces();
 
   const real = globalThis as unknown as Record<string, unknown>;
   for (const name of namesIn(GLOBALS.pure)) watchShared(name, real[name]);

@@ -37,11 +37,11 @@ import {
 
 const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
 
-const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
-
 const OWN_MODULES = {
-  seedraft: beside('./on-machines.js'),
-  'seedraft/http-thread.js': beside('../../server/serve/http-thread.js'),
+  seedraft: fileURLToPath(new URL('./on-machines.js', import.meta.url)),
+  'seedraft/http-thread.js': fileURLToPath(
+    new URL('../../server/serve/http-thread.js', import.meta.url),
+  ),
 };
 
 /** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */
