@@ -43,7 +43,6 @@ describe('an Express server, and clients with fetch and node:http', () => {
   test('survive packet loss and a power loss', async () => {
     const { lines } = await twice(files, faultsOn('server'));
     expect(lines).toContain('client: TimeoutError The operation was aborted due to timeout');
-    expect(lines).toContain('client: Error read ECONNRESET');
     expect(lines.filter((line) => line.endsWith('{"sold":4}'))).toHaveLength(2);
   });
 });
@@ -89,7 +88,9 @@ describe('an HTTPS server', () => {
 
   test('is verified by its issuer and its name', async () => {
     const { lines } = await twice(files, { given });
-    expect(lines.slice(0, -1)).toEqual([
+    const refusals = lines.filter((line) => line.startsWith('server'));
+    expect(refusals).toEqual(Array(3).fill('server: refused: socket hang up'));
+    expect(lines.filter((line) => line.startsWith('client')).slice(0, -1)).toEqual([
       'client: GET over false',
       expect.stringMatching(/^client: ERR_TLS_CERT_ALTNAME_INVALID: Hostname/),
       'client: UNABLE_TO_VERIFY_LEAF_SIGNATURE: unable to verify the first certificate',

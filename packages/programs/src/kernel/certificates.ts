@@ -1,5 +1,5 @@
 /** Verifies certificate chains by issuer and validity period, with the errors of OpenSSL. */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 
 type Pem = string | Uint8Array;
@@ -24,17 +24,6 @@ export function certificatesIn(pem: Pem | readonly Pem[]): X509Certificate[] {
     .join('\n');
   const blocks = text.match(/-----BEGIN [^-]*CERTIFICATE-----[^-]+-----END [^-]*CERTIFICATE-----/g);
   return (blocks ?? []).map((block) => new X509Certificate(block));
-}
-
-export function checkKey(cert: Pem | readonly Pem[], key: Pem, passphrase?: string): void {
-  const [own] = certificatesIn(cert);
-  const secret = createPrivateKey({
-    key: Buffer.from(key as string),
-    ...(passphrase && { passphrase }),
-  });
-  if (own === undefined || own.checkPrivateKey(secret)) return;
-  const error = new Error('error:05800074:x509 certificate routines::key values mismatch');
-  throw Object.assign(error, { code: 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' });
 }
 
 let defaultRoots: X509Certificate[] | undefined;

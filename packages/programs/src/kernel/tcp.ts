@@ -8,6 +8,7 @@
 import type { Stream } from 'seedraft/sim';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
+import { addressOf, type Binding, type Endpoint, Ports } from './ports.ts';
 import type { Timer, Timers } from './timers.ts';
 
 /**
@@ -29,6 +30,14 @@ export interface Segment {
   readonly expected: number;
   /** The number of bytes that may follow `expected`. */
   readonly window: number;
+  /** Only in `open`. */
+  readonly route?: Route | undefined;
+}
+
+/** Where a connection comes from, and the address that it was dialed to. */
+export interface Route {
+  readonly source: Endpoint;
+  readonly destination: string;
 }
 
 /** The error code with which a connection ended, or null if both sides closed it. */
@@ -72,7 +81,7 @@ const MAX_PROBES = 10;
 const TIME_WAIT_MS = 60_000;
 /**
  * Probability, in ppm, that a write is split at a random position, since parsers must not rely on
- * how bytes are grouped.
+ * how bytes are grouped. Within a machine, Linux splits no small write.
  */
 const SPLIT_PPM = 50_000;
 
@@ -109,7 +118,9 @@ export class Connection {
   readonly id: number;
   /** The host on the other side. */
   readonly peer: number;
+  /** The port of the listening side. */
   readonly port: number;
+  readonly #route: Route;
   #owner: ConnectionOwner | null = null;
   readonly #stack: TcpStack;
   isOpen = false;
@@ -120,7 +131,7 @@ export class Connection {
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
   /** Writers that wait for space in the host's buffer. */
-  readonly #writers: (() => void)[] = [];
+  readonly #writers: ((failure: CloseReason) => void)[] = [];
   #window = BUFFER_BYTES;
   #hasEnded = false;
   #isEndSent = false;
@@ -151,8 +162,9 @@ export class Connection {
   #keepAliveAfter = 0;
   #probes = 0;
 
-  constructor(stack: TcpStack, id: number, peer: number, port: number) {
+  constructor(stack: TcpStack, id: number, peer: number, port: number, route: Route) {
     this.#stack = stack;
+    this.#route = route;
     this.id = id;
     this.peer = peer;
     this.port = port;
@@ -167,6 +179,28 @@ export class Connection {
     return this.isOpen && !this.#hasEnded && !this.#hasReceivedEnd;
   }
 
+  get local(): Endpoint {
+    return this.#endpoint(this.id);
+  }
+
+  get remote(): Endpoint {
+    return this.#endpoint(otherEnd(this.id));
+  }
+
+  #endpoint(id: number): Endpoint {
+    const { source, destination } = this.#route;
+    return id % 2 === 0 ? source : { address: destination, port: this.port };
+  }
+
+  get hasReceivedEnd(): boolean {
+    return this.#hasReceivedEnd;
+  }
+
+  /** The written bytes for which the host's buffer has no room yet. */
+  get waitingBytes(): number {
+    return Math.max(0, this.#unsentBytes - BUFFER_BYTES);
+  }
+
   open(): void {
     this.#send('open', null, 1);
   }
@@ -174,16 +208,28 @@ export class Connection {
   // --- calls by the program
 
   /** Calls `onTaken` once the host has accepted the bytes, or has lost the connection. */
-  write(bytes: Uint8Array, onTaken: () => void): void {
+  write(bytes: Uint8Array, onTaken: (failure: CloseReason) => void): void {
     if (this.#isClosed) {
-      onTaken();
+      onTaken('EPIPE');
       return;
     }
     this.#stack.report(this, { type: 'wrote', bytes });
     this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
-    this.#writers.push(onTaken);
     this.#fill();
+    if (this.isOpen && this.#writers.length === 0 && this.waitingBytes === 0) onTaken(null);
+    else this.#writers.push(onTaken);
+  }
+
+  /** Drops what the host has not accepted yet, as that is still in the program's memory. */
+  cancelWrites(): void {
+    this.#writers.length = 0;
+    while (this.waitingBytes > 0) {
+      const last = this.#unsent.pop()!;
+      const kept = Math.max(0, last.length - this.waitingBytes);
+      if (kept > 0) this.#unsent.push(last.subarray(0, kept));
+      this.#unsentBytes -= last.length - kept;
+    }
   }
 
   /** Sends the end of the stream after all written bytes. */
@@ -200,14 +246,15 @@ export class Connection {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#catchUp(() => this.#deliver());
+    this.#deliverLater();
   }
 
-  /** Tells the other side if a delivery opens the window. */
-  #catchUp(deliver: () => void): void {
-    const wasFull = this.#receiveWindow < SEGMENT_BYTES;
-    deliver();
-    if (wasFull && this.#receiveWindow >= SEGMENT_BYTES) this.#transmit('ack');
+  /**
+   * Returns the bytes that arrived before the connection failed, which a program can still read.
+   */
+  takeUnread(): Uint8Array[] {
+    this.#unreadBytes = 0;
+    return this.#unread.splice(0);
   }
 
   /**
@@ -227,7 +274,7 @@ export class Connection {
 
   /** Closes the connection of a program that has died, without calling it back. */
   abandon(): void {
-    this.#writers.length = 0;
+    this.cancelWrites();
     this.#isHeld = false;
     this.close();
   }
@@ -243,6 +290,7 @@ export class Connection {
 
   keepAlive(after: number): void {
     this.#keepAliveAfter = after;
+    this.#keepAlive?.close();
     this.#resetKeepAlive();
   }
 
@@ -256,8 +304,9 @@ export class Connection {
     if (!this.isOpen || this.#isClosed) return;
     // After a timeout nothing new is sent until an acknowledgement arrives.
     if (this.#retransmissions === 0) this.#sendUnsent();
-    while (this.#writers.length > 0 && this.#unsentBytes < BUFFER_BYTES) {
-      this.#stack.backlog.call(this.#writers.shift()!);
+    while (this.#writers.length > 0 && this.waitingBytes === 0) {
+      const onTaken = this.#writers.shift()!;
+      this.#stack.backlog.call(() => onTaken(null));
     }
     // With a closed window no acknowledgement will arrive, so a timer probes the window.
     if (this.#unsent.length > 0 && this.#sent.length === 0) this.#arm();
@@ -269,7 +318,7 @@ export class Connection {
       const room = this.#window - inFlight;
       if (room <= 0) return;
       const bytes = this.#unsent[0]!;
-      const length = this.#stack.cut(Math.min(bytes.length, room, SEGMENT_BYTES));
+      const length = this.#stack.cut(this.peer, Math.min(bytes.length, room, SEGMENT_BYTES));
       if (length < bytes.length) this.#unsent[0] = bytes.subarray(length);
       else this.#unsent.shift();
       this.#unsentBytes -= length;
@@ -302,6 +351,7 @@ export class Connection {
       bytes: bytes ?? null,
       expected: this.#expected,
       window: this.#receiveWindow,
+      route: kind === 'open' ? this.#route : undefined,
     });
   }
 
@@ -349,20 +399,27 @@ export class Connection {
     }
     this.#onAcknowledgement(segment);
     if (segment.kind !== 'ack') this.#take(segment);
-    this.#deliver();
+    const isOpening = !this.isOpen && segment.expected > 0;
+    this.isOpen ||= isOpening;
     this.#fill();
     this.#finishIfDone();
+
+    // The program comes last, as it may throw.
+    if (isOpening) {
+      this.#deliverLater();
+      this.#notify((owner) => owner.onOpen());
+    } else this.#deliver();
   }
 
   #onAcknowledgement({ kind, expected, window }: Segment): void {
+    const isUpdate = window > this.#window;
     // The window of an overtaken segment counts from an earlier byte.
     if (expected >= (this.#sent[0]?.sequence ?? this.#sequence)) this.#window = window;
     const { length } = this.#sent;
     if (length === 0 && this.#timer !== null) this.#onProbeAnswered();
     while (this.#sent.length > 0 && this.#sent[0]!.next <= expected) this.#sent.shift();
     if (this.#sent.length < length) this.#onProgress();
-    else if (kind === 'ack' && length > 0) this.#onDuplicateAck();
-    if (!this.isOpen && expected > 0) this.#opened();
+    else if (kind === 'ack' && length > 0 && !isUpdate) this.#onDuplicateAck();
   }
 
   #onProbeAnswered(): void {
@@ -394,11 +451,6 @@ export class Connection {
     const oldest = this.#sent[0]!;
     this.#isRecovering = true;
     this.#transmit(oldest.kind, oldest);
-  }
-
-  #opened(): void {
-    this.isOpen = true;
-    this.#notify((owner) => owner.onOpen());
   }
 
   /**
@@ -437,39 +489,60 @@ export class Connection {
   /** The bytes stay in the buffer while the program hangs, so the window closes. */
   #deliver(): void {
     const { backlog } = this.#stack;
-    const hasEnd = this.#hasReceivedEnd && !this.#isEndDelivered;
-    if (this.#isHeld || (this.#unread.length === 0 && !hasEnd)) return;
-    if (!backlog.isHolding) {
-      if (this.#owner === null) this.#handOver();
-      else backlog.call(() => this.#handOver());
+    if (this.#isHeld || this.#isClosed || !this.#hasInput) return;
+    if (this.#owner === null && !backlog.isHolding) {
+      this.#handOver();
       return;
     }
 
     this.#isHeld = true;
     backlog.call(() => {
       this.#isHeld = false;
-      if (this.#isClosed) return;
-      this.#catchUp(() => this.#handOver());
-      this.#finishIfDone();
+      if (!this.#isClosed && this.#hasInput) this.#handOver();
     });
   }
 
+  get #hasInput(): boolean {
+    if (this.#unread.length > 0) return !this.#isPaused || this.#owner === null;
+    return this.#hasReceivedEnd && !this.#isEndDelivered;
+  }
+
+  #deliverLater(): void {
+    if (this.#hasInput) this.#stack.timers.setImmediate(() => this.#deliver());
+  }
+
+  /** Calls the program once, since its promises settle between two reads. */
   #handOver(): void {
-    while (this.#unread.length > 0 && !this.#isPaused && this.#owner !== null) {
-      const bytes = this.#unread.shift()!;
-      this.#unreadBytes -= bytes.length;
+    if (this.#unread.length === 0) {
+      this.#isEndDelivered = true;
+      this.#stack.report(this, { type: 'ended' });
+      try {
+        this.#owner?.onEnd();
+      } finally {
+        this.#finishIfDone();
+      }
+    } else if (this.#owner === null) this.reset();
+    else {
+      const bytes = this.#read();
+      this.#deliverLater();
       this.#stack.report(this, { type: 'read', bytes });
       if (!this.#owner.onBytes(bytes)) this.#isPaused = true;
     }
-    if (this.#owner === null && this.#unreadBytes > 0) {
-      // The program will not read these bytes.
-      this.reset();
-      return;
+  }
+
+  /** Takes as many segments as fit into one read, and tells the other side if the window opens. */
+  #read(): Uint8Array {
+    const wasFull = this.#receiveWindow < SEGMENT_BYTES;
+    const parts = [this.#unread.shift()!];
+    let { length } = parts[0]!;
+    while (length + (this.#unread[0]?.length ?? Infinity) <= SEGMENT_BYTES) {
+      length += this.#unread[0]!.length;
+      parts.push(this.#unread.shift()!);
     }
-    if (this.#unread.length > 0 || !this.#hasReceivedEnd || this.#isEndDelivered) return;
-    this.#isEndDelivered = true;
-    this.#stack.report(this, { type: 'ended' });
-    this.#owner?.onEnd();
+
+    this.#unreadBytes -= length;
+    if (wasFull && this.#receiveWindow >= SEGMENT_BYTES) this.#transmit('ack');
+    return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
   }
 
   #finishIfDone(): void {
@@ -482,7 +555,7 @@ export class Connection {
     this.#isClosed = true;
     for (const timer of [this.#timer, this.#ack, this.#keepAlive]) timer?.close();
     this.#stack.forget(this.id, reason === null ? this.#expected : null);
-    for (const onTaken of this.#writers.splice(0)) this.#stack.backlog.call(onTaken);
+    for (const onTaken of this.#writers.splice(0)) this.#stack.backlog.call(() => onTaken(reason));
     this.#notify((owner) => {
       if (reason !== null) this.#stack.report(this, { type: 'failed', code: reason });
       owner.onClosed(reason);
@@ -510,6 +583,11 @@ export class Connection {
     this.#keepAlive?.close();
     this.#keepAlive = this.#stack.timers.set(() => {
       if (this.#isClosed) return;
+      // Retransmission decides while bytes are on their way.
+      if (this.#sent.length > 0 || this.#unsent.length > 0) {
+        this.#resetKeepAlive();
+        return;
+      }
       this.#probes += 1;
       if (this.#probes > MAX_PROBES) {
         this.#finish('ETIMEDOUT');
@@ -532,12 +610,16 @@ export interface TcpHost {
   report(connection: Connection, activity: TcpActivity): void;
 }
 
+interface Listener extends Binding {
+  readonly onConnection: (connection: Connection) => void;
+}
+
 /** All connections and listening ports of one host, from its start until it loses its power. */
 export class TcpStack {
   readonly #host: TcpHost;
   readonly #cuts: Stream;
   readonly #connections = new Map<number, Connection>();
-  readonly #listeners = new Map<number, (connection: Connection) => void>();
+  readonly #listeners: Ports<Listener>;
   readonly #ended = new Map<number, number>();
   readonly #forgotten = new Map<number, Cut>();
   #dialed: number;
@@ -545,6 +627,7 @@ export class TcpStack {
   constructor(host: TcpHost, boots: number, cuts: Stream) {
     this.#host = host;
     this.#cuts = cuts;
+    this.#listeners = new Ports(boots);
     this.#dialed = boots * 100_000;
   }
 
@@ -587,8 +670,8 @@ export class TcpStack {
   }
 
   /** Returns how many of `length` bytes to send in the next segment. */
-  cut(length: number): number {
-    if (length < 2 || !this.#cuts.chance(SPLIT_PPM)) return length;
+  cut(peer: number, length: number): number {
+    if (length < 2 || peer === this.#host.id || !this.#cuts.chance(SPLIT_PPM)) return length;
     return this.#cuts.between(1, length - 1);
   }
 
@@ -603,35 +686,40 @@ export class TcpStack {
     this.timers.set(() => this.#ended.delete(id), TIME_WAIT_MS);
   }
 
-  dial(peer: number, port: number): Connection {
+  dial(peer: number, port: number, route = this.#routeTo(peer)): Connection {
     this.#dialed += 1;
     // There are few hosts, and each dials fewer than 2^32 times.
     const id = this.#host.id * 2 ** 32 + 2 * this.#dialed;
-    const connection = new Connection(this, id, peer, port);
+    const connection = new Connection(this, id, peer, port, route);
     this.#connections.set(id, connection);
     this.report(connection, { type: 'dialed' });
     return connection;
   }
 
-  /** Starts to listen. Returns false if the port is in use. */
-  listen(port: number, onConnection: (connection: Connection) => void): boolean {
-    if (this.#listeners.has(port)) return false;
-    this.#listeners.set(port, onConnection);
-    return true;
+  #routeTo(peer: number): Route {
+    const source = { address: addressOf(this.#host.id), port: this.freePort() };
+    return { source, destination: addressOf(peer) };
+  }
+
+  /** Returns the function that stops listening, or null if the address is in use. */
+  listen(
+    port: number,
+    onConnection: Listener['onConnection'],
+    where: Omit<Binding, 'port'> = { address: '::' },
+  ): (() => void) | null {
+    return this.#listeners.bind({ ...where, port, onConnection });
+  }
+
+  isFree(binding: Binding): boolean {
+    return this.#listeners.isFree(binding);
   }
 
   freePort(): number {
-    let port = 32_768;
-    while (this.#listeners.has(port)) port += 1;
-    return port;
-  }
-
-  unlisten(port: number): void {
-    this.#listeners.delete(port);
+    return this.#listeners.ephemeral();
   }
 
   receive(from: number, segment: Segment): void {
-    const { connection: id, kind, port } = segment;
+    const { connection: id, kind, port, route } = segment;
     const cut = this.#forgotten.get(id);
     if (cut !== undefined && (!cut.isOver || kind !== 'reset')) {
       if (cut.isOver) this.#refuse(from, segment);
@@ -652,21 +740,22 @@ export class TcpStack {
       return;
     }
 
-    if (kind !== 'open' || !this.#listeners.has(port)) {
+    const listener = route && this.#listeners.find({ address: route.destination, port });
+    if (route === undefined || listener === undefined) {
       this.#refuse(from, segment);
       return;
     }
 
-    const connection = new Connection(this, id, from, port);
+    const connection = new Connection(this, id, from, port, route);
     this.#connections.set(id, connection);
     connection.isOpen = true;
     connection.receive(segment);
     this.backlog.call(() => {
       // A program that hung may have stopped to listen before it gets to this.
-      const onConnection = this.#listeners.get(port);
+      const isListening = this.#listeners.find(connection.local) === listener;
       this.report(connection, { type: 'accepted' });
-      if (onConnection === undefined) connection.reset();
-      else onConnection(connection);
+      if (isListening) listener.onConnection(connection);
+      else connection.reset();
     });
   }
 

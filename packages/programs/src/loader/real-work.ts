@@ -2,10 +2,10 @@
  * Finds real asynchronous work that a program starts, such as reading a real file or waiting for a
  * real timer. No seed can repeat it, as its duration depends on the machine.
  */
-import { AsyncResource, createHook } from 'node:async_hooks';
+import { AsyncResource, createHook, executionAsyncId } from 'node:async_hooks';
 import { running } from '../kernel/context.ts';
 import { isComputing } from './computing.ts';
-import { callerLocation } from './stack-traces.ts';
+import { callerLocation, isCalledByForeignCode } from './stack-traces.ts';
 
 /** The types of Node's asynchronous resources that wait for the real world. */
 const REAL: ReadonlySet<string> = new Set([
@@ -42,14 +42,20 @@ export function watchRealWork(
 ): () => void {
   // Node opens these when its own modules first ask whether they are terminals.
   void [process.stdout, process.stderr];
+  // Work of the code around the run, which may continue in Node's code alone.
+  const foreign = new Set<number>();
   const watch = {
-    init: (_id: number, type: string, _trigger: number, resource: object): void => {
+    init: (id: number, type: string, _trigger: number, resource: object): void => {
       // Simulated timers and sockets have the types of the real ones.
       if (type === 'PROMISE' || resource instanceof AsyncResource) return;
       if (type === 'Immediate') onImmediate();
-      if (running.scope === null || isComputing() || !REAL.has(type)) return;
-      const location = callerLocation();
-      if (location !== '') onFound(`starts real work that no seed can repeat: ${type}${location}`);
+      if (!REAL.has(type) || isComputing()) return;
+      const location = running.scope === null ? '' : callerLocation();
+      const isForeign =
+        running.scope === null ||
+        (location === '' && (foreign.has(executionAsyncId()) || isCalledByForeignCode()));
+      if (isForeign) foreign.add(id);
+      else onFound(`starts real work that no seed can repeat: ${type}${location}`);
     },
     // An option of Node 24. Older versions always track promises, which is slower and not needed.
     trackPromises: false,

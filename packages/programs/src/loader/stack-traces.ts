@@ -3,6 +3,7 @@
  * print or send a stack trace, and a run must not depend on where the project is.
  */
 import { SourceMap } from 'node:module';
+import { fileURLToPath } from 'node:url';
 import { outside, running } from '../kernel/context.ts';
 import { PROJECT } from './paths.ts';
 
@@ -147,4 +148,20 @@ export function callSites(): readonly NodeJS.CallSite[] {
 export function callerLocation(): string {
   const site = callSites().find(isOfProgram);
   return site === undefined ? '' : withProjectPaths(` at ${positionOf(site)}`);
+}
+
+/** The folder that has seedraft's own code, in `packages` and `sim`. */
+const INSTALLATION = new URL('../../../../', import.meta.url);
+const OWN_FOLDERS = [INSTALLATION.href, fileURLToPath(INSTALLATION)].flatMap((root) => [
+  `${root}packages`,
+  `${root}sim`,
+]);
+
+/** Whether the caller is neither a program, nor seedraft, nor Node: a test runner, for example. */
+export function isCalledByForeignCode(): boolean {
+  return callSites().some((site) => {
+    const file = site.getFileName() ?? '';
+    if (file === '' || file.startsWith('node:') || isOfProgram(site)) return false;
+    return !OWN_FOLDERS.some((folder) => file.startsWith(folder));
+  });
 }

@@ -8,6 +8,7 @@ import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } 
 import { type DnsFault, Process, resolveCrash } from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
+import { addressOf } from '../kernel/ports.ts';
 import { type Segment, type TcpHost, TcpStack } from '../kernel/tcp.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
 import { PROJECT } from '../loader/paths.ts';
@@ -42,6 +43,10 @@ export interface HostOptions {
 const WORK_MS = { light: 2, heavy: 80 } as const;
 /** The time that a program may take to start, which decides whether a timer of 0 ms is due. */
 const START_MICROS = 2_000;
+/**
+ * The time of a segment within the machine. Without any, an endless exchange would stop the clock.
+ */
+const LOOPBACK_MICROS = 10;
 
 /** Without a handler, these do not end a Node process. */
 const IGNORED: ReadonlySet<string> = new Set([
@@ -85,6 +90,8 @@ export class Host extends Process implements MemberView {
   diskFaults: 'none' | 'hindered' | 'damaged' = 'none';
   /** True while a tick is waiting in the inbox. */
   #hasTick = false;
+  /** True if the program has had a callback of I/O since the last tick. */
+  #hasPolled = false;
   readonly #world: ProgramWorld;
   readonly options: HostOptions;
   readonly #chances: Stream;
@@ -102,7 +109,7 @@ export class Host extends Process implements MemberView {
     super(world, id, options.name, world.clockOf(id));
     this.#world = world;
     this.options = options;
-    this.address = `10.0.0.${id}`;
+    this.address = addressOf(id);
     this.#chances = world.randomness.stream('program.chance', id);
     this.#cuts = world.randomness.stream('program.cuts', id);
     this.systemTimers = new Timers(() => this.micros());
@@ -329,6 +336,7 @@ export class Host extends Process implements MemberView {
   /** Marks the program as running, for a callback of I/O. */
   #wake(): void {
     this.#world.enter(this);
+    this.#hasPolled = true;
     this.#main?.timers.polled();
   }
 
@@ -369,10 +377,13 @@ export class Host extends Process implements MemberView {
   }
 
   #tick(): void {
-    const systemTimer = this.systemTimers.takeDue();
+    // Busy connections within the machine must not starve the program's timers.
+    const overdue = this.#hasPolled && !this.backlog.isHanging ? this.takeTimer() : null;
+    this.#hasPolled = false;
+    const systemTimer = overdue === null ? this.systemTimers.takeDue() : null;
     if (systemTimer === null && this.backlog.isHanging) return;
     if (systemTimer === null) this.#world.enter(this);
-    (systemTimer ?? this.takeTimer())?.fire();
+    (overdue ?? systemTimer ?? this.takeTimer())?.fire();
   }
 
   protected takeTogether(): void {
@@ -384,8 +395,12 @@ export class Host extends Process implements MemberView {
   /** Sends a segment, or drops it if `to` is 0, which stands for an unknown address. */
   send(to: number, segment: Segment): void {
     if (to === 0) return;
-    if (to === this.id) this.systemTimers.setImmediate(() => this.tcp.receive(to, segment));
-    else this.#world.network.send(this.id, to, 'Segment', '', segment);
+    if (to !== this.id) {
+      this.#world.network.send(this.id, to, 'Segment', '', segment);
+      return;
+    }
+    this.spend(LOOPBACK_MICROS);
+    this.systemTimers.setImmediate(() => this.tcp.receive(to, segment));
   }
 
   after(delay: number, action: () => void): void {

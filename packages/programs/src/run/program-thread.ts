@@ -249,19 +249,20 @@ export class ProgramThread implements ThreadHost, TimerScope {
       });
     return {
       freePort: () => tcp.freePort(),
-      unlisten: (port) => tcp.unlisten(port),
-      dial: (peer, port) => {
-        const connection = tcp.dial(peer, port);
+      isFree: (binding) => tcp.isFree(binding),
+      dial: (...args) => {
+        const connection = tcp.dial(...args);
         onEnd(() => connection.close());
         return connection;
       },
-      listen: (port, onConnection) => {
-        const isFree = tcp.listen(port, (connection) => {
+      listen: (port, onConnection, where) => {
+        const accept: typeof onConnection = (connection) => {
           onEnd(() => connection.close());
           onConnection(connection);
-        });
-        if (isFree) onEnd(() => tcp.unlisten(port));
-        return isFree;
+        };
+        const stop = tcp.listen(port, accept, where);
+        if (stop !== null) onEnd(stop);
+        return stop;
       },
     };
   }

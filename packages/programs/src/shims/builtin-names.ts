@@ -31,8 +31,8 @@ const INSPECTOR: Names = {
 };
 
 export const MODULES: Readonly<Record<string, Names>> = {
-  _http_agent: { refused: 'Agent globalAgent' },
-  _http_client: { refused: 'ClientRequest' },
+  _http_agent: {},
+  _http_client: {},
   _http_common: {
     pure: `_checkInvalidHeaderChar _checkIsHttpToken chunkExpression continueExpression HTTPParser
       isLenient methods prepareError`,
@@ -43,8 +43,8 @@ export const MODULES: Readonly<Record<string, Names>> = {
     pure: 'OutgoingMessage parseUniqueHeadersOption validateHeaderName validateHeaderValue',
   },
   _http_server: {
-    pure: 'STATUS_CODES',
-    refused: `_connectionListener httpServerPreClose Server ServerResponse setupConnectionsTracking
+    pure: 'ServerResponse STATUS_CODES',
+    refused: `_connectionListener httpServerPreClose Server setupConnectionsTracking
       storeHTTPOptions`,
   },
   _stream_duplex: { pure: 'from fromWeb toWeb' },
@@ -88,8 +88,15 @@ export const MODULES: Readonly<Record<string, Names>> = {
   },
   fs: { pure: 'constants' },
   'fs/promises': { pure: 'constants' },
-  http: { pure: '' },
-  http2: { pure: '' },
+  http: {
+    pure: `IncomingMessage maxHeaderSize METHODS OutgoingMessage ServerResponse STATUS_CODES
+      validateHeaderName validateHeaderValue`,
+    refused: 'setGlobalProxyFromEnv',
+  },
+  http2: {
+    pure: `constants getDefaultSettings getPackedSettings getUnpackedSettings Http2ServerRequest
+      Http2ServerResponse`,
+  },
   https: { pure: '' },
   inspector: INSPECTOR,
   'inspector/promises': INSPECTOR,
@@ -98,7 +105,10 @@ export const MODULES: Readonly<Record<string, Names>> = {
     refused: `_debug _initPaths _preloadModules _readPackage _resolveLookupPaths _stat
       findPackageJSON register registerHooks runMain stripTypeScriptTypes`,
   },
-  net: { pure: '' },
+  net: {
+    pure: 'BlockList isIP isIPv4 isIPv6 SocketAddress',
+    refused: '_createServerHandle _setSimultaneousAccepts',
+  },
   os: { pure: '' },
   path: { pure: PATH },
   'path/posix': { pure: PATH },
@@ -145,7 +155,10 @@ export const MODULES: Readonly<Record<string, Names>> = {
   'test/reporters': { refused: 'dot junit lcov spec tap' },
   timers: { refused: '_unrefActive active enroll unenroll' },
   'timers/promises': {},
-  tls: { pure: '' },
+  tls: {
+    pure: 'checkServerIdentity convertALPNProtocols getCiphers rootCertificates',
+    refused: 'createSecurePair getCACertificates setDefaultCACertificates',
+  },
   trace_events: { refused: 'createTracing' },
   tty: { refused: 'ReadStream WriteStream' },
   url: {

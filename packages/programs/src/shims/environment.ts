@@ -16,7 +16,7 @@ import { lua } from './lua.ts';
 import { MessageChannel, MessagePort } from './message-port.ts';
 import { dnsOf } from './net/dns.ts';
 import { FETCH_NAMES, undiciOf } from './net/fetch.ts';
-import { httpOf } from './net/http.ts';
+import { httpOf, httpsOf } from './net/http.ts';
 import { http2Of } from './net/http2.ts';
 import { netOf } from './net/net.ts';
 import { tlsOf } from './net/tls.ts';
@@ -48,18 +48,23 @@ const { queueMicrotask: realQueueMicrotask } = globalThis;
 
 export const SHIMS: Readonly<Record<string, Shim>> = {
   ...SMALL_SHIMS,
+  _http_agent: (_, environment) => {
+    const { Agent, globalAgent } = environment.module('http');
+    return { Agent, globalAgent };
+  },
+  _http_client: (_, environment) => ({ ClientRequest: environment.module('http').ClientRequest }),
   async_hooks: asyncHooksOf,
   buffer: () => ({ File: SimulatedFile }),
   console: consoleOf,
   crypto: cryptoOf,
   diagnostics_channel: diagnosticsChannelOf,
-  dns: (host) => dnsOf(host),
+  dns: dnsOf,
   'dns/promises': (_, environment) => environment.module('dns').promises as object,
   fs: (host) => fsOf(host, SimulatedDate),
   'fs/promises': (_, environment) => environment.module('fs').promises as object,
-  http: (host) => httpOf(host, SimulatedDate),
-  http2: (host, { tls }) => http2Of(host, SimulatedDate, tls),
-  https: (host, { tls }) => httpOf(host, SimulatedDate, tls),
+  http: httpOf,
+  http2: http2Of,
+  https: httpsOf,
   net: netOf,
   os: osOf,
   perf_hooks: perfHooksOf,
@@ -70,7 +75,7 @@ export const SHIMS: Readonly<Record<string, Shim>> = {
   }),
   timers: timersOf,
   'timers/promises': promisedTimersOf,
-  tls: (_, { tls }) => tls.module,
+  tls: tlsOf,
   worker_threads: threadsOf,
   zlib: zlibOf,
 };
@@ -153,7 +158,6 @@ export class Environment {
   /** `operation` and `expose` of this machine. */
   readonly #functions: Values;
   readonly #modules = new Map<string, object>();
-  #tls: ReturnType<typeof tlsOf> | null = null;
   #undici: Values | null = null;
 
   constructor(host: ThreadHost, functions: Values) {
@@ -164,11 +168,6 @@ export class Environment {
       [ENVIRONMENT]: { value: this, configurable: true },
     });
     this.globalObject = globalThisOf(this.globals, ENVIRONMENT);
-  }
-
-  get tls(): ReturnType<typeof tlsOf> {
-    this.#tls ??= tlsOf(this.host, SimulatedDate, this.host.env);
-    return this.#tls;
   }
 
   get undici(): Values {

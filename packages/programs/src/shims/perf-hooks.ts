@@ -1,6 +1,6 @@
 /** `node:perf_hooks`. Code takes no time, so the event loop has no delay. */
 import { createHistogram } from 'node:perf_hooks';
-import { refused } from '../loader/refusal.ts';
+import { notSimulated, refused } from '../loader/refusal.ts';
 import type { ThreadHost } from './thread-host.ts';
 
 /** The classes that are globals too. */
@@ -77,7 +77,10 @@ export function perfHooksOf(host: ThreadHost): object {
     }
 
     observe(options: { entryTypes?: string[]; type?: string; buffered?: boolean }): void {
-      for (const type of options.entryTypes ?? [options.type]) this.#types.add(type);
+      for (const type of options.entryTypes ?? [options.type]) {
+        if (/^(dns|http2?|net)$/.test(type ?? '')) throw notSimulated(`observes ${type} entries`);
+        this.#types.add(type);
+      }
       observers.add(this);
       if (options.buffered === true) for (const entry of timeline.entries) this.add(entry);
     }

@@ -322,7 +322,9 @@ export function processOf(host: ThreadHost): object {
     sourceMapsEnabled: false,
     setSourceMapsEnabled: (isOn: unknown) => assertType('val', isOn, 'boolean'),
     // Libraries read the version of glibc here.
-    report: { getReport: () => ({ header: { glibcVersionRuntime: '2.36' }, sharedObjects: [] }) },
+    report: {
+      getReport: () => ({ header: { glibcVersionRuntime: '2.36' }, libuv: [], sharedObjects: [] }),
+    },
     getBuiltinModule: (name: string): unknown => {
       assertType('id', name, 'string');
       return isBuiltin(name) ? host.builtin(name) : undefined;

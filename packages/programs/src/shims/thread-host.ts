@@ -1,8 +1,9 @@
 /** What the shims need of the thread in which a program runs, and of its machine. */
 import { running, type Scope } from '../kernel/context.ts';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import type { ResolverHost } from '../kernel/resolver.ts';
+import type { TcpStack } from '../kernel/tcp.ts';
 import type { Loader } from '../loader/loader.ts';
-import type { NetHost } from './net/net-host.ts';
 
 /** The state that the threads of a process share. */
 export interface ProcessState {
@@ -28,7 +29,7 @@ export interface WorkerStart {
   onEnd(code: number, error?: { readonly thrown: unknown }): void;
 }
 
-export interface ThreadHost extends NetHost, Scope {
+export interface ThreadHost extends ResolverHost, Scope {
   /** The machine's name. */
   readonly name: string;
   /** 0 for the main thread. */
@@ -40,7 +41,14 @@ export interface ThreadHost extends NetHost, Scope {
   readonly state: ProcessState;
   /** Throws `Exit` once the thread has ended, so shims must not keep it. */
   readonly files: SimulatedFileSystem;
+  /** The same holds for this. */
+  readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'isFree' | 'freePort'>;
   readonly loader: Loader;
+  readonly address: string;
+  /** Sockets, servers and threads that keep the program running. */
+  readonly handles: Set<object>;
+  /** Microseconds on the machine's monotonic clock. */
+  micros(): number;
   /** Milliseconds since 1970 on the machine's wall clock. */
   wallMillis(): number;
   /** Like `micros`, for the program itself: a loop that waits for the clock lets time pass. */

@@ -1,38 +1,68 @@
-/** `node:net` for one program. */
-import * as realNet from 'node:net';
-import type { NetHost } from './net-host.ts';
-import { SimulatedServer } from './server.ts';
-import { SimulatedSocket, type SocketOptions } from './socket.ts';
+/** `node:net` for one thread. */
+import realNet from 'node:net';
+import { assertInteger, assertType } from '../../kernel/errors.ts';
+import type { ThreadHost } from '../thread-host.ts';
+import { MIN_ATTEMPT_MS } from './connect.ts';
+import { type LegacyClass, legacyClass } from './legacy-class.ts';
+import { NETWORK, type Network, normalizeArguments, publish } from './network.ts';
+import { Server as BaseServer, SOCKET } from './server.ts';
+import { Socket as BaseSocket, initSocket } from './socket.ts';
 
-export function netOf(host: NetHost): Readonly<Record<string, unknown>> {
-  class Socket extends SimulatedSocket {
-    constructor(options?: SocketOptions) {
-      super(host, options);
-    }
+/** What the other network modules use. */
+export interface Net {
+  readonly Socket: LegacyClass<BaseSocket>;
+  readonly Server: LegacyClass<BaseServer>;
+  connect(...args: unknown[]): BaseSocket;
+}
+
+export const netIn = (host: ThreadHost): Net => host.builtin('net') as Net;
+
+export function netOf(host: ThreadHost): object {
+  const network: Network = { host, autoSelectFamily: true, attemptTimeout: 250 };
+  const Socket = legacyClass<BaseSocket>('Socket', { base: BaseSocket, init: initSocket });
+  const Server = legacyClass<BaseServer>('Server', {
+    base: BaseServer,
+    init: (server, args) => Reflect.apply(realNet.Server, server, args),
+  });
+  Object.defineProperty(Socket.prototype, NETWORK, { value: network });
+  // HTTP/2 shows programs a socket of Node's class (http2-session.ts).
+  Object.defineProperty(Socket, Symbol.hasInstance, {
+    value(this: { prototype: object }, value: object) {
+      if (Object.prototype.isPrototypeOf.call(this.prototype, value)) return true;
+      return this === Socket && value instanceof realNet.Socket;
+    },
+  });
+  Object.defineProperties(Server.prototype, {
+    [NETWORK]: { value: network },
+    [SOCKET]: { value: Socket },
+  });
+
+  function connect(...args: unknown[]): BaseSocket {
+    const normalized = normalizeArguments(args);
+    const [options] = normalized;
+    const socket = new Socket(options);
+    publish(network, 'net.client.socket', { socket });
+    if (options.timeout) socket.setTimeout(options.timeout as number);
+    return socket.connect(normalized);
   }
-  class Server extends SimulatedServer {
-    constructor(...args: unknown[]) {
-      super(host, args);
-    }
-  }
-  const connect = (...args: unknown[]): Socket => {
-    const [options] = args;
-    return new Socket(typeof options === 'object' ? (options as SocketOptions) : {}).connect(
-      ...args,
-    );
-  };
-  const { isIP, isIPv4, isIPv6, BlockList, SocketAddress } = realNet;
+
   return {
-    isIP,
-    isIPv4,
-    isIPv6,
-    BlockList,
-    SocketAddress,
     Socket,
     Stream: Socket,
     Server,
     connect,
     createConnection: connect,
     createServer: (...args: unknown[]) => new Server(...args),
+    _normalizeArgs: normalizeArguments,
+    getDefaultAutoSelectFamily: () => network.autoSelectFamily,
+    setDefaultAutoSelectFamily: (value: boolean) => {
+      assertType('value', value, 'boolean');
+      network.autoSelectFamily = value;
+    },
+    getDefaultAutoSelectFamilyAttemptTimeout: () => network.attemptTimeout,
+    setDefaultAutoSelectFamilyAttemptTimeout: (value: number) => {
+      assertInteger('value', value, 1, 2 ** 31 - 1);
+      network.attemptTimeout = Math.max(value, MIN_ATTEMPT_MS);
+    },
   };
 }

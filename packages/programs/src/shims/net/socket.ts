@@ -1,289 +1,454 @@
-/**
- * Sockets for programs: Node's own streams over the host's TCP, with the names, events and error
- * codes on which libraries rely.
- */
-import { Duplex } from 'node:stream';
-import { lookUp, type Resolved } from '../../kernel/resolver.ts';
-import type { CloseReason, Connection, ConnectionOwner } from '../../kernel/tcp.ts';
-import type { Timer } from '../../kernel/timers.ts';
+/** `net.Socket`: Node's own duplex stream over a handle. */
+import process from 'node:process';
+import { Duplex, type DuplexOptions } from 'node:stream';
 import {
-  callbackOf,
-  type Listener,
-  type NetHost,
-  systemError,
-  type Target,
-  targetOf,
-} from './net-host.ts';
+  assertInteger,
+  assertType,
+  codedError,
+  invalidValue,
+  outOfRange,
+} from '../../kernel/errors.ts';
+import { MAX_DELAY_MS, type Timer } from '../../kernel/timers.ts';
+import { notSimulated } from '../../loader/refusal.ts';
+import type { AddressInfo } from './addresses.ts';
+import { type ConnectOptions, connect } from './connect.ts';
+import { Handle, type Input } from './handle.ts';
+import { plainError, systemError } from './net-errors.ts';
+import { NETWORK, type Network, normalizeArguments } from './network.ts';
+import { TcpHandle } from './tcp-handle.ts';
 
-export interface SocketOptions {
-  readonly allowHalfOpen?: boolean;
-  /** An accepted connection, and the address of its peer. */
-  readonly connection?: Connection;
-  readonly peer?: string;
+interface OnRead {
+  readonly buffer: Uint8Array | (() => Uint8Array);
+  readonly callback: (length: number, buffer: Uint8Array) => unknown;
 }
 
-/** A socket with the interface of `node:net`. */
-export class SimulatedSocket extends Duplex implements ConnectionOwner {
-  readonly #host: NetHost;
-  connecting = false;
-  timeout = 0;
-  bytesRead = 0;
-  #written = 0;
-  #connection: Connection | null = null;
-  #peer = '';
-  #port = 0;
-  #localPort = 0;
-  #idle: Timer | null = null;
-  #waitsForOpen: Listener[] = [];
-  /**
-   * Consumes the handshake at the start of a connection. Returns the bytes after it, or null if it
-   * needs more.
-   */
-  protected handshake: ((bytes: Buffer) => Buffer | null) | null = null;
-  #early: Buffer = Buffer.alloc(0);
+export interface SocketOptions extends DuplexOptions {
+  readonly fd?: unknown;
+  readonly handle?: unknown;
+  readonly pauseOnCreate?: boolean;
+  readonly readable?: boolean;
+  readonly keepAlive?: boolean;
+  readonly keepAliveInitialDelay?: number;
+  readonly onread?: OnRead | null;
+  readonly blockList?: ConnectOptions['blockList'];
+}
 
-  constructor(host: NetHost, options: SocketOptions = {}) {
-    super({ allowHalfOpen: options.allowHalfOpen ?? false, emitClose: false });
-    this.#host = host;
-    const { connection, peer = '' } = options;
-    if (connection !== undefined) this.adopt(connection, peer);
-  }
+interface Chunk {
+  readonly chunk: Uint8Array | string;
+  readonly encoding: BufferEncoding;
+}
+type Callback = (error?: Error | null) => void;
 
-  protected adopt(connection: Connection, peer: string): void {
-    this.#host.handles.add(this);
-    this.#connection = connection;
-    this.#peer = peer;
-    this.#port = 1024 + (connection.id % 60_000);
-    this.#localPort = connection.port;
-    connection.owner = this;
-  }
+interface State {
+  /** The latest handle, whose counters outlive it. */
+  counted: Handle | null;
+  /** Node remembers the peer only if it was asked for while connected. */
+  peer: AddressInfo | null;
+  idle: Timer | null;
+  /** The size of the write queue when the idle timer last looked. */
+  queued: number;
+  /** The length of the write that waits for the connection. */
+  early: number;
+  /** The delay in seconds, or null if keepalive is off. */
+  keepAlive: number | null;
+  /** True from the peer's end on, unless the socket may be half-open. */
+  isHungUp: boolean;
+  readonly onread: OnRead | null;
+  buffer: Uint8Array | null;
+}
 
-  /** Hands the connection and its unread bytes over to another socket. */
-  detach() {
-    const connection = this.#connection!;
-    this.#connection = null;
-    this.#host.handles.delete(this);
-    return { connection, peer: this.#peer, unread: this.read() as Buffer | null };
-  }
+const STATE = Symbol('state');
+/** The method that gets the input of the handle. */
+export const RECEIVE: unique symbol = Symbol('receive');
+/** The method that sends the bytes of a write. */
+export const SEND: unique symbol = Symbol('send');
 
-  get pending(): boolean {
-    return this.#connection === null || this.connecting;
-  }
-  get readyState(): string {
-    if (this.connecting) return 'opening';
-    if (this.#connection === null || this.destroyed) return 'closed';
-    if (this.readable && this.writable) return 'open';
-    return this.readable ? 'readOnly' : 'writeOnly';
-  }
-  get bytesWritten(): number {
-    return this.#written + this.writableLength;
-  }
-  get remoteAddress(): string | undefined {
-    return this.#connection === null || this.destroyed ? undefined : this.#peer;
-  }
-  get remotePort(): number | undefined {
-    return this.remoteAddress === undefined ? undefined : this.#port;
-  }
-  get remoteFamily(): string | undefined {
-    return this.remoteAddress === undefined ? undefined : 'IPv4';
-  }
-  get localAddress(): string {
-    return this.#host.address;
-  }
-  get localPort(): number {
-    return this.#localPort;
-  }
-  get localFamily(): string {
-    return 'IPv4';
-  }
+const closedError = (): Error => codedError(Error, 'ERR_SOCKET_CLOSED', 'Socket is closed');
+const bytesOf = ({ chunk, encoding }: Chunk): Buffer =>
+  typeof chunk === 'string' ? Buffer.from(chunk, encoding) : Buffer.from(chunk);
 
-  address() {
-    return { address: this.#host.address, port: this.#localPort, family: 'IPv4' };
+/** Checks the duration of an idle timeout. */
+export function timeoutOf(ms: unknown): number {
+  assertType('msecs', ms, 'number');
+  const duration = ms as number;
+  if (duration > MAX_DELAY_MS && duration < Infinity) {
+    const text = `${duration} does not fit into a 32-bit signed integer.`;
+    process.emitWarning(
+      `${text}\nTimer duration was truncated to ${MAX_DELAY_MS}.`,
+      'TimeoutOverflowWarning',
+    );
   }
+  if (duration >= 0 && Number.isFinite(duration)) return Math.min(duration, MAX_DELAY_MS);
+  throw outOfRange('msecs', 'a non-negative finite number', ms);
+}
+
+/** Only the prototype is used: `initSocket` is the constructor (legacy-class.ts). */
+export class Socket extends Duplex {
+  declare readonly [NETWORK]: Network;
+  declare [STATE]: State;
+  declare connecting: boolean;
+  declare timeout?: number;
+  declare blockList?: ConnectOptions['blockList'];
+  declare autoSelectFamilyAttemptedAddresses?: string[];
+  declare server: object | null;
+  // Node's own names, which its HTTP code and libraries use.
+  declare _handle: Handle | null;
+  declare _hadError: boolean;
+  declare _host: string | null;
+  /** The socket below a TLS socket. */
+  declare _parent: Socket | null;
+  declare _server: { _connections: number; _emitCloseIfDrained(): void } | null;
+  declare _undestroy: () => void;
+  declare readonly writableBuffer?: readonly Chunk[];
 
   connect(...args: unknown[]): this {
-    const target = targetOf((Array.isArray(args[0]) ? args[0] : args) as unknown[]);
-    const onConnect = callbackOf(Array.isArray(args[0]) ? (args[0] as unknown[]) : args);
-    if (onConnect !== undefined) this.once('connect', onConnect);
+    const [options, onConnect] = normalizeArguments(args);
+    if (onConnect !== null) this.once('connect', onConnect as () => void);
+    if (options.port === undefined && options.path == null) {
+      const message = 'The "options" or "port" or "path" argument must be specified';
+      throw codedError(TypeError, 'ERR_MISSING_ARGS', message);
+    }
+
+    if (this._handle === null) {
+      this._undestroy();
+      Object.assign(this[STATE], { peer: null, isHungUp: false });
+      attach(this, new TcpHandle(this[NETWORK].host, Boolean(options.path)));
+    }
+    this._unrefTimer();
     this.connecting = true;
-    this.#host.handles.add(this);
-    if (target.timeout !== undefined) this.setTimeout(target.timeout);
-    if (target.keepAlive === true) this.setKeepAlive(true, target.keepAliveInitialDelay);
-    // Names are resolved first, and errors are emitted when the caller has had time to add
-    // listeners.
-    this.#host.timers.setImmediate(() => this.#dial(target));
+    connect(this, options, () => onConnected(this));
     return this;
   }
 
-  #dial({ host: name = 'localhost', port, path }: Target): void {
-    if (this.destroyed) return;
-    if (typeof path === 'string') {
-      this.destroy(
-        systemError('ENOTSUP', 'connect', `${path}: sockets of files are not simulated`),
-      );
-      return;
+  // --- state
+
+  get pending(): boolean {
+    return !this._handle || this.connecting;
+  }
+  get _connecting(): boolean {
+    return this.connecting;
+  }
+  get readyState(): string {
+    if (this.connecting) return 'opening';
+    if (this.readable) return this.writable ? 'open' : 'readOnly';
+    return this.writable ? 'writeOnly' : 'closed';
+  }
+  get bufferSize(): number | undefined {
+    return this._handle ? this.writableLength : undefined;
+  }
+  get bytesRead(): number {
+    return this[STATE]?.counted?.bytesRead ?? 0;
+  }
+  get bytesWritten(): number | undefined {
+    const state = this[STATE] as State | undefined;
+    if (state === undefined) return undefined;
+    return this.writableBuffer?.reduce(
+      (sum, { chunk, encoding }) => sum + Buffer.byteLength(chunk, encoding),
+      state.early + (state.counted?.bytesWritten ?? 0),
+    );
+  }
+
+  get remoteAddress(): string | undefined {
+    return peerOf(this)?.address;
+  }
+  get remoteFamily(): string | undefined {
+    return peerOf(this)?.family;
+  }
+  get remotePort(): number | undefined {
+    return peerOf(this)?.port;
+  }
+  get localAddress(): string | undefined {
+    return this.address().address;
+  }
+  get localFamily(): string | undefined {
+    return this.address().family;
+  }
+  get localPort(): number | undefined {
+    return this.address().port;
+  }
+
+  address(): Partial<AddressInfo> {
+    return this._handle?.local ?? {};
+  }
+
+  // --- reading
+
+  override _read(size: number): void {
+    if (this.pending) this.once('connect', () => this._read(size));
+    else if (!this._handle!.reading) this._handle!.readStart();
+  }
+
+  [RECEIVE](input: Input): void {
+    this._unrefTimer();
+    if (typeof input === 'string') this.destroy(systemError(input, 'read'));
+    else if (input === null) {
+      this.push(null);
+      // A stream only emits its end while it is being read.
+      this.read(0);
+    } else {
+      const wantsMore = this[STATE].onread === null ? this.push(input) : fill(this, input);
+      if (!wantsMore) this._handle?.readStop();
     }
-
-    lookUp(this.#host, name, (found) => {
-      if (this.destroyed) return;
-      if (typeof found !== 'string') this.#open(found, name, port);
-      else this.destroy(Object.assign(systemError(found, 'getaddrinfo', name), { hostname: name }));
-    });
   }
 
-  #open(found: Pick<Resolved, 'id' | 'address'>, name: string, port: Target['port']): void {
-    this.emit('lookup', null, found.address, 4, name);
-    this.#peer = found.address;
-    this.#port = Number(port);
-    const connection = this.#host.tcp.dial(found.id, this.#port);
-    this.#localPort = 1024 + (connection.id % 60_000);
-    this.#connection = connection;
-    connection.owner = this;
-    connection.open();
+  // With `onread`, the bytes bypass the stream's buffer, so these calls go to the handle.
+
+  override pause(): this {
+    if (this[STATE]?.onread && !this.pending) this._handle!.readStop();
+    return super.pause();
   }
 
-  // --- events of the connection
-
-  onOpen(): void {
-    this.connecting = false;
-    this.#touch();
-    this.emit('connect');
-    this.emit('ready');
-    this.begin();
+  override resume(): this {
+    if (this[STATE]?.onread && !this.pending) this._handle!.readStart();
+    return super.resume();
   }
 
-  /** Releases the writes that waited for the connection to open. */
-  protected begin(): void {
-    for (const go of this.#waitsForOpen.splice(0)) go();
+  override read(size?: number): Buffer | null {
+    if (this[STATE]?.onread && !this.pending) this._handle!.readStart();
+    return super.read(size) as Buffer | null;
   }
 
-  protected writeHandshake(bytes: Uint8Array): void {
-    this.#connection?.write(bytes, () => {});
-  }
+  // --- writing
 
-  onBytes(bytes: Uint8Array): boolean {
-    this.#touch();
-    this.bytesRead += bytes.length;
-    if (this.handshake !== null) {
-      this.#early = Buffer.concat([this.#early, bytes]);
-      const rest = this.handshake(this.#early);
-      if (rest === null || rest.length === 0) return true;
-      this.#early = Buffer.alloc(0);
-      return this.push(rest);
+  override write(chunk: unknown, encoding?: unknown, done?: unknown): boolean {
+    if (!this[STATE].isHungUp || !this.writableEnded) {
+      return super.write(chunk, encoding as BufferEncoding, done as Callback);
     }
-    // A program may modify the bytes it receives, so it gets a copy.
-    return this.push(Buffer.from(bytes));
+    const error = plainError('EPIPE', 'This socket has been ended by the other party');
+    const callback = typeof encoding === 'function' ? encoding : done;
+    if (typeof callback === 'function') process.nextTick(callback, error);
+    this.destroy(error);
+    return false;
   }
 
-  onEnd(): void {
-    this.push(null);
-    // A stream only emits its end while it is being read.
-    if (this.readableLength === 0) this.read(0);
+  override _write(chunk: Chunk['chunk'], encoding: BufferEncoding, done: Callback): void {
+    // A copy, as the caller may reuse its buffer after `done`.
+    this[SEND](bytesOf({ chunk, encoding }), done);
   }
 
-  onClosed(reason: CloseReason): void {
-    const wasConnecting = this.connecting;
-    this.connecting = false;
-    if (reason === null) return;
-    const where = wasConnecting ? `${this.#peer}:${this.#port}` : '';
-    this.destroy(systemError(reason, wasConnecting ? 'connect' : 'read', where));
+  override _writev(chunks: Chunk[], done: Callback): void {
+    const parts = chunks.map((one) => (typeof one.chunk === 'string' ? bytesOf(one) : one.chunk));
+    this[SEND](Buffer.concat(parts), done);
   }
 
-  /** Closes the HTTP parser, through which Node would keep all of the program's memory alive. */
-  onProgramEnded(): void {
-    (this as { readonly parser?: { close(): void } | null }).parser?.close();
-  }
-
-  // --- calls by the stream
-
-  override _read(): void {
-    this.#connection?.resume();
-  }
-
-  override _write(chunk: Buffer, _encoding: string, done: Listener): void {
-    this.#whenOpen(() => {
-      this.#touch();
-      this.#written += chunk.length;
-      // The caller may reuse the buffer after `done`.
-      this.#connection!.write(Uint8Array.from(chunk), () => {
-        this.#touch();
-        done();
+  [SEND](bytes: Buffer, done: Callback): void {
+    const handle = this._handle;
+    if (this.connecting) sendAfter(this, 'connect', bytes, done);
+    else if (handle === null) done(closedError());
+    else {
+      handle.write(bytes, (failure) => {
+        this._unrefTimer();
+        done(failure === null || this.destroyed ? null : systemError(failure, 'write'));
       });
-    });
+      this[STATE].queued = queueSizeOf(handle);
+      if (this[STATE].queued > 0) this._unrefTimer();
+    }
   }
 
-  override _writev(chunks: { chunk: Buffer }[], done: Listener): void {
-    this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), '', done);
+  override _final(done: Callback): void {
+    if (this.pending) this.once('connect', () => this._final(done));
+    else this._handle!.shutdown(done);
   }
 
-  override _final(done: Listener): void {
-    this.#whenOpen(() => {
-      this.#connection!.end();
-      done();
-    });
-  }
+  // --- closing
 
-  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+  override _destroy(error: Error | null, done: Callback): void {
+    const { _handle: handle, _server: server } = this;
     this.connecting = false;
-    this.#idle?.close();
-    this.#host.handles.delete(this);
-    this.#connection?.close();
+    this[STATE].idle?.close();
+    this._handle = null;
+    handle?.close(() => this.emit('close', Boolean(error)));
     done(error);
-    this.#host.timers.setImmediate(() => this.emit('close', error !== null));
-  }
+    if (!handle) process.nextTick(() => this.emit('close'));
 
-  #whenOpen(go: Listener): void {
-    if (this.connecting || this.handshake !== null) this.#waitsForOpen.push(go);
-    else if (this.#connection === null) this.destroy(systemError('EPIPE', 'write', ''));
-    else go();
+    if (!server) return;
+    server._connections -= 1;
+    server._emitCloseIfDrained();
   }
-
-  // --- calls by libraries
 
   destroySoon(): void {
     if (this.writable) this.end();
     if (this.writableFinished) this.destroy();
-    else this.once('finish', () => this.destroy());
+    else this.once('finish', this.destroy);
   }
 
   resetAndDestroy(): this {
-    this.#connection?.reset();
+    const handle = this._handle;
+    if (handle === null) return this.destroy(closedError());
+    if (!(handle instanceof TcpHandle) || handle.isPipe || 'encrypted' in this) {
+      throw codedError(TypeError, 'ERR_INVALID_HANDLE_TYPE', 'This handle type cannot be sent');
+    }
+    if (this.connecting) return this.once('connect', this.resetAndDestroy);
+    handle.reset();
     return this.destroy();
   }
 
+  // --- settings
+
   /** Emits `timeout` after `ms` without a byte in either direction, and has no other effect. */
-  setTimeout(ms: number, onTimeout?: Listener): this {
+  setTimeout(ms: number, onTimeout?: () => void): this {
+    if (this.destroyed) return this;
+    const state = this[STATE];
     this.timeout = ms;
-    this.#idle?.close();
-    this.#idle = null;
-    if (ms > 0) {
-      this.#idle = this.#host.timers.set(() => this.emit('timeout'), ms);
-      if (onTimeout !== undefined) this.once('timeout', onTimeout);
-    } else if (onTimeout !== undefined) this.removeListener('timeout', onTimeout);
-    return this;
+    const duration = timeoutOf(ms);
+    state.idle?.close();
+    const { timers } = this[NETWORK].host;
+    state.idle = duration === 0 ? null : timers.set(() => this._onTimeout(), duration).unref();
+
+    if (onTimeout === undefined) return this;
+    assertType('callback', onTimeout, 'function');
+    return duration === 0 ? this.off('timeout', onTimeout) : this.once('timeout', onTimeout);
   }
 
-  #touch(): void {
-    this.#idle?.refresh();
+  /** A long write that makes progress is no silence. */
+  _onTimeout(): void {
+    const state = this[STATE];
+    const before = state.queued;
+    state.queued = queueSizeOf(this._handle);
+    if (state.queued > 0 && state.queued !== before) this._unrefTimer();
+    else this.emit('timeout');
   }
 
+  _unrefTimer(): void {
+    this[STATE].idle?.refresh();
+    this._parent?._unrefTimer();
+  }
+
+  /** Small writes are never delayed, with or without this. */
   setNoDelay(): this {
     return this;
   }
 
-  setKeepAlive(on = false, initialDelay = 0): this {
-    const start = (): void => this.#connection?.keepAlive(on ? initialDelay || 7_200_000 : 0);
-    if (this.connecting) this.once('connect', start);
-    else start();
+  setKeepAlive(isOn?: boolean, initialDelay = 0): this {
+    const state = this[STATE];
+    const seconds = isOn ? Math.trunc(initialDelay / 1000) || 0 : null;
+    if (seconds === state.keepAlive) return this;
+    state.keepAlive = seconds;
+    if (!this.pending) applyKeepAlive(this);
     return this;
   }
 
   ref(): this {
-    if (!this.pending || this.connecting) this.#host.handles.add(this);
+    if (this._handle) this._handle.ref();
+    else this.once('connect', this.ref);
     return this;
   }
+
   unref(): this {
-    this.#host.handles.delete(this);
+    if (this._handle) this._handle.unref();
+    else this.once('connect', this.unref);
     return this;
   }
+}
+
+const queueSizeOf = (handle: Handle | null): number =>
+  handle instanceof TcpHandle ? handle.writeQueueSize : 0;
+
+function peerOf(socket: Socket): AddressInfo | null {
+  const state = socket[STATE] as State | undefined;
+  if (state !== undefined && !socket.pending) state.peer ??= socket._handle!.remote;
+  return state?.peer ?? null;
+}
+
+function applyKeepAlive({ _handle: handle, [STATE]: { keepAlive } }: Socket): void {
+  if (handle instanceof TcpHandle) handle.setKeepAlive(keepAlive !== null, keepAlive ?? 0);
+}
+
+/** Makes the socket the reader of a handle. */
+export function attach(socket: Socket, handle: Handle): void {
+  socket._handle = handle;
+  socket[STATE].counted = handle;
+  handle.onInput = (input) => socket[RECEIVE](input);
+  // Through an open HTTP parser, Node would keep all of the program's memory alive.
+  handle.onAbandoned = () => (socket as { parser?: { close(): void } | null }).parser?.close();
+}
+
+function onConnected(socket: Socket): void {
+  socket.connecting = false;
+  socket._unrefTimer();
+  if (socket[STATE].keepAlive !== null) applyKeepAlive(socket);
+  socket.emit('connect');
+  socket.emit('ready');
+  if (!socket.isPaused()) socket.read(0);
+}
+
+/** Holds a write back until `event`. */
+export function sendAfter(socket: Socket, event: string, bytes: Buffer, done: Callback): void {
+  const onClose = (): void => {
+    const message = 'Socket closed before the connection was established';
+    done(codedError(Error, 'ERR_SOCKET_CLOSED_BEFORE_CONNECTION', message));
+  };
+  socket[STATE].early = bytes.length;
+  socket.once('close', onClose).once(event, () => {
+    socket[STATE].early = 0;
+    socket.off('close', onClose)[SEND](bytes, done);
+  });
+}
+
+/** Reads into the buffer of the option `onread`. Returns whether more is wanted. */
+function fill(socket: Socket, bytes: Buffer): boolean {
+  const state = socket[STATE];
+  const { buffer: given, callback } = state.onread!;
+  const buffer = state.buffer!;
+  const length = bytes.copy(buffer);
+  if (length < bytes.length) socket._handle!.unread(bytes.subarray(length));
+  const wantsMore = callback.call(socket, length, buffer) !== false;
+  const next = typeof given === 'function' ? given() : given;
+  if (next instanceof Uint8Array) state.buffer = next;
+  return wantsMore;
+}
+
+function checkOptions(options: SocketOptions): void {
+  for (const name of ['objectMode', 'readableObjectMode', 'writableObjectMode'] as const) {
+    if (options[name]) throw invalidValue(`options.${name}`, options[name], 'is not supported');
+  }
+  const { keepAliveInitialDelay: delay, fd, handle } = options;
+  if (delay !== undefined) assertType('options.keepAliveInitialDelay', delay, 'number');
+  if (handle && !(handle instanceof Handle)) throw notSimulated('gives a socket its own handle');
+  if (handle || fd === undefined) return;
+  assertInteger('fd', fd, 0, 2 ** 31 - 1);
+  throw notSimulated('opens a socket by its file descriptor');
+}
+
+function onEnd(this: Socket): void {
+  this[STATE].isHungUp = !this.allowHalfOpen;
+}
+
+export function initSocket(socket: Socket, [given]: unknown[]): void {
+  const options: SocketOptions =
+    typeof given === 'number' ? { fd: given } : { ...(given as SocketOptions) };
+  checkOptions(options);
+  const { onread, keepAlive, keepAliveInitialDelay, handle, blockList } = options;
+  const source = typeof onread?.callback === 'function' ? onread.buffer : null;
+  const first = typeof source === 'function' ? source() : source;
+  const buffer = first instanceof Uint8Array ? first : null;
+
+  socket.connecting = false;
+  socket._handle = null;
+  socket._hadError = false;
+  socket._host = null;
+  socket._parent = null;
+  socket._server = null;
+  socket.server = null;
+  if (blockList) socket.blockList = blockList;
+  socket[STATE] = {
+    counted: null,
+    peer: null,
+    idle: null,
+    queued: 0,
+    early: 0,
+    keepAlive: keepAlive ? Math.trunc(keepAliveInitialDelay! / 1000) || 0 : null,
+    isHungUp: false,
+    onread: buffer && onread!,
+    buffer,
+  };
+  options.allowHalfOpen = Boolean(options.allowHalfOpen);
+  Object.assign(options, { emitClose: false, autoDestroy: true, decodeStrings: false });
+  Reflect.apply(Duplex, socket, [options]);
+  socket.on('end', onEnd);
+
+  if (!(handle instanceof Handle)) return;
+  attach(socket, handle);
+  if (options.pauseOnCreate) Object.assign(socket, { readableFlowing: false });
+  else if (options.readable !== false) socket.read(0);
 }

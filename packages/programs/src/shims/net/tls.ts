@@ -1,310 +1,202 @@
 /**
- * `node:tls` for one program. It simulates certificate verification (issuer, name and date) and
- * protocol negotiation (ALPN), in the usual round trip. Data is sent unencrypted, since real
- * encryption would draw real random numbers. So damaged or forged records, sessions and ciphers
- * cannot be tested.
+ * `node:tls` for one thread. Data is sent unencrypted, since real encryption would draw real random
+ * numbers. So damaged or forged records, sessions and ciphers cannot be tested.
  */
-import type { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
-import realTls, { type PeerCertificate } from 'node:tls';
-import { certificatesIn, checkKey, verifyChain } from '../../kernel/certificates.ts';
-import { callbackOf, type NetHost, targetOf } from './net-host.ts';
-import { SimulatedServer } from './server.ts';
-import { SimulatedSocket } from './socket.ts';
+import { captureRejectionSymbol } from 'node:events';
+import type { Duplex } from 'node:stream';
+import type realTls from 'node:tls';
+import { assertType, codedError, invalidType } from '../../kernel/errors.ts';
+import { refused } from '../../loader/refusal.ts';
+import type { ThreadHost } from '../thread-host.ts';
+import { type LegacyClass, legacyClass } from './legacy-class.ts';
+import { netIn } from './net.ts';
+import { plainError } from './net-errors.ts';
+import { NETWORK, normalizeArguments } from './network.ts';
+import { Server as NetServer } from './server.ts';
+import type { Socket } from './socket.ts';
+import { createSecureContext, type Secrets, SecureContext } from './tls-context.ts';
+import type { TlsOptions } from './tls-handshake.ts';
+import { initTlsSocket, TlsSocket, type TlsSocketOptions } from './tls-socket.ts';
 
-type Pem = string | Uint8Array;
-interface Secrets {
-  readonly cert?: Pem | readonly Pem[];
-  readonly key?: Pem;
-  readonly passphrase?: string;
-  readonly ca?: Pem | readonly Pem[];
-}
-interface Context {
-  readonly context: Secrets;
-}
-type OnContext = (error: Error | null, context?: Context) => void;
-export interface TlsOptions extends Secrets {
-  readonly secureContext?: Context;
-  readonly servername?: string;
-  readonly host?: string;
-  readonly socket?: SimulatedSocket;
-  readonly isServer?: boolean;
-  readonly rejectUnauthorized?: boolean;
-  readonly requestCert?: boolean;
-  readonly ALPNProtocols?: readonly string[];
-  readonly checkServerIdentity?: (name: string, certificate: PeerCertificate) => Error | undefined;
-  readonly SNICallback?: (name: string, done: OnContext) => void;
-}
-
-/**
- * Handshake messages begin like TLS records, since servers tell TLS from other protocols by these
- * bytes.
- */
-const MAGIC = Buffer.from([0x16, 0x03, 0x01]);
-const HEADER_BYTES = 7;
-
-interface Hello {
-  readonly name?: string;
-  readonly protocols?: readonly string[];
-  readonly certificates?: string;
-  readonly protocol?: string | false;
-  readonly failure?: string;
-}
-
-function frame(hello: Hello): Buffer {
-  const body = Buffer.from(JSON.stringify(hello));
-  const header = Buffer.alloc(HEADER_BYTES);
-  MAGIC.copy(header);
-  header.writeUInt32BE(body.length, MAGIC.length);
-  return Buffer.concat([header, body]);
-}
-
-function textOf(cert: Secrets['cert']): string {
-  return certificatesIn(cert ?? '').join('\n');
-}
-
+/** What the other network modules use. */
 export interface Tls {
-  /** `node:tls` */
-  readonly module: Readonly<Record<string, unknown>>;
-  connect(options: object): SimulatedSocket;
-  listen(options: object): SimulatedServer;
+  readonly TLSSocket: LegacyClass<TlsSocket>;
+  readonly Server: LegacyClass<TlsServer>;
+  readonly checkServerIdentity: typeof realTls.checkServerIdentity;
+  connect(...args: unknown[]): TlsSocket;
 }
 
-export function tlsOf(
-  host: NetHost,
-  hostDate: DateConstructor,
-  env: Readonly<Record<string, string>>,
-): Tls {
-  const isLax = env.NODE_TLS_REJECT_UNAUTHORIZED === '0';
+interface ServerOptions extends TlsOptions {
+  readonly handshakeTimeout?: number;
+}
 
-  class TLSSocket extends SimulatedSocket {
-    readonly encrypted = true;
-    authorized = false;
-    authorizationError: unknown = null;
-    alpnProtocol: string | false | null = null;
-    servername: string | false = false;
-    secureConnecting = true;
-    readonly #options: TlsOptions;
-    #peers: X509Certificate[] = [];
+interface ClientOptions extends TlsSocketOptions {
+  readonly socket?: Duplex & { readonly _host?: string | null };
+  readonly host?: string;
+  readonly timeout?: number;
+  readonly checkServerIdentity?: Tls['checkServerIdentity'];
+}
 
-    constructor(socket?: SimulatedSocket | null, options: TlsOptions = {}) {
-      super(host, { allowHalfOpen: false });
-      this.#options = options;
-      this.handshake = (bytes) => this.#read(bytes);
-      if (!socket) return;
+interface ServerState {
+  readonly options: ServerOptions;
+  context: SecureContext;
+  /** By the pattern of the server name, the newest first. */
+  readonly named: [RegExp, SecureContext][];
+}
 
-      const take = (): void => {
-        const { connection, peer, unread } = socket.detach();
-        this.adopt(connection, peer);
-        if (!this.#options.isServer) this.#sendClientHello();
-        // The caller adds its listeners first.
-        queueMicrotask(() => {
-          if (unread !== null) this.onBytes(unread);
-          connection.resume();
-        });
-      };
-      if (socket.connecting) socket.once('connect', take);
-      else take();
-      socket.once('error', (error) => this.destroy(error));
-    }
+const STATE = Symbol('tls');
+const HANDSHAKE_TIMEOUT_MS = 120_000;
 
-    get #secrets(): Secrets {
-      return this.#options.secureContext?.context ?? this.#options;
-    }
+export const tlsIn = (host: ThreadHost): Tls => host.builtin('tls') as Tls;
 
-    protected override begin(): void {
-      if (this.handshake === null) super.begin();
-      else this.#sendClientHello();
-    }
+/** Only the methods are used (legacy-class.ts). */
+export class TlsServer extends NetServer {
+  declare [STATE]: ServerState;
+  declare requestCert: boolean;
+  declare rejectUnauthorized: boolean;
 
-    #sendClientHello(): void {
-      const { servername, host: name = '', ALPNProtocols: protocols = [] } = this.#options;
-      this.servername = servername ?? (isIP(name) === 0 ? name : '');
-      const certificates = textOf(this.#secrets.cert);
-      this.writeHandshake(frame({ name: this.servername, protocols, certificates }));
-    }
-
-    #read(bytes: Buffer): Buffer | null {
-      if (!MAGIC.subarray(0, bytes.length).equals(bytes.subarray(0, MAGIC.length))) {
-        const error = new Error('SSL routines:ssl3_get_record:wrong version number');
-        this.#fail(Object.assign(error, { code: 'EPROTO', syscall: 'write' }));
-        return null;
-      }
-
-      const end =
-        HEADER_BYTES + (bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE(MAGIC.length));
-      if (bytes.length < HEADER_BYTES || bytes.length < end) return null;
-      const hello = JSON.parse(bytes.toString('utf8', HEADER_BYTES, end)) as Hello;
-      if (this.#options.isServer) this.#onClientHello(hello);
-      else this.#onServerHello(hello);
-      return bytes.subarray(end);
-    }
-
-    #fail(error: Error): void {
-      this.emit('_tlsError', error);
-      this.destroy(error);
-    }
-
-    // --- as a server
-
-    #onClientHello({ name = '', protocols = [], certificates = '' }: Hello): void {
-      const { SNICallback: choose, ALPNProtocols: own = [], requestCert } = this.#options;
-      this.servername = name || false;
-      const answer = (secrets: Secrets): void => {
-        const protocol = own.find((one) => protocols.includes(one)) ?? false;
-        if (protocol === false && own.length > 0 && protocols.length > 0) {
-          this.writeHandshake(frame({ failure: 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL' }));
-          this.#fail(new Error('no application protocol'));
-          return;
-        }
-        this.alpnProtocol = protocol;
-        this.writeHandshake(frame({ certificates: textOf(secrets.cert), protocol }));
-        this.#peers = certificatesIn(certificates);
-        if (requestCert) this.#verifyPeer(secrets.ca);
-        this.#secured('secure');
-      };
-
-      if (choose === undefined || name === '') answer(this.#secrets);
-      else {
-        choose(name, (error, context) => {
-          if (error === null) answer(context?.context ?? this.#secrets);
-          else this.#fail(error);
-        });
-      }
-    }
-
-    // --- as a client
-
-    #onServerHello({ certificates = '', protocol = false, failure }: Hello): void {
-      if (failure !== undefined) {
-        this.#fail(
-          Object.assign(new Error('tlsv1 alert no application protocol'), { code: failure }),
-        );
-        return;
-      }
-
-      this.alpnProtocol = protocol;
-      this.#peers = certificatesIn(certificates);
-      this.#verifyPeer(this.#secrets.ca);
-      const { checkServerIdentity = realTls.checkServerIdentity, host: name } = this.#options;
-      if (this.authorized) {
-        const wrong = checkServerIdentity(this.servername || name || '', this.getPeerCertificate());
-        this.#setAuthorization(wrong ?? null);
-      }
-
-      if (!this.authorized && (this.#options.rejectUnauthorized ?? !isLax)) {
-        this.destroy(this.authorizationError as Error);
-        return;
-      }
-      this.#secured('secureConnect');
-    }
-
-    // --- both
-
-    #verifyPeer(ca: Secrets['ca']): void {
-      if (this.#peers.length > 0)
-        this.#setAuthorization(verifyChain(this.#peers, ca, hostDate.now()));
-      else
-        this.#setAuthorization(
-          Object.assign(new Error('no certificate'), {
-            code: 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE',
-          }),
-        );
-    }
-
-    #setAuthorization(error: Error | null): void {
-      this.authorized = error === null;
-      this.authorizationError = error;
-    }
-
-    #secured(event: string): void {
-      this.handshake = null;
-      this.secureConnecting = false;
-      this.emit(event);
-      super.begin();
-    }
-
-    getPeerCertificate(): PeerCertificate {
-      return (this.#peers[0]?.toLegacyObject() ?? {}) as PeerCertificate;
-    }
-    getPeerX509Certificate(): X509Certificate | undefined {
-      return this.#peers[0];
-    }
-    getProtocol(): string {
-      return 'TLSv1.3';
-    }
-    getCipher() {
-      const name = 'TLS_AES_256_GCM_SHA384';
-      return { name, standardName: name, version: 'TLSv1.3' };
-    }
-    getSession(): undefined {
-      return undefined;
-    }
-    isSessionReused(): boolean {
-      return false;
-    }
-    disableRenegotiation(): void {}
+  override [captureRejectionSymbol](
+    error: Error,
+    event: string | symbol,
+    ...args: unknown[]
+  ): void {
+    if (event === 'secureConnection') (args[0] as Socket).destroy(error);
+    else super[captureRejectionSymbol]!(error, event as string, ...args);
   }
 
-  const createSecureContext = (options: Secrets = {}): Context => {
-    const { cert, key, passphrase } = options;
-    if (cert !== undefined && key !== undefined) checkKey(cert, key, passphrase);
-    return { context: options };
-  };
-
-  const connect = (...args: unknown[]): TLSSocket => {
-    const named = args.find((arg) => typeof arg === 'object' && arg !== null) as TlsOptions;
-    const target = { host: 'localhost', ...targetOf(args), ...named };
-    const onSecure = callbackOf(args);
-    const socket = new TLSSocket(target.socket, target);
-    if (onSecure !== undefined) socket.once('secureConnect', onSecure);
-    if (target.socket == null) socket.connect(target);
-    return socket;
-  };
-
-  /** Emits `secureConnection` for each connection that was accepted, or emitted as `connection`. */
-  class Server extends SimulatedServer {
-    #options: TlsOptions;
-    readonly #contexts = new Map<string, Context>();
-
-    constructor(...args: unknown[]) {
-      super(host, typeof args[0] === 'object' ? [args[0]] : []);
-      this.#options = (typeof args[0] === 'object' ? args[0] : {}) as TlsOptions;
-      createSecureContext(this.#options);
-      const onSecure = callbackOf(args);
-      if (onSecure !== undefined) this.on('secureConnection', onSecure);
-      this.on('connection', (socket: SimulatedSocket) => this.#secure(socket));
-    }
-
-    setSecureContext(options: Secrets): void {
-      createSecureContext(options);
-      this.#options = { ...this.#options, ...options };
-    }
-
-    addContext(name: string, context: Context | Secrets): void {
-      this.#contexts.set(name, 'context' in context ? context : createSecureContext(context));
-    }
-
-    #secure(plain: SimulatedSocket): void {
-      const SNICallback: TlsOptions['SNICallback'] =
-        this.#options.SNICallback ?? ((name, done) => done(null, this.#contexts.get(name)));
-      const socket = new TLSSocket(plain, { ...this.#options, SNICallback, isServer: true });
-      const onError = (error: Error): void => void this.emit('tlsClientError', error, socket);
-      socket.once('error', onError);
-      socket.once('close', () => plain.destroy());
-      socket.once('secure', () => {
-        const { requestCert, rejectUnauthorized = true } = this.#options;
-        if (requestCert && rejectUnauthorized && !socket.authorized) {
-          socket.destroy(socket.authorizationError as Error);
-          return;
-        }
-        socket.off('error', onError);
-        this.emit('secureConnection', socket);
-      });
-    }
+  setSecureContext(options: Secrets): void {
+    assertType('options', options, 'object');
+    this[STATE].context = createSecureContext(options);
   }
 
-  const createServer = (...args: unknown[]): Server => new Server(...args);
-  const own = { TLSSocket, Server, connect, createServer, createSecureContext };
-  return { module: { ...realTls, ...own }, connect, listen: createServer };
+  addContext(name: string, context: SecureContext | Secrets): void {
+    if (!name) {
+      const message = '"servername" is required parameter for Server.addContext';
+      throw codedError(Error, 'ERR_TLS_REQUIRED_SERVER_NAME', message);
+    }
+    const pattern = name.replace(/[^\w*]/g, '\\$&').replaceAll('*', '[^.]*');
+    const own = context instanceof SecureContext ? context : createSecureContext(context);
+    this[STATE].named.unshift([new RegExp(`^${pattern}$`), own]);
+  }
+}
+
+const TICKET_KEYS = {
+  getTicketKeys: refused('tls.Server.prototype.getTicketKeys'),
+  setTicketKeys: refused('tls.Server.prototype.setTicketKeys'),
+};
+
+function secure(this: TlsServer, plain: Socket): void {
+  const { options, context, named } = this[STATE];
+  const byName: TlsOptions['SNICallback'] = (name, done) =>
+    done(null, named.find(([pattern]) => pattern.test(name))?.[1]);
+  const socket = new (tlsIn(this[NETWORK].host).TLSSocket)(plain, {
+    isServer: true,
+    secureContext: context,
+    requestCert: this.requestCert,
+    rejectUnauthorized: this.rejectUnauthorized,
+    ALPNProtocols: options.ALPNProtocols,
+    ALPNCallback: options.ALPNCallback,
+    SNICallback: options.SNICallback ?? byName,
+    highWaterMark: this.highWaterMark,
+  });
+  if (this.pauseOnConnect) socket.pause();
+  socket.server = this;
+
+  let hasFailed = false;
+  const onError = (error: Error): void => {
+    if (!hasFailed) this.emit('tlsClientError', error, socket);
+    hasFailed = true;
+  };
+  const onClose = (): void => onError(plainError('ECONNRESET', 'socket hang up'));
+  const onTimeout = (): void =>
+    onError(codedError(Error, 'ERR_TLS_HANDSHAKE_TIMEOUT', 'TLS handshake timeout'));
+  socket.on('error', onError).on('close', onClose);
+  socket.setTimeout(options.handshakeTimeout || HANDSHAKE_TIMEOUT_MS, onTimeout);
+  socket.once('secure', () => {
+    socket.off('error', onError).off('close', onClose).setTimeout(0, onTimeout);
+    this.emit('secureConnection', socket);
+  });
+}
+
+/** Makes a server emit `secureConnection` for each `connection`. */
+export function initTlsServer(server: TlsServer, options: ServerOptions): void {
+  const { handshakeTimeout, SNICallback, ALPNCallback, ALPNProtocols } = options;
+  if (handshakeTimeout) assertType('options.handshakeTimeout', handshakeTimeout, 'number');
+  if (SNICallback) assertType('options.SNICallback', SNICallback, 'function');
+  if (ALPNCallback && ALPNProtocols) {
+    const message = 'The ALPNCallback and ALPNProtocols TLS options are mutually exclusive';
+    throw codedError(TypeError, 'ERR_TLS_ALPN_CALLBACK_WITH_PROTOCOLS', message);
+  }
+  server.requestCert = options.requestCert === true;
+  server.rejectUnauthorized = options.rejectUnauthorized !== false;
+  server[STATE] = { options, context: createSecureContext(options), named: [] };
+  server.on('connection', secure);
+}
+
+function connect(host: ThreadHost, args: unknown[]): TlsSocket {
+  const tls = tlsIn(host);
+  const [target, onSecure] = normalizeArguments(args);
+  const more = args.slice(1, 3).find((arg) => typeof arg === 'object');
+  const options: ClientOptions = Object.assign({}, target, more);
+  const { socket: stream, checkServerIdentity = tls.checkServerIdentity } = options;
+  assertType('options.checkServerIdentity', checkServerIdentity, 'function');
+  if (options.key && !options.secureContext) createSecureContext(options);
+
+  const name = options.servername || options.host || stream?._host || 'localhost';
+  const isStrict = options.rejectUnauthorized ?? host.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0';
+  const socket = new tls.TLSSocket(stream, {
+    ...options,
+    isServer: false,
+    rejectUnauthorized: isStrict !== false,
+    identify: (certificate: realTls.PeerCertificate) => checkServerIdentity(name, certificate),
+  });
+  if (onSecure !== null) socket.once('secureConnect', onSecure as () => void);
+
+  const onEnd = (): void => {
+    const message =
+      'Client network socket disconnected before secure TLS connection was established';
+    const { path, host, port, localAddress } = options as Record<string, unknown>;
+    socket._hadError = true;
+    socket.destroy(
+      Object.assign(plainError('ECONNRESET', message), { path, host, port, localAddress }),
+    );
+  };
+  socket.prependListener('end', onEnd);
+  socket.once('secure', () => socket.off('end', onEnd).emit('secureConnect'));
+
+  if (!stream && !socket.destroyed) {
+    if (options.timeout) socket.setTimeout(options.timeout);
+    socket.connect(options);
+  }
+  socket._start();
+  return socket;
+}
+
+export function tlsOf(host: ThreadHost): object {
+  const net = netIn(host);
+  const TLSSocket = legacyClass('TLSSocket', {
+    base: net.Socket,
+    methods: [TlsSocket.prototype],
+    init: initTlsSocket,
+  });
+  const Server = legacyClass<TlsServer>('Server', {
+    base: net.Server,
+    methods: [TlsServer.prototype, TICKET_KEYS],
+    init: (server, args) => {
+      const [options = null, onSecure] = typeof args[0] === 'function' ? [null, args[0]] : args;
+      if (typeof options !== 'object') throw invalidType('options', 'of type object', options);
+      net.Server.call(server, options);
+      initTlsServer(server, { ...options });
+      if (onSecure) server.on('secureConnection', onSecure as () => void);
+    },
+  });
+
+  return {
+    TLSSocket,
+    Server,
+    SecureContext,
+    createSecureContext,
+    connect: (...args: unknown[]) => connect(host, args),
+    createServer: (...args: unknown[]) => new Server(...args),
+  };
 }

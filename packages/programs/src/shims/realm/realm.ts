@@ -8,6 +8,7 @@ import { notSimulated } from '../../loader/refusal.ts';
 import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';
 import { REPLACED_GLOBALS } from '../environment.ts';
+import { installHttpDate } from '../net/http-date.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
@@ -100,9 +101,10 @@ function installWebApis(): void {
   });
 
   // Node prints most of its own warnings once per real process, so a run cannot depend on them.
-  replaceInPrograms(process, 'emitWarning', (host, warning: unknown) => {
-    const isRepeatable = (warning as Error).name === 'MaxListenersExceededWarning';
-    if (isRepeatable) (host.builtin('process') as NodeJS.Process).emitWarning(warning as Error);
+  replaceInPrograms(process, 'emitWarning', (host, warning: Error, type?: string) => {
+    const isRepeatable =
+      warning.name === 'MaxListenersExceededWarning' || type === 'TimeoutOverflowWarning';
+    if (isRepeatable) (host.builtin('process') as NodeJS.Process).emitWarning(warning, type);
   });
 }
 
@@ -115,6 +117,7 @@ function install(): void {
   setTraps();
   installLocale();
   installDate();
+  installHttpDate();
   installWebApis();
   Object.defineProperty(Function.prototype, 'constructor', { value: SimulatedFunction });
   installStackTraces();

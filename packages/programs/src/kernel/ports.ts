@@ -1,0 +1,67 @@
+/** The addresses and ports on which a machine listens. */
+
+/** The path of a Unix socket is an address with port 0. */
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface Binding extends Endpoint {
+  /** Otherwise `::` stands for all IPv4 addresses, too. */
+  readonly isIPv6Only?: boolean;
+}
+
+/** The range of Linux. */
+const FIRST_EPHEMERAL = 32_768;
+const EPHEMERAL_PORTS = 28_232;
+
+export const addressOf = (machine: number): string => `10.0.0.${machine}`;
+
+function covers({ address, isIPv6Only }: Binding, target: string): boolean {
+  if (address === '::') return !isIPv6Only || target.includes(':');
+  return address === target || (address === '0.0.0.0' && !target.includes(':'));
+}
+
+export class Ports<T extends Binding> {
+  readonly #bound = new Map<number, T[]>();
+  #turn: number;
+
+  /** Each start of a machine uses other ephemeral ports. */
+  constructor(boots: number) {
+    this.#turn = (boots - 1) * 1000;
+  }
+
+  isFree(wanted: Binding): boolean {
+    const overlaps = (one: T): boolean =>
+      covers(one, wanted.address) || covers(wanted, one.address);
+    return !this.#bound.get(wanted.port)?.some(overlaps);
+  }
+
+  /** Returns the function that unbinds, or null if the address is in use. */
+  bind(binding: T): (() => void) | null {
+    if (!this.isFree(binding)) return null;
+    const { port } = binding;
+    this.#bound.set(port, [...(this.#bound.get(port) ?? []), binding]);
+    return () => {
+      const others = this.#bound.get(port)?.filter((one) => one !== binding) ?? [];
+      if (others.length === 0) this.#bound.delete(port);
+      else this.#bound.set(port, others);
+    };
+  }
+
+  find({ address, port }: Endpoint): T | undefined {
+    return this.#bound.get(port)?.find((one) => covers(one, address));
+  }
+
+  ephemeral(): number {
+    for (let tries = 1; ; tries += 1) {
+      const port = FIRST_EPHEMERAL + (this.#turn % EPHEMERAL_PORTS);
+      this.#turn += 1;
+      if (!this.#bound.has(port) || tries === EPHEMERAL_PORTS) return port;
+    }
+  }
+
+  clear(): void {
+    this.#bound.clear();
+  }
+}
