@@ -4,7 +4,7 @@
  */
 
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
-export { SimulatedFiles } from './disk/files.ts';
+export { type Fate, Inode as FileBytes } from './disk/inode.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';

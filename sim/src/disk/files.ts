@@ -10,101 +10,7 @@
  */
 import { copyInto } from 'seedraft/codec';
 import type { Directory } from 'seedraft/store';
-
-export const SECTOR_BYTES = 512;
-
-/** A random uint32 for a purpose. */
-export type Draw = (purpose: string) => number;
-export type Fate = 'kept' | 'dropped' | 'torn';
-
-interface Extent {
-  readonly from: number;
-  to: number;
-}
-
-class Inode {
-  cache = new Uint8Array(1024);
-  cacheSize = 0;
-  platter = new Uint8Array(1024);
-  platterSize = 0;
-  /** Ordered by their start; they may overlap. */
-  dirty: Extent[] = [];
-  /** Sectors that cannot be read until they are written again. */
-  readonly unreadable = new Set<number>();
-  /** The next read of this sector returns these bytes instead. */
-  stale: { readonly sector: number; readonly bytes: Uint8Array } | null = null;
-
-  write(offset: number, bytes: Uint8Array): void {
-    const end = offset + bytes.length;
-    this.cache = withCapacity(this.cache, end);
-    this.cache.set(bytes, offset);
-    this.cacheSize = Math.max(this.cacheSize, end);
-    this.#markDirty(offset, end);
-  }
-
-  /**
-   * Marks bytes as dirty. A write that begins in or directly after a dirty extent extends it, so
-   * that repeated writes to one place remain one extent.
-   */
-  #markDirty(from: number, to: number): void {
-    for (const extent of this.dirty) {
-      if (from < extent.from || from > extent.to) continue;
-      extent.to = Math.max(extent.to, to);
-      return;
-    }
-    let at = this.dirty.length;
-    while (at > 0 && this.dirty[at - 1]!.from > from) at -= 1;
-    this.dirty.splice(at, 0, { from, to });
-  }
-
-  /** Writes one dirty sector to the platter; the file grows if needed. */
-  settle(sector: number): void {
-    const from = sector * SECTOR_BYTES;
-    const to = Math.min(from + SECTOR_BYTES, this.cacheSize);
-    this.platter = withCapacity(this.platter, to);
-    copyInto(this.platter, from, this.cache, from, to);
-    this.platterSize = Math.max(this.platterSize, to);
-    if (this.unreadable.size > 0) this.unreadable.delete(sector);
-  }
-
-  /** Like `settle` for every dirty sector, but with fewer copies. */
-  settleAll(sectors: readonly number[]): void {
-    this.platter = withCapacity(this.platter, this.cacheSize);
-    for (const { from, to } of this.dirty) {
-      const start = from - (from % SECTOR_BYTES);
-      const end = Math.min(to - 1 - ((to - 1) % SECTOR_BYTES) + SECTOR_BYTES, this.cacheSize);
-      copyInto(this.platter, start, this.cache, start, end);
-    }
-    this.platterSize = Math.max(this.platterSize, this.cacheSize);
-    if (this.unreadable.size === 0) return;
-    for (const sector of sectors) this.unreadable.delete(sector);
-  }
-
-  /** Returns the dirty sectors in ascending order. */
-  dirtySectors(): number[] {
-    const sectors: number[] = [];
-    let next = 0;
-    for (const { from, to } of this.dirty) {
-      next = Math.max(next, Math.floor(from / SECTOR_BYTES));
-      for (; next * SECTOR_BYTES < to; next += 1) sectors.push(next);
-    }
-    return sectors;
-  }
-
-  /** Changes bytes on the platter, and in the cache unless they are dirty there. */
-  damage(offset: number, bytes: Uint8Array): void {
-    this.platter.set(bytes, offset);
-    const isDirty = this.dirty.some((e) => e.from < offset + bytes.length && e.to > offset);
-    if (!isDirty) this.cache.set(bytes.subarray(0, this.cacheSize - offset), offset);
-  }
-
-  /** After a crash, the cache equals the platter. */
-  forgetCache(): void {
-    this.cache = this.platter.slice(0, Math.max(this.platterSize, 1));
-    this.cacheSize = this.platterSize;
-    this.dirty = [];
-  }
-}
+import { type Draw, type Fate, Inode, SECTOR_BYTES, withCapacity } from './inode.ts';
 
 type DirectoryChange =
   | { readonly kind: 'create'; readonly name: string; readonly inode: Inode }
@@ -239,25 +145,8 @@ export class SimulatedFiles implements Directory {
     this.#commitJournal(this.#journal.length);
   }
 
-  /** Simulates a failed fsync: the pages count as clean, although only some were written. */
   failFsync(name: string): void {
-    const inode = this.#inode(name);
-    for (const sector of inode.dirtySectors()) {
-      if (this.#draw('files/fsync-failure') % 2 === 0) inode.settle(sector);
-    }
-    inode.dirty = [];
-  }
-
-  /** Truncates a file or extends it with zeros. The change is durable after the next fsync. */
-  resize(name: string, size: number): void {
-    const inode = this.#inode(name);
-    inode.cache = withCapacity(inode.cache, size);
-    inode.cache.fill(0, Math.min(size, inode.cacheSize));
-    inode.cacheSize = size;
-    inode.dirty = inode.dirty.filter(({ from }) => from < size);
-    for (const extent of inode.dirty) extent.to = Math.min(extent.to, size);
-    const last = Math.max(0, size - 1);
-    inode.dirty.push({ from: last, to: size });
+    this.#inode(name).failSync(this.#draw);
   }
 
   /** Truncates a file durably. Used only while opening, when nothing else is in progress. */
@@ -322,20 +211,7 @@ export class SimulatedFiles implements Directory {
     this.#journal = [];
     this.#names = new Map(this.#durableNames);
     for (const inode of this.#names.values()) {
-      this.#settleByFate(inode, fates.get(inode) ?? 'dropped');
-      inode.forgetCache();
-    }
-  }
-
-  #settleByFate(inode: Inode, fate: Fate): void {
-    const sectors = inode.dirtySectors();
-    if (fate === 'dropped' || sectors.length === 0) return;
-    // Torn: either a prefix was written, as by most file systems, or a random selection of sectors.
-    const isPrefix = fate === 'torn' && this.#draw('files/torn') % 2 === 0;
-    const prefix = isPrefix ? this.#draw('files/torn') % (sectors.length + 1) : sectors.length;
-    for (let i = 0; i < prefix; i += 1) {
-      const isLost = fate === 'torn' && !isPrefix && this.#draw('files/torn') % 2 === 0;
-      if (!isLost) inode.settle(sectors[i]!);
+      inode.crash(fates.get(inode) ?? 'dropped', this.#draw);
     }
   }
 
@@ -454,11 +330,4 @@ export class SimulatedFiles implements Directory {
     if (inode === undefined) throw new Error(`there is no simulated file ${name}`);
     return inode;
   }
-}
-
-function withCapacity(bytes: Uint8Array, size: number): Uint8Array<ArrayBuffer> {
-  if (size <= bytes.length) return bytes as Uint8Array<ArrayBuffer>;
-  const larger = new Uint8Array(Math.max(size, bytes.length * 2));
-  larger.set(bytes);
-  return larger;
 }

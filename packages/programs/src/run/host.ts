@@ -15,6 +15,7 @@ import { PROJECT } from '../loader/paths.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
 import { ServerMachine, ServerProgram } from '../servers/machine.ts';
 import { EPOCH_MS } from '../shims/realm/date.ts';
+import { notSimulated } from '../loader/refusal.ts';
 import type { InstalledFiles } from './installed-files.ts';
 import { ProgramThread } from './program-thread.ts';
 import type { ProgramWorld } from './world.ts';
@@ -115,7 +116,7 @@ export class Host extends Process implements MemberView {
     this.systemTimers = new Timers(() => this.micros());
     this.#durations = world.randomness.stream('program.durations', id);
     this.tcp = this.#newStack();
-    this.files = new SimulatedFileSystem(this, world.plan.disk);
+    this.files = new SimulatedFileSystem(this, world.plan.disk, EPOCH_MS);
     this.server =
       options.program instanceof ServerProgram ? new ServerMachine(options.program, this) : null;
     for (const program of [options.program, options.before]) {
@@ -210,6 +211,7 @@ export class Host extends Process implements MemberView {
       state: { cwd, umask: 0o022, started: this.micros() },
       extras: extras(this),
     });
+    this.files.start(main.state);
     this.#main = main;
     this.#threads.add(main);
     this.#threadIds = 0;
@@ -310,7 +312,7 @@ export class Host extends Process implements MemberView {
   }
 
   endIfIdle(): void {
-    if (!this.isAlive || this.files.isBusy || this.backlog.isHolding) return;
+    if (!this.isAlive || this.backlog.isHolding) return;
     for (const thread of this.#threads) {
       if (this.options.ends === true || thread.worker !== null) thread.endIfIdle();
     }
@@ -431,6 +433,10 @@ export class Host extends Process implements MemberView {
   /** `isProbe` is true if a module meets the limit while it loads. */
   limit(message: string, isProbe: boolean): void {
     this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
+  }
+
+  refuse(action: string): Error {
+    return notSimulated(action);
   }
 
   print(line: string): void {

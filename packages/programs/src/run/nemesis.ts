@@ -112,6 +112,10 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     });
   }
 
+  interruptWrites(id: MemberId, changes: number, crash: () => void): () => void {
+    return this.#undoable(this.#world.member(id).files.disk.interrupt(changes, crash));
+  }
+
   wallClockStep(id: MemberId, by: number): void {
     this.#world.member(id).wallOffset += by;
   }
@@ -183,12 +187,12 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     const host = this.#world.member(id);
     // A real server's files are real. Only the time of its flushes is simulated.
     if (host.server !== null && fault.kind !== 'slow' && fault.kind !== 'stall') return false;
-    if (LASTING.has(fault.kind) || !host.files.inject(fault)) return false;
+    if (LASTING.has(fault.kind) || !host.files.disk.faults.inject(fault)) return false;
     host.diskFaults = 'hindered';
     return true;
   }
   isPersisting(id: MemberId): boolean {
-    return this.#world.member(id).files.isWriting;
+    return this.#world.member(id).files.disk.isWriting;
   }
 
   /**
@@ -250,7 +254,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     for (const undo of this.#undos) undo();
     this.healEverything(all, latency, (host) => {
       host.isSupervised = true;
-      host.files.heal(latency);
+      host.files.disk.faults.heal(latency);
       world.speedUpDisk(host, latency);
       world.boot(host);
       let hasNews = false;

@@ -1,6 +1,6 @@
 /** One thread of one start of a program: its globals, modules and timers. */
 import { Context, Exit, running, switchTo } from '../kernel/context.ts';
-import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import { EXEC_PATH, type SimulatedFileSystem } from '../kernel/file-system.ts';
 import { type TimerScope, Timers } from '../kernel/timers.ts';
 import { Loader } from '../loader/loader.ts';
 import { preloadsIn } from '../loader/node-options.ts';
@@ -8,7 +8,7 @@ import { Program, type ProjectProgram } from '../loader/program.ts';
 import { sharedModules } from '../loader/shared.ts';
 import { Sources } from '../loader/sources.ts';
 import { Environment } from '../shims/environment.ts';
-import { CATCH, EXEC_PATH, type SimulatedProcess } from '../shims/process.ts';
+import { CATCH, type SimulatedProcess } from '../shims/process.ts';
 import { Settings } from '../shims/realm/realm.ts';
 import type { ProcessState, ThreadHost, WorkerStart } from '../shims/thread-host.ts';
 import type { Host } from './host.ts';

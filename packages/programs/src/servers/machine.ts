@@ -28,7 +28,7 @@ export interface ServerHost {
   readonly address: string;
   readonly tcp: TcpStack;
   readonly systemTimers: Timers;
-  readonly files: { later(kind: 'fsync', run: () => void): void };
+  readonly files: { readonly disk: { later(wait: 'fsync', run: () => void): void } };
   /** The monotonic clock, and the time since 1970. */
   micros(): number;
   wallMicros(): number;
@@ -251,7 +251,7 @@ export class ServerMachine {
   }
 
   #flush(task: number): void {
-    this.#host.files.later('fsync', () => {
+    this.#host.files.disk.later('fsync', () => {
       this.#requests.push(frame('flush', task));
       this.#step();
     });

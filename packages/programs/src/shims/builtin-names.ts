@@ -86,7 +86,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
       EventEmitterAsyncResource getEventListeners getMaxListeners init listenerCount on once
       setMaxListeners`,
   },
-  fs: { pure: 'constants' },
+  fs: { pure: 'constants', refused: 'Utf8Stream' },
   'fs/promises': { pure: 'constants' },
   http: {
     pure: `IncomingMessage maxHeaderSize METHODS OutgoingMessage ServerResponse STATUS_CODES

@@ -60,7 +60,7 @@ export const SHIMS: Readonly<Record<string, Shim>> = {
   diagnostics_channel: diagnosticsChannelOf,
   dns: dnsOf,
   'dns/promises': (_, environment) => environment.module('dns').promises as object,
-  fs: (host) => fsOf(host, SimulatedDate),
+  fs: fsOf,
   'fs/promises': (_, environment) => environment.module('fs').promises as object,
   http: httpOf,
   http2: http2Of,
@@ -200,7 +200,7 @@ export class Environment {
   }
 
   #replacedPackage(name: string): object | null {
-    if (name === 'classic-level') return classicLevelOf(this.host.files);
+    if (name === 'classic-level') return classicLevelOf(this.host);
     if (name === 'wasmoon-lua5.1') return lua;
     if (name !== 'seedraft/programs') return null;
     const { operation = definitions.operation, expose = definitions.expose } = this.#functions;

@@ -7,6 +7,7 @@ import real from 'node:process';
 import { Readable } from 'node:stream';
 import { parseEnv } from 'node:util';
 import { Exit } from '../kernel/context.ts';
+import { EXEC_PATH } from '../kernel/file-system.ts';
 import {
   assertInteger,
   assertType,
@@ -19,7 +20,6 @@ import { outputOf } from './console.ts';
 import { MEMORY_BYTES } from './os.ts';
 import type { ThreadHost } from './thread-host.ts';
 
-export const EXEC_PATH = '/usr/bin/node';
 const PID = 1;
 
 export const CATCH = Symbol('catch');

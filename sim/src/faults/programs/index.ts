@@ -2,6 +2,7 @@
 import type { Fault } from '../../engine/fault.ts';
 import { commitCut } from './commit-cut.ts';
 import { connectionDrop, connectionReset } from './connection.ts';
+import { crashInWrite } from './crash-in-write.ts';
 import { dnsFailure, dnsSlow } from './dns.ts';
 import { failover } from './failover.ts';
 import { hang } from './hang.ts';
@@ -10,6 +11,7 @@ import { onlyForPrograms } from './world.ts';
 
 export const PROGRAM_FAULTS: readonly Fault[] = [
   hang,
+  crashInWrite,
   wallClockStep,
   connectionReset,
   connectionDrop,

@@ -37,6 +37,11 @@ export interface Database {
 export interface ProgramFaultWorld extends FaultWorld {
   /** Runs nothing of the program, while its kernel goes on. */
   hang(id: MemberId): () => void;
+  /**
+   * Calls `crash` inside the program, once it has changed its files `changes` times. The last write
+   * may be partial. Returns a function that cancels this.
+   */
+  interruptWrites(id: MemberId, changes: number, crash: () => void): () => void;
   wallClockStep(id: MemberId, by: Micros): void;
   /** The working connections between this machine and others. */
   connectionsOf(id: MemberId): readonly OpenConnection[];

@@ -127,7 +127,7 @@ export class ProgramRecorder {
     world.network.trace = this.#segments;
     world.tcpObservers.push((host, connection, did) => journal.onTcp(host, connection, did));
     for (const { files, name } of world.members)
-      files.observer = (did) => journal.onFile(name, did);
+      files.disk.observer = (did) => journal.onFile(name, did);
 
     world.earlyObserver = {
       onStart: (host) => {

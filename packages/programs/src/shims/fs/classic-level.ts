@@ -12,7 +12,9 @@ import {
 } from 'abstract-level';
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
 import { SimulatedLevel } from '#simulator';
-import type { SimulatedFileSystem } from '../../kernel/file-system.ts';
+import { Exit } from '../../kernel/context.ts';
+import type { ThreadHost } from '../thread-host.ts';
+import { afterDisk } from './steps.ts';
 
 /**
  * LevelDB's default size of a memtable, and classic-level's limit of what an iterator reads at
@@ -90,14 +92,15 @@ function selected(rows: readonly Row[], { gt, gte, lt, lte, reverse, limit }: Ra
   return limit < 0 ? found : found.slice(0, limit);
 }
 
-export function classicLevelOf(files: SimulatedFileSystem): object {
+export function classicLevelOf(host: ThreadHost): object {
   /** Runs an operation after the disk's latency. */
   const onDisk = <T>(kind: 'read' | 'write' | 'fsync', run: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
-      files.later(kind, () => {
+      afterDisk(host, kind, () => {
         try {
           resolve(run());
         } catch (error) {
+          if (error instanceof Exit) throw error;
           const { code, message } = error as NodeJS.ErrnoException;
           const isKnown = code?.startsWith('LEVEL_') === true;
           reject(isKnown ? error : levelError('LEVEL_IO_ERROR', `IO error: ${message}`, error));
@@ -151,7 +154,7 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
 
     constructor(location: string, options: object = {}) {
       super(SUPPORTED, options);
-      this.location = posix.resolve('/', location);
+      this.location = posix.resolve(host.state.cwd, location);
     }
 
     _open(options: Options): Promise<void> {
@@ -160,7 +163,8 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
 
     #begin({ createIfMissing, errorIfExists, writeBufferSize }: Options): void {
       const { location } = this;
-      if (!files.has(location)) files.makeFolder(location);
+      const { files } = host;
+      if (files.paths.find(location) === null) files.paths.mkdir(location, 0o755);
       const unlock = files.lock(location);
       if (unlock === null) {
         throw levelError(

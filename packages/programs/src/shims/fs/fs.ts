@@ -1,306 +1,200 @@
-/**
- * `node:fs` for one program, over the files of its machine. Calls with a callback or a promise take
- * as long as the disk does.
- */
+/** `node:fs` for one thread: the synchronous, callback and promise forms of each function. */
 import realFs from 'node:fs';
 import { posix } from 'node:path';
-import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { fileError } from '../../kernel/file-system.ts';
-import { runningThread, type ThreadHost } from '../thread-host.ts';
+import { assertType, codedError, invalidType } from '../../kernel/errors.ts';
+import { watchShared } from '../realm/shared-objects.ts';
+import type { ThreadHost } from '../thread-host.ts';
+import { type Options, pathOf, secondsOf } from './arguments.ts';
+import * as contents from './contents.ts';
+import { cp } from './cp.ts';
+import { Dir, opendir } from './dir.ts';
+import { FileHandle } from './file-handle.ts';
+import { glob } from './glob.ts';
+import * as metadata from './metadata.ts';
+import * as names from './names.ts';
 import { BigIntStats, Dirent, Stats } from './stats.ts';
+import {
+  afterDisk,
+  type Call,
+  type Callback,
+  type Caller,
+  runAsync,
+  runPromised,
+  runSync,
+} from './steps.ts';
+import { type StreamClass, streamClassOf } from './streams.ts';
+import { changesOf, FSWatcher, StatWatcher, watchersOf } from './watchers.ts';
 
-type Data = string | ArrayBufferView;
-type Options = BufferEncoding | null | undefined | Readonly<Record<string, unknown>>;
-type Call = (...args: never[]) => unknown;
+type Module = Record<string, unknown>;
+type Method = (...args: unknown[]) => unknown;
 
-const FLAGS: readonly (readonly [number, string])[] = [
-  [realFs.constants.O_APPEND, 'a'],
-  [realFs.constants.O_TRUNC, 'w'],
-  [realFs.constants.O_CREAT, 'a+'],
-  [realFs.constants.O_RDWR, 'r+'],
-  [realFs.constants.O_WRONLY, 'r+'],
-];
+const { F_OK, R_OK, W_OK, X_OK } = realFs.constants;
 
-function flagsOf(flags: unknown): string {
-  if (typeof flags !== 'number') return String(flags ?? 'r').replace('s', '');
-  const found = FLAGS.find(([bit]) => (flags & bit) !== 0)?.[1] ?? 'r';
-  return (flags & realFs.constants.O_EXCL) === 0 ? found : `${found}x`;
+/** The functions that this version of Node has, and the names of their synchronous forms. */
+const CALLS = Object.entries<unknown>({ ...contents, ...metadata, ...names, cp, glob, opendir })
+  .filter(([name]) => name in realFs)
+  .map(([name, call]) => [name, `${name}Sync`, call as Call] as const);
+
+/** The functions that return a `Transfer`, and the names of its parts. */
+const TRANSFERS: Readonly<Record<string, readonly [string, string]>> = {
+  read: ['bytesRead', 'buffer'],
+  readv: ['bytesRead', 'buffers'],
+  write: ['bytesWritten', 'buffer'],
+  writev: ['bytesWritten', 'buffers'],
+};
+
+/** Classes that all machines share. */
+const CLASSES = Object.entries({ BigIntStats, Dir, Dirent, FileHandle, FSWatcher, Stats, StatWatcher });
+
+function syncForm(caller: Caller, name: string, call: Call): Method {
+  if (!(name in TRANSFERS)) return (...args) => runSync(call(caller, ...args));
+  return (...args) => (runSync(call(caller, ...args)) as contents.Transfer)[0];
 }
 
-function pathOf(path: unknown): string {
-  const text = path instanceof URL ? fileURLToPath(path) : String(path);
-  return posix.resolve(runningThread()?.state.cwd ?? '/', text);
-}
-
-function optionsOf(options: Options): Readonly<Record<string, unknown>> {
-  return typeof options === 'object' && options !== null ? options : { encoding: options };
-}
-
-function bytesOf(data: Data, encoding: unknown): Uint8Array {
-  if (typeof data === 'string') return Buffer.from(data, encoding as BufferEncoding);
-  return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-}
-
-/** Operations that end when the bytes are on the disk. */
-const SYNCS = /sync$/i;
-const WRITES = /^(write|append|copy|truncate|ftruncate|mk|rm|unlink|rename|link)/;
-
-export function fsOf(host: ThreadHost, hostDate: DateConstructor) {
-  const statsOf = (path: string | number, syscall: string, options: Options): Stats =>
-    optionsOf(options).bigint === true
-      ? new BigIntStats(host.files.stat(path, syscall), hostDate)
-      : new Stats(host.files.stat(path, syscall), Number, hostDate);
-
-  const sync = {
-    openSync: (path: unknown, flags?: unknown, mode?: number) =>
-      host.files.open(pathOf(path), flagsOf(flags), mode),
-    closeSync: (fd: number) => host.files.close(fd),
-    readSync: (fd: number, into: ArrayBufferView, ...rest: unknown[]): number => {
-      const named =
-        typeof rest[0] === 'object' && rest[0] !== null
-          ? (rest[0] as Record<string, number>)
-          : null;
-      const [offset = 0, length = into.byteLength - Number(offset), position = null] =
-        named === null ? rest : [named.offset, named.length, named.position];
-      const at = typeof position === 'bigint' ? Number(position) : (position as number | null);
-      const bytes = host.files.read(fd, Number(length), at === -1 ? null : at);
-      new Uint8Array(into.buffer, into.byteOffset, into.byteLength).set(bytes, Number(offset));
-      return bytes.length;
-    },
-    writeSync: (fd: number, data: Data, ...rest: unknown[]): number => {
-      const [first, second, third] = rest;
-      const isText = typeof data === 'string';
-      const all = bytesOf(data, isText ? (second ?? 'utf8') : undefined);
-      const offset = isText ? 0 : Number(first ?? 0);
-      const bytes = isText
-        ? all
-        : all.subarray(offset, offset + Number(second ?? all.length - offset));
-      if (fd === 1 || fd === 2) {
-        host.write(fd, Buffer.from(bytes).toString());
-        return bytes.length;
-      }
-      const position = isText ? first : third;
-      return host.files.write(fd, bytes, typeof position === 'number' ? position : null);
-    },
-    writevSync: (fd: number, chunks: ArrayBufferView[], position?: number): number =>
-      sync.writeSync(
-        fd,
-        Buffer.concat(chunks.map((chunk) => bytesOf(chunk, null))),
-        0,
-        undefined,
-        position,
-      ),
-    fsyncSync: (fd: number) => host.files.sync(fd),
-    fdatasyncSync: (fd: number) => host.files.sync(fd),
-    ftruncateSync: (fd: number, size = 0) => host.files.resize(fd, size),
-    fstatSync: (fd: number, options?: Options) => statsOf(fd, 'fstat', options),
-
-    readFileSync: (file: unknown, options?: Options): Buffer | string => {
-      const bytes = withOpenFile(file, 'r', (fd) => {
-        const parts: Uint8Array[] = [];
-        for (;;) {
-          const part = host.files.read(fd, 2 ** 30, null);
-          if (part.length === 0) return Buffer.concat(parts);
-          parts.push(part);
-        }
-      });
-      const { encoding } = optionsOf(options);
-      return typeof encoding === 'string' ? bytes.toString(encoding as BufferEncoding) : bytes;
-    },
-    writeFileSync: (file: unknown, data: Data, options?: Options): void => {
-      const { encoding = 'utf8', flag = 'w', mode, flush } = optionsOf(options);
-      withOpenFile(
-        file,
-        String(flag),
-        (fd) => {
-          host.files.write(fd, bytesOf(data, encoding), null);
-          if (flush === true) host.files.sync(fd);
-        },
-        mode as number,
-      );
-    },
-    appendFileSync: (file: unknown, data: Data, options?: Options): void =>
-      sync.writeFileSync(file, data, { flag: 'a', ...optionsOf(options) }),
-    truncateSync: (path: unknown, size = 0): void =>
-      withOpenFile(path, 'r+', (fd) => host.files.resize(fd, size)),
-    copyFileSync: (from: unknown, to: unknown, mode = 0): void => {
-      const flag = (mode & realFs.constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx';
-      sync.writeFileSync(to, sync.readFileSync(from) as Buffer, { flag });
-    },
-    /** Copies the file, which is equivalent as long as neither name is written to. */
-    linkSync: (from: unknown, to: unknown): void =>
-      sync.copyFileSync(from, to, realFs.constants.COPYFILE_EXCL),
-
-    existsSync: (path: unknown): boolean => host.files.has(pathOf(path)),
-    accessSync: (path: unknown): void => void host.files.stat(pathOf(path), 'access'),
-    statSync: (path: unknown, options?: Options) => {
-      if (optionsOf(options).throwIfNoEntry === false && !sync.existsSync(path)) return undefined;
-      return statsOf(pathOf(path), 'stat', options);
-    },
-    lstatSync: (path: unknown, options?: Options) => sync.statSync(path, options),
-    statfsSync: () => {
-      const { free, all } = host.files.space;
-      const [bavail, blocks] = [Math.floor(free / 4096), all / 4096];
-      return { type: 0xef53, bsize: 4096, blocks, bfree: bavail, bavail, files: 1e6, ffree: 1e6 };
-    },
-    realpathSync: (path: unknown): string => {
-      host.files.stat(pathOf(path), 'lstat');
-      return pathOf(path);
-    },
-    chmodSync: (path: unknown, mode: number) => host.files.change(pathOf(path), { mode }),
-    utimesSync: (path: unknown): void => void host.files.stat(pathOf(path), 'utime'),
-
-    readdirSync: (path: unknown, options?: Options) => {
-      const at = pathOf(path);
-      const { withFileTypes, recursive } = optionsOf(options);
-      const names = host.files.list(at);
-      const all =
-        recursive === true ? host.files.below(at).map((name) => posix.relative(at, name)) : names;
-      if (withFileTypes !== true) return all;
-      return all.map((name) => {
-        const { isFolder } = host.files.stat(posix.join(at, name), 'stat');
-        return new Dirent(posix.basename(name), posix.dirname(posix.join(at, name)), isFolder);
-      });
-    },
-    mkdirSync: (path: unknown, options?: Options | number): string | undefined => {
-      const { recursive, mode } =
-        typeof options === 'number' ? { mode: options } : optionsOf(options);
-      const at = pathOf(path);
-      if (recursive !== true) return void host.files.makeFolder(at, mode as number);
-      if (host.files.has(at)) {
-        if (!host.files.stat(at, 'mkdir').isFolder) throw fileError('EEXIST', 'mkdir', at);
-        return undefined;
-      }
-      const first = sync.mkdirSync(posix.dirname(at), options);
-      host.files.makeFolder(at, mode as number);
-      return first ?? at;
-    },
-    mkdtempSync: (prefix: string): string => {
-      for (let count = 0; ; count += 1) {
-        const path = `${prefix}${count.toString(36).padStart(6, '0')}`;
-        if (host.files.has(pathOf(path))) continue;
-        host.files.makeFolder(pathOf(path), 0o700);
-        return path;
-      }
-    },
-    renameSync: (from: unknown, to: unknown) => host.files.rename(pathOf(from), pathOf(to)),
-    unlinkSync: (path: unknown) => host.files.unlink(pathOf(path)),
-    rmdirSync: (path: unknown) => host.files.removeFolder(pathOf(path)),
-    rmSync: (path: unknown, options?: Options): void => {
-      const { recursive, force } = optionsOf(options);
-      const at = pathOf(path);
-      if (force === true && !host.files.has(at)) return;
-      if (!host.files.stat(at, 'rm').isFolder) {
-        host.files.unlink(at);
-        return;
-      }
-      if (recursive !== true) throw fileError('EISDIR', 'rm', at);
-      for (const name of host.files.list(at)) sync.rmSync(posix.join(at, name), options);
-      host.files.removeFolder(at);
-    },
-  };
-
-  function withOpenFile<T>(file: unknown, flags: string, use: (fd: number) => T, mode?: number): T {
-    if (typeof file === 'number') return use(file);
-    const fd = host.files.open(pathOf(file), flags, mode);
-    try {
-      return use(fd);
-    } finally {
-      host.files.close(fd);
+function callbackForm(caller: Caller, name: string, call: Call): Method {
+  const parts = TRANSFERS[name];
+  const method = (...args: unknown[]): void => {
+    const at = args.findLastIndex((arg) => typeof arg === 'function');
+    if (at < 0) {
+      // The first step only checks the other arguments.
+      if (name !== 'write' && name !== 'writeFile') call(caller, ...args).next();
+      throw invalidType('cb', 'of type function', undefined);
     }
-  }
 
-  // --- the same with callbacks and promises
+    const done = args[at] as Callback;
+    const resolve = (result: unknown): void => {
+      if (parts !== undefined) done(null, ...(result as contents.Transfer));
+      else if (result === undefined) done(null);
+      else done(null, result);
+    };
+    runAsync(caller.host, call(caller, ...args.slice(0, at)), resolve, done);
+  };
+  if (parts === undefined) return method;
 
+  const value = async (...args: unknown[]): Promise<object> => {
+    const [bytes, data] = (await runPromised(caller.host, call(caller, ...args))) as contents.Transfer;
+    return { [parts[0]]: bytes, [parts[1]]: data };
+  };
+  return Object.defineProperty(method, promisify.custom, { value });
+}
+
+function promisesOf(host: ThreadHost): Module {
+  const caller: Caller = { host, form: 'promise' };
   const promised =
-    (name: string, call: Call) =>
+    (call: Call) =>
     (...args: unknown[]): Promise<unknown> =>
-      new Promise((resolve, reject) => {
-        const kind = SYNCS.test(name) ? 'fsync' : WRITES.test(name) ? 'write' : 'read';
-        const go = (): void => {
-          try {
-            resolve(Reflect.apply(call, null, args));
-          } catch (error) {
-            reject(error);
-          }
-        };
-        // Standard output does not wait for the disk.
-        if (args[0] === 1 || args[0] === 2) go();
-        else host.files.later(kind, go);
-      });
+      runPromised(host, call(caller, ...args));
+  const promises: Module = {};
+  for (const [name, , call] of CALLS) if (name in realFs.promises) promises[name] = promised(call);
 
-  const callbacks: Record<string, unknown> = {};
-  const promises: Record<string, (...args: unknown[]) => Promise<unknown>> = {};
-  for (const [full, call] of Object.entries(sync)) {
-    const name = full.slice(0, -'Sync'.length);
-    const run = promised(name, call as Call);
-    promises[name] = run;
-    const withCallback = (...args: unknown[]): void => {
-      const done = args.pop() as (error: unknown, ...results: unknown[]) => void;
-      const hasBuffer = name === 'read' || name.startsWith('write');
-      run(...args).then(
-        (result) => process.nextTick(done, null, result, ...(hasBuffer ? [args[1]] : [])),
-        (error) => process.nextTick(done, error),
-      );
-    };
-
-    callbacks[name] = withCallback;
-    if (name !== 'read' && name !== 'write') continue;
-    const both = async (...args: unknown[]) => ({
-      [name === 'read' ? 'bytesRead' : 'bytesWritten']: await run(...args),
-      buffer: args[1],
-    });
-    Object.defineProperty(withCallback, promisify.custom, { value: both });
+  for (const name of ['readFile', 'writeFile', 'appendFile'] as const) {
+    const byPath = promised(contents[name]);
+    promises[name] = async (file: unknown, ...args: unknown[]) =>
+      file instanceof FileHandle ? file[name](...args) : byPath(pathOf(file), ...args);
   }
-  callbacks.exists = (path: unknown, done: (isThere: boolean) => void) =>
-    void promises.exists!(path).then((isThere) => done(isThere === true));
-
-  const streams = {
-    createReadStream: (path: unknown, options?: Options) =>
-      realFs.createReadStream(pathOf(path), { ...optionsOf(options), fs: callbacks } as never),
-    createWriteStream: (path: unknown, options?: Options) =>
-      realFs.createWriteStream(pathOf(path), { ...optionsOf(options), fs: callbacks } as never),
-  };
-
-  /** An open file, as `fs.promises.open` returns it. */
-  const handleOf = (fd: number) => {
-    const on =
-      (name: string) =>
-      (...args: unknown[]) =>
-        promises[name]!(fd, ...args);
-    const withBuffer = (name: 'read' | 'write') =>
-      (callbacks[name] as unknown as Record<symbol, Call>)[promisify.custom]!;
-    const close = on('close');
-    return {
-      fd,
-      close,
-      [Symbol.asyncDispose ?? Symbol.for('nodejs.asyncDispose')]: close,
-      readFile: on('readFile'),
-      writeFile: on('writeFile'),
-      appendFile: on('writeFile'),
-      sync: on('fsync'),
-      datasync: on('fdatasync'),
-      truncate: on('ftruncate'),
-      stat: on('fstat'),
-      read: (...args: never[]) => withBuffer('read')(...([fd, ...args] as never[])),
-      write: (...args: never[]) => withBuffer('write')(...([fd, ...args] as never[])),
-      createReadStream: (options?: Options) =>
-        streams.createReadStream('', { ...optionsOf(options), fd }),
-      createWriteStream: (options?: Options) =>
-        streams.createWriteStream('', { ...optionsOf(options), fd }),
-      readLines: (options?: Options) =>
-        createInterface({ input: streams.createReadStream('', { ...optionsOf(options), fd }) }),
+  if ('glob' in promises) {
+    promises.glob = async function* matches(...args: unknown[]) {
+      yield* (await promised(glob)(...args)) as unknown[];
     };
+  }
+  if ('mkdtempDisposable' in realFs.promises) {
+    promises.mkdtempDisposable = async (...args: unknown[]) => {
+      const path = await promised(names.mkdtemp)(...args);
+      return disposable(host, path, promised(names.rm), Symbol.asyncDispose);
+    };
+  }
+
+  return Object.assign(promises, {
+    open: async (...args: unknown[]) =>
+      new FileHandle(caller, (await promised(contents.open)(...args)) as number),
+    realpath: promised(names.nativeRealpath),
+    watch: (file: unknown, options?: unknown) => changesOf(host, file, options),
+    lchmod: async () => {
+      const message = 'The lchmod() method is not implemented';
+      throw codedError(Error, 'ERR_METHOD_NOT_IMPLEMENTED', message);
+    },
+  });
+}
+
+function disposable(host: ThreadHost, path: unknown, rm: Method, dispose: symbol): object {
+  const folder = posix.resolve(host.state.cwd, String(path));
+  const remove = (): unknown => rm(folder, { recursive: true, force: true });
+  return { path, remove, [dispose]: remove };
+}
+
+function existenceOf(host: ThreadHost): Module {
+  const existsSync = (path: unknown): boolean => {
+    const { paths } = host.files;
+    try {
+      return paths.find(pathOf(path)) !== null;
+    } catch {
+      return false;
+    }
   };
-  const open = async (...args: unknown[]) => handleOf((await promises.open!(...args)) as number);
-  const { constants } = realFs;
+  const exists = (path: unknown, done: (isThere: boolean) => void): void => {
+    assertType('cb', done, 'function');
+    afterDisk(host, 'read', () => done(existsSync(path)));
+  };
+  const value = (path: unknown): Promise<boolean> => new Promise((done) => exists(path, done));
+  return { existsSync, exists: Object.defineProperty(exists, promisify.custom, { value }) };
+}
+
+function streamsOf(fs: Module): Module {
+  const [ReadStream, WriteStream] = [streamClassOf('ReadStream', fs), streamClassOf('WriteStream', fs)];
+  const creating = (name: string) => (path: unknown, options?: unknown) =>
+    new (fs[name] as StreamClass)(path, options);
   return {
-    ...sync,
-    ...callbacks,
-    ...streams,
-    constants,
-    promises: { ...promises, open, constants },
+    ReadStream,
+    WriteStream,
+    FileReadStream: ReadStream,
+    FileWriteStream: WriteStream,
+    createReadStream: creating('ReadStream'),
+    createWriteStream: creating('WriteStream'),
   };
+}
+
+function throwIfFailed(error: unknown): void {
+  if (error !== null) throw error;
+}
+
+export function fsOf(host: ThreadHost): object {
+  for (const [name, shared] of CLASSES) watchShared(`fs.${name}`, shared);
+  if (host.worker !== null) {
+    const { descriptors } = host.files;
+    host.onEnd(() => descriptors.closeAllOf(host));
+  }
+
+  const sync: Caller = { host, form: 'sync' };
+  const callback: Caller = { host, form: 'callback' };
+  const fs: Record<string, Method> = {};
+  for (const [name, syncName, call] of CALLS) {
+    fs[name] = callbackForm(callback, name, call);
+    fs[syncName] = syncForm(sync, name, call);
+  }
+  const { close, mkdtempSync, rmSync } = fs;
+  Object.assign(fs.realpath!, { native: callbackForm(callback, 'realpath', names.nativeRealpath) });
+  Object.assign(fs.realpathSync!, { native: syncForm(sync, 'realpath', names.nativeRealpath) });
+  if ('mkdtempDisposableSync' in realFs) {
+    fs.mkdtempDisposableSync = (...args) =>
+      disposable(host, mkdtempSync!(...args), rmSync!, Symbol.dispose);
+  }
+
+  return Object.assign(fs, existenceOf(host), streamsOf(fs), watchersOf(host), {
+    close: (fd: unknown, done: unknown = throwIfFailed) => close!(fd, done),
+    openAsBlob: (path: unknown, { type = '' }: Options = {}) => {
+      assertType('options.type', type, 'string');
+      const bytes = runSync(contents.readFile(sync, pathOf(path)));
+      return Promise.resolve(new Blob([bytes], { type: type as string }));
+    },
+    _toUnixTimestamp: secondsOf,
+    promises: promisesOf(host),
+    Dir,
+    Dirent,
+    Stats,
+    F_OK,
+    R_OK,
+    W_OK,
+    X_OK,
+  });
 }

@@ -1,122 +1,108 @@
-/** File metadata for programs: `fs.Stats`, `fs.BigIntStats` and `fs.Dirent`. */
+/** File metadata for programs: `fs.Stats` and `fs.Dirent`. */
 import { constants } from 'node:fs';
-import type { Metadata } from '../../kernel/file-system.ts';
-import { EPOCH_MS } from '../realm/date.ts';
+import { versions } from 'node:process';
+import type { Inode, Kind } from '../../kernel/files/inode.ts';
+import type { Options } from './arguments.ts';
 
-/** A simulated machine has only regular files and folders. */
-abstract class FileKind {
-  readonly #isFolder: boolean;
+const { S_IFBLK, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK } = constants;
+const TYPES = { file: S_IFREG, folder: S_IFDIR, link: S_IFLNK, device: S_IFCHR };
+const TYPE = Symbol('type');
 
-  constructor(isFolder: boolean) {
-    this.#isFolder = isFolder;
-  }
+export const NODE_MAJOR: number = Number.parseInt(versions.node, 10);
+
+abstract class FileType {
+  abstract get [TYPE](): number;
 
   isFile(): boolean {
-    return !this.#isFolder;
+    return this[TYPE] === S_IFREG;
   }
   isDirectory(): boolean {
-    return this.#isFolder;
+    return this[TYPE] === S_IFDIR;
   }
   isSymbolicLink(): boolean {
-    return false;
+    return this[TYPE] === S_IFLNK;
   }
   isFIFO(): boolean {
-    return false;
+    return this[TYPE] === S_IFIFO;
   }
   isSocket(): boolean {
-    return false;
+    return this[TYPE] === S_IFSOCK;
   }
   isBlockDevice(): boolean {
-    return false;
+    return this[TYPE] === S_IFBLK;
   }
   isCharacterDevice(): boolean {
-    return false;
+    return this[TYPE] === S_IFCHR;
   }
 }
 
-export class Dirent extends FileKind {
-  readonly name: string;
-  readonly parentPath: string;
-  readonly path: string;
+/** The types of entries, in the order of libuv's numbers. */
+const ENTRY_TYPES = [0, S_IFREG, S_IFDIR, S_IFLNK, S_IFIFO, S_IFSOCK, S_IFCHR, S_IFBLK];
 
-  constructor(name: string, parentPath: string, isFolder: boolean) {
-    super(isFolder);
+export class Dirent extends FileType {
+  readonly name: string | Buffer;
+  readonly parentPath: string;
+  readonly #type: number;
+
+  constructor(name: string | Buffer, type: number, parentPath: string) {
+    super();
     this.name = name;
     this.parentPath = parentPath;
-    this.path = parentPath;
+    this.#type = type;
+    if (NODE_MAJOR < 24) Object.assign(this, { path: parentPath });
+  }
+
+  get [TYPE](): number {
+    return ENTRY_TYPES[this.#type] ?? 0;
   }
 }
 
-type Whole = number | bigint;
+export function direntOf(name: string | Buffer, kind: Kind, parentPath: string): Dirent {
+  return new Dirent(name, ENTRY_TYPES.indexOf(TYPES[kind]), parentPath);
+}
 
-export class Stats extends FileKind {
-  readonly #hostDate: DateConstructor;
-  readonly dev: Whole;
-  readonly ino: Whole;
-  readonly mode: Whole;
-  readonly nlink: Whole;
-  readonly uid: Whole;
-  readonly gid: Whole;
-  readonly rdev: Whole;
-  readonly size: Whole;
-  readonly blksize: Whole;
-  readonly blocks: Whole;
-  readonly atimeMs: Whole;
-  readonly mtimeMs: Whole;
-  readonly ctimeMs: Whole;
-  readonly birthtimeMs: Whole;
+const FIELDS = 'dev mode nlink uid gid rdev blksize ino size blocks'.split(' ');
+const TIMES = ['atime', 'mtime', 'ctime', 'birthtime'] as const;
 
-  /** `whole` converts a number to a bigint if the program asked for that. */
-  constructor(
-    { number, isFolder, isLinked, mode, changed, size }: Metadata,
-    whole: (value: number) => Whole,
-    hostDate: DateConstructor,
-  ) {
-    super(isFolder);
-    const [zero, ms] = [whole(0), whole(EPOCH_MS + changed / 1000)];
-    this.#hostDate = hostDate;
-    this.dev = whole(1);
-    this.ino = whole(number);
-    this.mode = whole((isFolder ? constants.S_IFDIR : constants.S_IFREG) | mode);
-    this.nlink = whole(Number(isLinked));
-    this.uid = zero;
-    this.gid = zero;
-    this.rdev = zero;
-    this.size = whole(size);
-    this.blksize = whole(4096);
-    this.blocks = whole(Math.ceil(size / 512));
-    this.atimeMs = ms;
-    this.mtimeMs = ms;
-    this.ctimeMs = ms;
-    this.birthtimeMs = ms;
+abstract class AnyStats extends FileType {
+  [field: string]: unknown;
+
+  /** `values` has the fields, and then the times in milliseconds. */
+  constructor(values: readonly number[], convert: (value: number) => number | bigint) {
+    super();
+    const times = values.slice(FIELDS.length);
+    for (const [at, name] of FIELDS.entries()) this[name] = convert(values[at]!);
+    for (const [at, name] of TIMES.entries()) this[`${name}Ms`] = convert(times[at]!);
+    for (const name of TIMES) this[name] = new Date(Math.round(Number(this[`${name}Ms`])));
   }
 
-  get atime(): Date {
-    return new this.#hostDate(Number(this.atimeMs));
-  }
-  get mtime(): Date {
-    return this.atime;
-  }
-  get ctime(): Date {
-    return this.atime;
-  }
-  get birthtime(): Date {
-    return this.atime;
+  get [TYPE](): number {
+    return Number(this.mode) & S_IFMT;
   }
 }
 
-export class BigIntStats extends Stats {
-  readonly atimeNs: bigint;
-  readonly mtimeNs: bigint;
-  readonly ctimeNs: bigint;
-  readonly birthtimeNs: bigint;
-
-  constructor(metadata: Metadata, hostDate: DateConstructor) {
-    super(metadata, (value) => BigInt(Math.floor(value)), hostDate);
-    const ns = BigInt(Math.floor(EPOCH_MS * 1000 + metadata.changed)) * 1000n;
-    this.atimeNs = ns;
-    this.mtimeNs = ns;
-    this.ctimeNs = ns;
-    this.birthtimeNs = ns;
+export class Stats extends AnyStats {
+  constructor(...values: number[]) {
+    super(values, (value) => value);
   }
+}
+
+export class BigIntStats extends AnyStats {
+  constructor(...values: number[]) {
+    super(values, (value) => BigInt(Math.floor(value)));
+    for (const [at, name] of TIMES.entries()) {
+      this[`${name}Ns`] = BigInt(Math.round(values[FIELDS.length + at]! * 1000)) * 1000n;
+    }
+  }
+}
+
+/** All fields are zero for a missing file. */
+export function statsOf(inode: Inode | null, options: unknown): Stats {
+  const Type = (options as Options | null | undefined)?.bigint === true ? BigIntStats : Stats;
+  if (inode === null) return new Type(...[...FIELDS, ...TIMES].map(() => 0));
+
+  const { kind, mode, links, uid, gid, number, size } = inode;
+  const blocks = kind === 'link' ? 0 : Math.ceil(size / 4096) * 8;
+  const times = TIMES.map((name) => inode[name]);
+  return new Type(1, TYPES[kind] | mode, links, uid, gid, 0, 4096, number, size, blocks, ...times);
 }
