@@ -127,8 +127,12 @@ test.runIf(process.platform === 'linux')('generated calls behave as on Node', as
   const real = onNode(files);
   const { lines, code } = await inSimulator(files);
   expect(real.code).toBe(0);
-  const at = real.lines.findIndex((line, index) => line !== lines[index]);
-  const around = (all: string[]) => (at < 0 ? [] : all.slice(Math.max(0, at - 8), at + 1));
-  expect(around(lines)).toEqual(around(real.lines));
+  // Only the first difference of each sequence counts.
+  const differences = new Map<number, string[]>();
+  for (const [at, line] of real.lines.entries()) {
+    const number = Number.parseInt(line, 10);
+    if (line !== lines[at] && !differences.has(number)) differences.set(number, [line, lines[at]!]);
+  }
+  expect([...differences.values()]).toEqual([]);
   expect([code, lines.length]).toEqual([0, real.lines.length]);
 });

@@ -49,6 +49,9 @@ const START_MICROS = 2_000;
  */
 const LOOPBACK_MICROS = 10;
 
+/** The date of the files that a machine has from the start: a day before the run. */
+const BUILT_MS = EPOCH_MS - 86_400_000;
+
 /** Without a handler, these do not end a Node process. */
 const IGNORED: ReadonlySet<string> = new Set([
   'SIGCHLD',
@@ -116,7 +119,7 @@ export class Host extends Process implements MemberView {
     this.systemTimers = new Timers(() => this.micros());
     this.#durations = world.randomness.stream('program.durations', id);
     this.tcp = this.#newStack();
-    this.files = new SimulatedFileSystem(this, world.plan.disk, EPOCH_MS);
+    this.files = new SimulatedFileSystem(this, world.plan.disk, BUILT_MS);
     this.server =
       options.program instanceof ServerProgram ? new ServerMachine(options.program, this) : null;
     for (const program of [options.program, options.before]) {

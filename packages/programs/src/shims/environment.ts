@@ -73,6 +73,7 @@ export const SHIMS: Readonly<Record<string, Shim>> = {
     CompressionStream: compressionOf(''),
     DecompressionStream: compressionOf('De'),
   }),
+  test: () => refused('node:test'),
   timers: timersOf,
   'timers/promises': promisedTimersOf,
   tls: tlsOf,

@@ -1,5 +1,7 @@
 /** `MessageChannel`, within a thread and between the threads of one program. */
 import { EventEmitter } from 'node:events';
+import { notSimulated } from '../loader/refusal.ts';
+import { FileHandle } from './fs/file-handle.ts';
 import { runningThread, type ThreadHost } from './thread-host.ts';
 
 type Listener = (event: object) => void;
@@ -17,6 +19,9 @@ export function copyMessage(
   const list = Array.isArray(transfer)
     ? transfer
     : ((transfer as { transfer?: [] })?.transfer ?? []);
+  if (list.some((one) => one instanceof FileHandle)) {
+    throw notSimulated('transfers a FileHandle', 'Send its fd instead.');
+  }
   const ports = list.filter((one) => one instanceof MessagePort);
   const options = {
     transfer: list.filter((one) => !(one instanceof MessagePort)) as ArrayBuffer[],

@@ -87,7 +87,7 @@ const loosePositionOf = (position: unknown): number | null =>
 /** Returns buffer, offset, length and position, from the forms that Node accepts. */
 function readArgumentsOf({ form }: Caller, args: readonly unknown[]): readonly unknown[] {
   const [first, second] = args;
-  const hasBuffer = form === 'sync' || ArrayBuffer.isView(first) || args.length > 1;
+  const hasBuffer = form === 'sync' || ArrayBuffer.isView(first) || (form === 'callback' && args.length > 1);
   if (hasBuffer && args.length > 2 && (typeof second !== 'object' || second === null)) return args;
   if (hasBuffer && form === 'promise' && typeof second === 'number') return args;
 
@@ -240,7 +240,7 @@ export function* readFile(caller: Caller, file: unknown, given?: unknown): Steps
 function* writeAll({ host, form }: Caller, fd: number, bytes: Uint8Array, options: Options): Steps {
   const size = host.files.descriptors.outputOf(fd) === null ? CHUNK_BYTES : bytes.length;
   for (let offset = 0; offset < bytes.length; offset += size) {
-    if (form !== 'sync') throwIfAborted(options);
+    if (form !== 'sync' && offset > 0) throwIfAborted(options);
     yield* writeBytes(host, fd, bytes.subarray(offset, offset + size));
   }
 }
@@ -282,6 +282,7 @@ const writing = (defaultFlag: string) =>
     const source = isStream ? data : bytesOf('data', data, options.encoding);
 
     yield* withFile(caller, file, options, function* writeTo(fd) {
+      if (caller.form !== 'sync') throwIfAborted(options);
       if (source instanceof Uint8Array) yield* writeAll(caller, fd, source, options);
       else yield* writeEach(caller, fd, source, options);
       if (flushes) yield* fsync(caller, fd);

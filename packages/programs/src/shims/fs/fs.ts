@@ -59,7 +59,7 @@ function callbackForm(caller: Caller, name: string, call: Call): Method {
     if (at < 0) {
       // The first step only checks the other arguments.
       if (name !== 'write' && name !== 'writeFile') call(caller, ...args).next();
-      throw invalidType('cb', 'of type function', undefined);
+      throw invalidType(name === 'opendir' ? 'callback' : 'cb', 'of type function', undefined);
     }
 
     const done = args[at] as Callback;
@@ -142,8 +142,11 @@ function existenceOf(host: ThreadHost): Module {
 
 function streamsOf(fs: Module): Module {
   const [ReadStream, WriteStream] = [streamClassOf('ReadStream', fs), streamClassOf('WriteStream', fs)];
-  const creating = (name: string) => (path: unknown, options?: unknown) =>
-    new (fs[name] as StreamClass)(path, options);
+  const creating = (name: string) => 
+    // Old programs call these with `new`, which an arrow function would refuse.
+    function create(path: unknown, options?: unknown): unknown {
+      return new (fs[name] as StreamClass)(path, options);
+    };
   return {
     ReadStream,
     WriteStream,

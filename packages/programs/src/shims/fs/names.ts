@@ -128,7 +128,7 @@ export function* readdir({ host }: Caller, path: unknown, given?: unknown): Step
     : entries.map(({ relative }) => encoded(relative, options));
 }
 
-export function* mkdir({ host }: Caller, folder: unknown, given?: unknown): Steps<string | undefined> {
+export function* mkdir({ host, form }: Caller, folder: unknown, given?: unknown): Steps<string | undefined> {
   const isMode = typeof given === 'number' || typeof given === 'string';
   const options = isMode ? { mode: given } : ((given ?? {}) as Options);
   const path = pathOf(folder);
@@ -146,6 +146,7 @@ export function* mkdir({ host }: Caller, folder: unknown, given?: unknown): Step
     if (code !== 'EEXIST') return code;
 
     if (paths.find(at)?.kind === 'folder') return null;
+    if (at !== path && form !== 'sync') return 'ENOTDIR';
     return attempt(() => paths.get(at, 'stat')) ?? (at === path ? 'EEXIST' : 'ENOTDIR');
   };
   const code = make(path);
@@ -210,19 +211,9 @@ export function* rm({ host }: Caller, file: unknown, given?: unknown): Steps {
   yield* removeAll(host, path, Number(options.maxRetries ?? 0));
 }
 
-const warned = new WeakSet<ThreadHost>();
-
 export function* rmdir({ host }: Caller, folder: unknown, given?: unknown): Steps {
   const path = pathOf(folder);
   const { isRecursive, options } = removalOptionsOf(given);
-  if (isRecursive && !warned.has(host)) {
-    warned.add(host);
-    process.emitWarning(
-      'In future versions of Node.js, fs.rmdir(path, { recursive: true }) will be removed. Use fs.rm(path, { recursive: true }) instead',
-      'DeprecationWarning',
-      'DEP0147',
-    );
-  }
   yield 'write';
 
   const { paths } = host.files;

@@ -74,7 +74,9 @@ export function compressionOf(direction: '' | 'De'): object {
 type FileArguments = ConstructorParameters<typeof File>;
 
 export const SimulatedFile: object = new Proxy(File, {
-  construct: (_, [parts, name, options]: FileArguments, target) => {
+  construct: (_, args: FileArguments, target) => {
+    if (args.length < 2) return Reflect.construct(File, args, target);
+    const [parts, name, options] = args;
     const lastModified = options?.lastModified ?? runningThread()?.wallMillis();
     return Reflect.construct(File, [parts, name, { ...options, lastModified }], target);
   },
