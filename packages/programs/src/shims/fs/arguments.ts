@@ -115,6 +115,12 @@ export function booleanOf(options: Options, name: string, fallback = false): boo
   return value as boolean;
 }
 
+/** `rm` and `cp` refuse an option that is set to undefined. */
+export function strictBooleanOf(options: Options, name: string, fallback = false): boolean {
+  if (name in options) assertType(`options.${name}`, options[name], 'boolean');
+  return booleanOf(options, name, fallback);
+}
+
 export function throwIfAborted({ signal }: Options): void {
   if ((signal as AbortSignal | undefined)?.aborted) throw abortError(signal as AbortSignal);
 }

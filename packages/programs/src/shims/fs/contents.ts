@@ -238,6 +238,7 @@ export function* readFile(caller: Caller, file: unknown, given?: unknown): Steps
 }
 
 function* writeAll({ host, form }: Caller, fd: number, bytes: Uint8Array, options: Options): Steps {
+  if (bytes.length === 0 && form === 'callback') yield* writeBytes(host, fd, bytes);
   const size = host.files.descriptors.outputOf(fd) === null ? CHUNK_BYTES : bytes.length;
   for (let offset = 0; offset < bytes.length; offset += size) {
     if (form !== 'sync' && offset > 0) throwIfAborted(options);

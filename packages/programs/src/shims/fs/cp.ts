@@ -4,7 +4,7 @@ import { types } from 'node:util';
 import { assertType, codedError } from '../../kernel/errors.ts';
 import type { Code } from '../../kernel/files/errors.ts';
 import type { Inode } from '../../kernel/files/inode.ts';
-import { booleanOf, modeBitsOf, type Options, pathOf, systemError } from './arguments.ts';
+import { strictBooleanOf, modeBitsOf, type Options, pathOf, systemError } from './arguments.ts';
 import { copyFile } from './contents.ts';
 import { mkdir, symlink, unlink } from './names.ts';
 import type { Caller, Steps } from './steps.ts';
@@ -27,12 +27,12 @@ function settingsOf(given: unknown = {}) {
   const options = given as Options;
   if (options.filter !== undefined) assertType('options.filter', options.filter, 'function');
   const settings = {
-    follows: booleanOf(options, 'dereference'),
-    failsIfExists: booleanOf(options, 'errorOnExist'),
-    overwrites: booleanOf(options, 'force', true),
-    keepsTimes: booleanOf(options, 'preserveTimestamps'),
-    isRecursive: booleanOf(options, 'recursive'),
-    keepsTargets: booleanOf(options, 'verbatimSymlinks'),
+    follows: strictBooleanOf(options, 'dereference'),
+    failsIfExists: strictBooleanOf(options, 'errorOnExist'),
+    overwrites: strictBooleanOf(options, 'force', true),
+    keepsTimes: strictBooleanOf(options, 'preserveTimestamps'),
+    isRecursive: strictBooleanOf(options, 'recursive'),
+    keepsTargets: strictBooleanOf(options, 'verbatimSymlinks'),
     mode: modeBitsOf(options.mode),
     filter: options.filter as ((from: string, to: string) => unknown) | undefined,
   };

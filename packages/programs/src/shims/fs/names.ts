@@ -13,6 +13,7 @@ import {
   type Options,
   optionsOf,
   pathOf,
+  strictBooleanOf,
   systemError,
 } from './arguments.ts';
 import { direntOf } from './stats.ts';
@@ -172,7 +173,7 @@ function removalOptionsOf(given: unknown = {}): { isRecursive: boolean; options:
   assertType('options', given, 'object');
   const options = given as Options;
   const { retryDelay = 0, maxRetries = 0 } = options;
-  const isRecursive = booleanOf(options, 'recursive');
+  const isRecursive = strictBooleanOf(options, 'recursive');
   assertInteger('options.retryDelay', retryDelay, 0, MAX_INT32);
   assertInteger('options.maxRetries', maxRetries, 0, MAX_UINT32);
   return { isRecursive, options };
@@ -199,7 +200,7 @@ function* removeAll(host: ThreadHost, path: string, retries: number): Steps {
 export function* rm({ host }: Caller, file: unknown, given?: unknown): Steps {
   const path = pathOf(file);
   const { isRecursive, options } = removalOptionsOf(given);
-  const isForced = booleanOf(options, 'force');
+  const isForced = strictBooleanOf(options, 'force');
   yield 'read';
 
   const { paths } = host.files;

@@ -77,8 +77,9 @@ export const SimulatedFile: object = new Proxy(File, {
   construct: (_, args: FileArguments, target) => {
     if (args.length < 2) return Reflect.construct(File, args, target);
     const [parts, name, options] = args;
-    const lastModified = options?.lastModified ?? runningThread()?.wallMillis();
-    return Reflect.construct(File, [parts, name, { ...options, lastModified }], target);
+    if (options !== undefined && typeof options !== 'object') return Reflect.construct(File, args, target);
+    const { lastModified = runningThread()?.wallMillis(), ...others } = options ?? {};
+    return Reflect.construct(File, [parts, name, { ...others, lastModified }], target);
   },
 });
 
