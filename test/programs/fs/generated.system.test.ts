@@ -18,7 +18,10 @@ const mode = fc.constantFrom(0o600, 0o777, '750');
 const flags = fc.oneof(
   fc.constantFrom(...'r r+ r+ w w+ w+ wx a a+ ax as rs+ q'.split(' ')),
   fc
-    .tuple(fc.constantFrom(0, O_WRONLY, O_RDWR), fc.subarray([O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW]))
+    .tuple(
+      fc.constantFrom(0, O_WRONLY, O_RDWR),
+      fc.subarray([O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW]),
+    )
     .map(([access, bits]) => bits.reduce((all, bit) => all | bit, access)),
   fc.constant(O_RDWR | O_TRUNC),
 );
@@ -44,7 +47,10 @@ const CALLS = {
   copyFile: [path, path, fc.nat(1)],
   mkdir: [path, recursive],
   rmdir: [path],
-  rm: [path.filter((one) => !one.endsWith('/')), fc.record({ recursive: fc.boolean(), force: fc.boolean() })],
+  rm: [
+    path.filter((one) => !one.endsWith('/')),
+    fc.record({ recursive: fc.boolean(), force: fc.boolean() }),
+  ],
   unlink: [path],
   rename: [path, path],
   link: [path, path],

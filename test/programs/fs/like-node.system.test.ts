@@ -1,4 +1,6 @@
-/** Proves: `fs` behaves as on Node where generated calls do not reach, and the project is mounted. */
+/**
+ * Proves: `fs` behaves as on Node where generated calls do not reach, and the project is mounted.
+ */
 import fs from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { type Files, inSimulator, onNode } from '../project.ts';

@@ -30,71 +30,76 @@ function machine(seed = 1) {
     const fd = descriptors.open(path, O_WRONLY | O_CREAT | O_TRUNC | flags, 0o644, {});
     descriptors.write(fd, Buffer.from(text), at);
   };
-  const after = (fate: string, ...names: string[]) => {
+  const survivors = (fate: string, ...names: string[]) => {
     files.crash(fate);
     return names.map((name) => paths.find(name) && Buffer.from(files.view.read(name)).toString());
   };
-  return { files, paths, sync, write, after };
+  return { files, paths, sync, write, survivors };
 }
 
 test('each folder is synced by itself, and O_SYNC syncs the bytes', () => {
-  const { write, sync, after } = machine();
+  const { write, sync, survivors } = machine();
   write('/data/a', 'a', O_SYNC);
   write('/data/b', 'b');
   write('/tmp/c', 'c', O_SYNC);
   sync('/data');
-  expect(after('dropped', '/data/a', '/data/b', '/tmp/c')).toEqual(['a', '', null]);
+  expect(survivors('dropped', '/data/a', '/data/b', '/tmp/c')).toEqual(['a', '', null]);
 });
 
 test('a new folder is durable after any sync, and not before', () => {
-  const { paths, write, after } = machine();
+  const { paths, write, survivors } = machine();
   paths.mkdir('/data/early', 0o755);
   write('/tmp/other', 'x', O_SYNC);
   paths.mkdir('/data/late', 0o755);
-  expect(after('dropped', '/data/early', '/data/late')).toEqual(['', null]);
+  expect(survivors('dropped', '/data/early', '/data/late')).toEqual(['', null]);
 });
 
 test.each([true, false])('a renamed folder keeps its synced files (synced: %s)', (isSynced) => {
-  const { paths, write, sync, after } = machine();
+  const { paths, write, sync, survivors } = machine();
   paths.mkdir('/data/old', 0o755);
   write('/data/old/a', 'a', O_SYNC);
   sync('/data/old');
   paths.rename('/data/old', '/data/new');
   if (isSynced) sync('/data');
-  expect(after('dropped', '/data/old/a', '/data/new/a')).toEqual(isSynced ? [null, 'a'] : ['a', null]);
+  expect(survivors('dropped', '/data/old/a', '/data/new/a')).toEqual(
+    isSynced ? [null, 'a'] : ['a', null],
+  );
 });
 
-test.each(['/data', '/tmp'])('a file that moves has exactly one name after a sync of %s', (folder) => {
-  const { paths, write, sync, after } = machine();
-  write('/tmp/a', 'a', O_SYNC);
-  paths.link('/tmp/a', '/tmp/b');
-  paths.unlink('/tmp/a');
-  paths.rename('/tmp/b', '/data/a');
-  sync(folder);
-  expect(after('dropped', '/tmp/a', '/tmp/b', '/data/a')).toEqual([null, null, 'a']);
-});
+test.each(['/data', '/tmp'])(
+  'a file that moves has exactly one name after a sync of %s',
+  (folder) => {
+    const { paths, write, sync, survivors } = machine();
+    write('/tmp/a', 'a', O_SYNC);
+    paths.link('/tmp/a', '/tmp/b');
+    paths.unlink('/tmp/a');
+    paths.rename('/tmp/b', '/data/a');
+    sync(folder);
+    expect(survivors('dropped', '/tmp/a', '/tmp/b', '/data/a')).toEqual([null, null, 'a']);
+  },
+);
 
 describe('a file of the project', () => {
   test('that is rewritten in place is old, empty or new, and never a mixture', () => {
     const outcomes = Array.from({ length: 40 }, (_, seed) => {
-      const { write, after } = machine(seed);
+      const { write, survivors } = machine(seed);
       write('/project/a', 'n');
-      return after('torn', '/project/a')[0];
+      return survivors('torn', '/project/a')[0];
     });
     expect(new Set(outcomes)).toEqual(new Set(['old', '', 'n']));
   });
 
   test('shows no old bytes in a hole', () => {
-    const { write, after } = machine();
+    const { write, survivors } = machine();
     write('/project/a', 'n', O_SYNC, 600);
-    expect(after('dropped', '/project/a')).toEqual([`${'\0'.repeat(600)}n`]);
+    expect(survivors('dropped', '/project/a')).toEqual([`${'\0'.repeat(600)}n`]);
   });
 
   test.each([true, false])('stays removed only if its folder was synced: %s', (isSynced) => {
-    const { files, paths, sync, after } = machine();
+    const { files, paths, sync, survivors } = machine();
     paths.unlink('/project/a');
     if (isSynced) sync('/project');
-    expect(after('dropped', '/project/a')).toEqual([isSynced ? null : 'old']);
+    expect(survivors('dropped', '/project/a')).toEqual([isSynced ? null : 'old']);
     expect(files.isChanged('/project/a')).toBe(isSynced);
   });
 });

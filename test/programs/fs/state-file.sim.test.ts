@@ -7,17 +7,22 @@ import { loadConfig, simulate } from 'seedraft';
 import { expect, test } from 'vitest';
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => at + 1);
-const configOf = (way: string) => loadConfig(path.join(import.meta.dirname, `state/${way}.config.ts`));
+const configOf = (way: string) =>
+  loadConfig(path.join(import.meta.dirname, `state/${way}.config.ts`));
 
 test.each(['sync', 'async'])('rewriting in place is found: %s', async (way) => {
   const config = await configOf(way);
-  expect(SEEDS.some((seed) => simulate(config, 'swarm', seed).rule === 'the state is intact')).toBe(true);
+  expect(SEEDS.some((seed) => simulate(config, 'swarm', seed).rule === 'the state is intact')).toBe(
+    true,
+  );
 });
 
 test('a synchronous call is interrupted after the given number of changes', async () => {
   const config = await configOf('sync');
   const verdictAfter = (changes: number) => {
-    const faults = [{ at: '500ms', 'crash-in-write': 'app-1', changes, disk: 'kept', restart: '1ms' }];
+    const faults = [
+      { at: '500ms', 'crash-in-write': 'app-1', changes, disk: 'kept', restart: '1ms' },
+    ];
     return simulate(config, { name: 'one', workload: { for: '1s' }, faults }, 1).verdict;
   };
   // Truncate, write, sync, and truncate again.
@@ -26,5 +31,7 @@ test('a synchronous call is interrupted after the given number of changes', asyn
 
 test('write, sync, rename and a sync of the folder pass', async () => {
   const config = await configOf('rename');
-  expect(new Set(SEEDS.map((seed) => simulate(config, 'swarm', seed).verdict))).toEqual(new Set(['pass']));
+  expect(new Set(SEEDS.map((seed) => simulate(config, 'swarm', seed).verdict))).toEqual(
+    new Set(['pass']),
+  );
 });

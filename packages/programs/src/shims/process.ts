@@ -7,7 +7,6 @@ import real from 'node:process';
 import { Readable } from 'node:stream';
 import { parseEnv } from 'node:util';
 import { Exit } from '../kernel/context.ts';
-import { EXEC_PATH } from '../kernel/file-system.ts';
 import {
   assertInteger,
   assertType,
@@ -15,6 +14,7 @@ import {
   invalidType,
   invalidValue,
 } from '../kernel/errors.ts';
+import { EXEC_PATH } from '../kernel/file-system.ts';
 import { notSimulated } from '../loader/refusal.ts';
 import { outputOf } from './console.ts';
 import { MEMORY_BYTES } from './os.ts';

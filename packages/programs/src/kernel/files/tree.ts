@@ -132,7 +132,11 @@ export class Tree {
       if (isLonger(name, MAX_NAME_BYTES)) return 'ENAMETOOLONG';
       const isLast = names.length === 0;
       const inode =
-        name === '.' ? folder : name === '..' ? (folder.parent ?? folder) : this.child(folder, name);
+        name === '.'
+          ? folder
+          : name === '..'
+            ? (folder.parent ?? folder)
+            : this.child(folder, name);
 
       if (inode?.kind === 'link' && (follows || !isLast)) {
         const { target, image } = inode;

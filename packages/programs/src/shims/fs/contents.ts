@@ -38,7 +38,12 @@ export type Transfer = readonly [bytes: number, data: unknown];
 
 // --- descriptors
 
-export function* open({ host }: Caller, path: unknown, flags?: unknown, mode?: unknown): Steps<number> {
+export function* open(
+  { host }: Caller,
+  path: unknown,
+  flags?: unknown,
+  mode?: unknown,
+): Steps<number> {
   const [name, bits, permissions] = [pathOf(path), flagsOf(flags), modeOf(mode, 0o666)];
   yield bits & O_CREAT ? 'write' : 'read';
   return host.files.descriptors.open(name, bits, permissions, host);
@@ -87,13 +92,15 @@ const loosePositionOf = (position: unknown): number | null =>
 /** Returns buffer, offset, length and position, from the forms that Node accepts. */
 function readArgumentsOf({ form }: Caller, args: readonly unknown[]): readonly unknown[] {
   const [first, second] = args;
-  const hasBuffer = form === 'sync' || ArrayBuffer.isView(first) || (form === 'callback' && args.length > 1);
+  const hasBuffer =
+    form === 'sync' || ArrayBuffer.isView(first) || (form === 'callback' && args.length > 1);
   if (hasBuffer && args.length > 2 && (typeof second !== 'object' || second === null)) return args;
   if (hasBuffer && form === 'promise' && typeof second === 'number') return args;
 
   const options = (hasBuffer ? second : first) ?? {};
   assertType('options', options, 'object');
-  const { buffer = Buffer.alloc(hasBuffer ? 0 : DEFAULT_READ_BYTES), ...range } = options as Options;
+  const { buffer = Buffer.alloc(hasBuffer ? 0 : DEFAULT_READ_BYTES), ...range } =
+    options as Options;
   return [hasBuffer ? first : buffer, range.offset, range.length, range.position];
 }
 
@@ -110,7 +117,8 @@ export function* read(caller: Caller, given: unknown, ...args: unknown[]): Steps
   const length = isAll ? room : (count as number) | 0;
   if (length === 0) return [0, buffer];
 
-  if (buffer.byteLength === 0) throw invalidValue('buffer', buffer, 'is empty and cannot be written');
+  if (buffer.byteLength === 0)
+    throw invalidValue('buffer', buffer, 'is empty and cannot be written');
   if (length < 0) throw outOfRange('length', '>= 0', length);
   if (length > room) throw outOfRange('length', `<= ${room}`, length);
   const position = readPositionOf(at);
@@ -126,7 +134,12 @@ function viewsOf(buffers: unknown): Uint8Array[] {
   throw invalidType('buffers', 'an ArrayBufferView[]', buffers);
 }
 
-export function* readv({ host }: Caller, given: unknown, buffers: unknown, at?: unknown): Steps<Transfer> {
+export function* readv(
+  { host }: Caller,
+  given: unknown,
+  buffers: unknown,
+  at?: unknown,
+): Steps<Transfer> {
   const fd = descriptorOf(given);
   const views = viewsOf(buffers);
   yield 'read';
@@ -154,7 +167,12 @@ function* writeBytes(host: ThreadHost, fd: number, bytes: Uint8Array, at?: unkno
   host.files.descriptors.write(fd, bytes, loosePositionOf(at));
 }
 
-export function* write({ host }: Caller, given: unknown, data: unknown, ...args: unknown[]): Steps<Transfer> {
+export function* write(
+  { host }: Caller,
+  given: unknown,
+  data: unknown,
+  ...args: unknown[]
+): Steps<Transfer> {
   const fd = descriptorOf(given);
   if (!ArrayBuffer.isView(data)) {
     const [position, encoding] = args;
@@ -182,7 +200,12 @@ export function* write({ host }: Caller, given: unknown, data: unknown, ...args:
   return [length, data];
 }
 
-export function* writev({ host }: Caller, given: unknown, buffers: unknown, at?: unknown): Steps<Transfer> {
+export function* writev(
+  { host }: Caller,
+  given: unknown,
+  buffers: unknown,
+  at?: unknown,
+): Steps<Transfer> {
   const fd = descriptorOf(given);
   const views = viewsOf(buffers);
   const bytes = Buffer.concat(views);
@@ -266,7 +289,9 @@ function* writeEach(
       if (done) return;
       const encoding = (options.encoding || 'utf8') as BufferEncoding;
       throwIfAborted(options);
-      const bytes = ArrayBuffer.isView(value) ? viewOf(value) : Buffer.from(value as string, encoding);
+      const bytes = ArrayBuffer.isView(value)
+        ? viewOf(value)
+        : Buffer.from(value as string, encoding);
       yield* writeAll(caller, fd, bytes, options);
     }
   } finally {
@@ -306,7 +331,9 @@ export function* copyFile(caller: Caller, source: unknown, target: unknown, how?
   const flag = O_WRONLY | O_CREAT | (bits & COPYFILE_EXCL ? O_EXCL : 0);
 
   function* copy(input: number, output: number): Steps {
-    const [original, copied] = [input, output].map((fd) => host.files.descriptors.get(fd, 'fstat').inode);
+    const [original, copied] = [input, output].map(
+      (fd) => host.files.descriptors.get(fd, 'fstat').inode,
+    );
     if (original === copied) return;
     try {
       if (copied!.size > 0) host.files.descriptors.truncate(output, 0);

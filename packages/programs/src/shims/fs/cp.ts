@@ -4,7 +4,7 @@ import { types } from 'node:util';
 import { assertType, codedError } from '../../kernel/errors.ts';
 import type { Code } from '../../kernel/files/errors.ts';
 import type { Inode } from '../../kernel/files/inode.ts';
-import { strictBooleanOf, modeBitsOf, type Options, pathOf, systemError } from './arguments.ts';
+import { modeBitsOf, type Options, pathOf, strictBooleanOf, systemError } from './arguments.ts';
 import { copyFile } from './contents.ts';
 import { mkdir, symlink, unlink } from './names.ts';
 import type { Caller, Steps } from './steps.ts';
@@ -37,7 +37,8 @@ function settingsOf(given: unknown = {}) {
     filter: options.filter as ((from: string, to: string) => unknown) | undefined,
   };
   if (!settings.follows || !settings.keepsTargets) return settings;
-  const message = 'Option "dereference" cannot be used in combination with option "verbatimSymlinks"';
+  const message =
+    'Option "dereference" cannot be used in combination with option "verbatimSymlinks"';
   throw codedError(TypeError, 'ERR_INCOMPATIBLE_OPTION_PAIR', message);
 }
 
@@ -90,8 +91,16 @@ class Copy {
     if (source === existing) throw refusal('EINVAL', to, 'src and dest cannot be the same');
     if (existing !== null && isFolder !== (existing.kind === 'folder')) {
       throw isFolder
-        ? refusal('DIR_TO_NON_DIR', to, `cannot overwrite non-directory ${to} with directory ${from}`)
-        : refusal('NON_DIR_TO_DIR', to, `cannot overwrite directory ${to} with non-directory ${from}`);
+        ? refusal(
+            'DIR_TO_NON_DIR',
+            to,
+            `cannot overwrite non-directory ${to} with directory ${from}`,
+          )
+        : refusal(
+            'NON_DIR_TO_DIR',
+            to,
+            `cannot overwrite directory ${to} with non-directory ${from}`,
+          );
     }
 
     const target = this.#paths.find(from);
@@ -128,7 +137,9 @@ class Copy {
 
   *#link(from: string, to: string, source: Inode, existing: Inode | null): Steps {
     const { keepsTargets } = this.#settings;
-    const target = keepsTargets ? source.target : this.#absolute(posix.dirname(from), source.target);
+    const target = keepsTargets
+      ? source.target
+      : this.#absolute(posix.dirname(from), source.target);
 
     if (existing?.kind === 'link') {
       const old = this.#absolute(posix.dirname(to), existing.target);

@@ -73,7 +73,10 @@ export class FileHandle extends EventEmitter {
     if (this.#fd === -1) throw Object.assign(new Error('file closed'), { code: 'EBADF', syscall });
     const release = this[HOLD]();
     try {
-      return await runPromised(this.#caller.host, call(this.#caller, this.#fd, ...(args as never[])));
+      return await runPromised(
+        this.#caller.host,
+        call(this.#caller, this.#fd, ...(args as never[])),
+      );
     } finally {
       release();
     }

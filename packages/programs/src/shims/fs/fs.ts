@@ -45,7 +45,15 @@ const TRANSFERS: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 /** Classes that all machines share. */
-const CLASSES = Object.entries({ BigIntStats, Dir, Dirent, FileHandle, FSWatcher, Stats, StatWatcher });
+const CLASSES = Object.entries({
+  BigIntStats,
+  Dir,
+  Dirent,
+  FileHandle,
+  FSWatcher,
+  Stats,
+  StatWatcher,
+});
 
 function syncForm(caller: Caller, name: string, call: Call): Method {
   if (!(name in TRANSFERS)) return (...args) => runSync(call(caller, ...args));
@@ -73,7 +81,10 @@ function callbackForm(caller: Caller, name: string, call: Call): Method {
   if (parts === undefined) return method;
 
   const value = async (...args: unknown[]): Promise<object> => {
-    const [bytes, data] = (await runPromised(caller.host, call(caller, ...args))) as contents.Transfer;
+    const [bytes, data] = (await runPromised(
+      caller.host,
+      call(caller, ...args),
+    )) as contents.Transfer;
     return { [parts[0]]: bytes, [parts[1]]: data };
   };
   return Object.defineProperty(method, promisify.custom, { value });
@@ -89,7 +100,7 @@ function promisesOf(host: ThreadHost): Module {
   for (const [name, , call] of CALLS) if (name in realFs.promises) promises[name] = promised(call);
 
   for (const name of ['readFile', 'writeFile', 'appendFile'] as const) {
-    const byPath = promised(contents[name]);
+    const byPath = promises[name] as Method;
     promises[name] = async (file: unknown, ...args: unknown[]) =>
       file instanceof FileHandle ? file[name](...args) : byPath(pathOf(file), ...args);
   }
@@ -141,8 +152,11 @@ function existenceOf(host: ThreadHost): Module {
 }
 
 function streamsOf(fs: Module): Module {
-  const [ReadStream, WriteStream] = [streamClassOf('ReadStream', fs), streamClassOf('WriteStream', fs)];
-  const creating = (name: string) => 
+  const [ReadStream, WriteStream] = [
+    streamClassOf('ReadStream', fs),
+    streamClassOf('WriteStream', fs),
+  ];
+  const creating = (name: string) =>
     // Old programs call these with `new`, which an arrow function would refuse.
     function create(path: unknown, options?: unknown): unknown {
       return new (fs[name] as StreamClass)(path, options);

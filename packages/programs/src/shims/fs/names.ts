@@ -56,7 +56,11 @@ export function* symlink({ host }: Caller, target: unknown, path: unknown, type?
   host.files.paths.symlink(...paths);
 }
 
-export function* readlink({ host }: Caller, link: unknown, given?: unknown): Steps<string | Buffer> {
+export function* readlink(
+  { host }: Caller,
+  link: unknown,
+  given?: unknown,
+): Steps<string | Buffer> {
   const [options, path] = [optionsOf(given), pathOf(link)];
   yield 'read';
   const { kind, target } = host.files.paths.get(path, 'readlink', false);
@@ -64,14 +68,22 @@ export function* readlink({ host }: Caller, link: unknown, given?: unknown): Ste
   return encoded(target, options);
 }
 
-export function* nativeRealpath({ host }: Caller, file: unknown, given?: unknown): Steps<string | Buffer> {
+export function* nativeRealpath(
+  { host }: Caller,
+  file: unknown,
+  given?: unknown,
+): Steps<string | Buffer> {
   const [options, path] = [optionsOf(given), pathOf(file)];
   yield 'read';
   return encoded(host.files.paths.realpath(path), options);
 }
 
 /** Unlike the system's, Node's own version removes `..` before it follows links. */
-export function* realpath({ host }: Caller, file: unknown, given?: unknown): Steps<string | Buffer> {
+export function* realpath(
+  { host }: Caller,
+  file: unknown,
+  given?: unknown,
+): Steps<string | Buffer> {
   const options = optionsOf(given);
   const path = posix.resolve(host.state.cwd, pathOf(file instanceof URL ? file : String(file)));
   yield 'read';
@@ -103,7 +115,12 @@ export interface Listed {
 }
 
 /** Lists a folder, and with `recursive` those below it, level by level. */
-export function* listed(host: ThreadHost, path: string, options: Options, follows: boolean): Steps<Listed[]> {
+export function* listed(
+  host: ThreadHost,
+  path: string,
+  options: Options,
+  follows: boolean,
+): Steps<Listed[]> {
   const found: Listed[] = [];
   const folders = [{ folder: path, prefix: '' }];
   for (const { folder, prefix } of folders) {
@@ -129,7 +146,11 @@ export function* readdir({ host }: Caller, path: unknown, given?: unknown): Step
     : entries.map(({ relative }) => encoded(relative, options));
 }
 
-export function* mkdir({ host, form }: Caller, folder: unknown, given?: unknown): Steps<string | undefined> {
+export function* mkdir(
+  { host, form }: Caller,
+  folder: unknown,
+  given?: unknown,
+): Steps<string | undefined> {
   const isMode = typeof given === 'number' || typeof given === 'string';
   const options = isMode ? { mode: given } : ((given ?? {}) as Options);
   const path = pathOf(folder);
@@ -142,7 +163,8 @@ export function* mkdir({ host, form }: Caller, folder: unknown, given?: unknown)
   const make = (at: string): Code | null => {
     let code = attempt(() => paths.mkdir(at, mode));
     const parent = at.slice(0, Math.max(0, at.lastIndexOf('/')));
-    if (code === 'ENOENT' && parent !== '') code = make(parent) ?? attempt(() => paths.mkdir(at, mode));
+    if (code === 'ENOENT' && parent !== '')
+      code = make(parent) ?? attempt(() => paths.mkdir(at, mode));
     if (code === null) first ??= at;
     if (code !== 'EEXIST') return code;
 
@@ -155,7 +177,11 @@ export function* mkdir({ host, form }: Caller, folder: unknown, given?: unknown)
   return first;
 }
 
-export function* mkdtemp({ host }: Caller, start: unknown, given?: unknown): Steps<string | Buffer> {
+export function* mkdtemp(
+  { host }: Caller,
+  start: unknown,
+  given?: unknown,
+): Steps<string | Buffer> {
   const [options, prefix] = [optionsOf(given), pathOf(start, 'prefix')];
   yield 'write';
   for (;;) {

@@ -49,7 +49,10 @@ export function streamClassOf(name: 'ReadStream' | 'WriteStream', fs: object): S
     }
     const calls = {};
     // Node's constructor checks the options first: a handle must not be held if it throws.
-    Reflect.apply(Real, this, [path, { ...options, fd: fd.fd, fs: Object.setPrototypeOf(calls, fs) }]);
+    Reflect.apply(Real, this, [
+      path,
+      { ...options, fd: fd.fd, fs: Object.setPrototypeOf(calls, fs) },
+    ]);
     Object.assign(calls, callsOf(fd));
     fd.on('close', () => (this as Stream).close());
     return undefined;

@@ -165,7 +165,11 @@ export function watchersOf(host: ThreadHost): object {
 }
 
 /** `fs.promises.watch`. */
-export async function* changesOf(host: ThreadHost, file: unknown, given: unknown = {}): AsyncGenerator<object> {
+export async function* changesOf(
+  host: ThreadHost,
+  file: unknown,
+  given: unknown = {},
+): AsyncGenerator<object> {
   const path = pathOf(file);
   assertType('options', given, 'object');
   const options = optionsOf(given);

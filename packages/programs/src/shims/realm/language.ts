@@ -77,7 +77,8 @@ export const SimulatedFile: object = new Proxy(File, {
   construct: (_, args: FileArguments, target) => {
     if (args.length < 2) return Reflect.construct(File, args, target);
     const [parts, name, options] = args;
-    if (options !== undefined && typeof options !== 'object') return Reflect.construct(File, args, target);
+    if (options !== undefined && typeof options !== 'object')
+      return Reflect.construct(File, args, target);
     const { lastModified = runningThread()?.wallMillis(), ...others } = options ?? {};
     return Reflect.construct(File, [parts, name, { ...others, lastModified }], target);
   },
