@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { framesOf, runFrame, startFrame } from '../../packages/programs/src/servers/frames.ts';
 import { Driver, outputOf } from '../../packages/programs/src/servers/real/driver.ts';
 import { buildNative, compile } from '../../packages/programs/src/servers/real/native.ts';
@@ -87,6 +87,12 @@ describe.skipIf(!hasServer('redis'))('the native part', () => {
   test.each(['driver', 'library', 'frozen'] as const)('%s compiles without warnings', (product) => {
     const flags = ['-Wall', '-Wextra', '-Wno-unused-parameter'];
     expect(compile(product, path.join(folder, product), flags)).toBe('');
+  });
+
+  test('without a compiler the message names the remedy', () => {
+    vi.stubEnv('CC', 'no-such-compiler');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(buildNative).toThrow('Install one (apt-get install gcc libc6-dev)');
   });
 
   test('a server is not root, has only Unix sockets, and cannot signal a process of the test', async () => {

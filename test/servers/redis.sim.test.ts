@@ -82,25 +82,25 @@ describe.skipIf(!hasServer('redis'))('Redis', () => {
       `${REDIS}
       async function script() {
         const db = open();
-        await until(400);
+        await until(1200);
         await db.rpush('list', 'copied');
-        await until(700);
+        await until(1500);
         const outcome = await db.rpush('list', 'late').catch(() => 'unknown');
-        await until(2000);
+        await until(2500);
         await open().rpush('list', 'new');
-        await sleep(900);
+        await sleep(2000);
         return [outcome, ...(await Promise.all(['db', 'db-replica'].map(async (host) => String(await open({ host }).lrange('list', 0, -1)))))];
       }`,
     );
-    const failedOver = play([{ at: '600ms', failover: 'db-1', lag: '300ms' }]);
+    const failedOver = play([{ at: '1400ms', failover: 'db-1', lag: '300ms' }]);
     expect(failedOver.found).toEqual([2, 'copied,new', 'copied,new']);
     expect(failedOver.unrepeatable).toBeUndefined();
-    expect(play([{ at: '600ms', 'commit-cut': 'before' }]).found).toEqual([
+    expect(play([{ at: '1400ms', 'commit-cut': 'before' }]).found).toEqual([
       'unknown',
       'copied,new',
       'copied,new',
     ]);
-    expect(play([{ at: '600ms', 'commit-cut': 'after' }]).found).toEqual([
+    expect(play([{ at: '1400ms', 'commit-cut': 'after' }]).found).toEqual([
       'unknown',
       'copied,late,new',
       'copied,late,new',

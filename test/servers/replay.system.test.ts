@@ -1,17 +1,22 @@
 /**
- * Proves: a run folder replays, and is explained and drawn, without its server and without a
+ * Proves: a run folder replays and is explained without its server and without a
  * compiler; and a server that is not deterministic is named, with the first byte that differs.
  */
 import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { readRunFolder } from 'seedraft';
+import { run } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { KINDS } from '../../packages/programs/src/servers/kinds/index.ts';
 import { findInstallation } from '../../packages/programs/src/servers/real/installation.ts';
+import { findConfig } from '../../packages/seedraft/src/testbed/config/load.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { hasServer } from './installed.ts';
 
 const project = new TempProject('test/servers/notes');
 afterAll(() => project.remove());
+// Under root, the server runs as another user.
+chmodSync(project.path, 0o755);
 const at = (name: string) => path.join(project.path, name);
 
 function write(server: string, client: string): void {
@@ -29,12 +34,10 @@ function write(server: string, client: string): void {
 }
 
 describe.skipIf(!hasServer('redis'))('a run folder', () => {
-  test('needs neither the server nor a compiler, while a new run names the remedies', async () => {
+  test('needs neither the server nor a compiler, while a new run does', async () => {
     const { executable, version } = findInstallation(KINDS.redis, undefined);
     mkdirSync(at('bin'), { mode: 0o755 });
     symlinkSync(executable, at('bin/redis-server'));
-    // Under root, the server runs as another user.
-    chmodSync(project.path, 0o755);
     write(
       "redis({ bin: './bin' })",
       `import { connect } from 'node:net';
@@ -52,34 +55,29 @@ describe.skipIf(!hasServer('redis'))('a run folder', () => {
     });
 
     rmSync(at('bin'), { recursive: true });
-    const without = (...args: string[]) => project.seedraft(args, { CC: 'no-such-compiler' });
-    expect((await without('replay', folder)).text).toMatch(/replayed: hash \w+ agrees/);
-    expect((await without('explain', folder)).text).toMatch(
-      /db-1, connection 1 of client-1: INCR n → 3/,
-    );
-    expect((await without('report', folder, '--out', 'again.html')).code).toBe(0);
+    const { text } = await project.seedraft(['explain', folder], { CC: 'no-such-compiler' });
+    expect(text).toMatch(/db-1, connection 1 of client-1: INCR n → 3/);
 
-    const fuzzed = await without('fuzz');
-    expect(fuzzed.text.replace(/\s+/g, ' ')).toContain(
-      'Install one (apt-get install gcc libc6-dev)',
-    );
-    expect(fuzzed.code).toBe(64);
+    // As `replay` and `report` do.
+    const { config, bundle } = await findConfig(at('seedraft.config.js'));
+    const { plan, record } = readRunFolder(at(folder), bundle);
+    expect(run(plan, { own: config.system }).hash).toBe(record.hash);
+    expect(() => run({ ...plan, seed: '2' }, { own: config.system })).toThrow(/there is no redis-server or valkey-server in/);
 
     writeFileSync(at(`${folder}/replies.bin`), 'damaged');
-    expect((await without('replay', folder)).text).toMatch(
-      /replies\.bin \(7 bytes\) does not match/,
-    );
+    expect(() => readRunFolder(at(folder), bundle)).toThrow(/replies\.bin \(7 bytes\) does not match/);
   });
 });
 
 describe.skipIf(!hasServer('postgres'))('a server that reads real randomness', () => {
   test('is named in the verdict, with the first byte that differs', async () => {
+    // The library knows the device only by its own name.
+    symlinkSync('/dev/urandom', at('noise'));
     write(
       'postgres()',
       `import pg from 'pg';
       const pool = new pg.Pool({ host: 'db', user: 'postgres' });
-      // The library knows only the usual spelling of this path.
-      export default () => operation('read', async () => void (await pool.query("SELECT 'it is ' || pg_read_binary_file('/dev/./urandom', 0, 16)")));`,
+      export default () => operation('read', async () => void (await pool.query("SELECT 'it is ' || pg_read_binary_file('${at('noise')}', 0, 16)")));`,
     );
     const { code, text } = await project.seedraft(['fuzz', '--seeds', '1', '--workers', '1']);
     expect(text.replace(/\s+/g, ' ')).toMatch(

@@ -157,7 +157,7 @@ export const REPORTS: readonly Report[] = [
     server: 'postgres()',
     program: `
       import worker from 'library';
-      const logger = new worker.Logger(() => ignore);
+      const logger = { scope: () => logger, error: ignore, warn: ignore, info: ignore, debug: ignore };
       const taskList = { report: (_, { withPgClient }) => withPgClient((db) => db.query('SELECT pg_sleep(0.3)')) };
       const runner = await worker.run({ connectionString: 'postgres://postgres@db', taskList, logger, crontab: '', noHandleSignals: true });
       runner.promise.catch(ignore);
@@ -187,6 +187,7 @@ export const REPORTS: readonly Report[] = [
     package: 'ioredis',
     versions: ['6.0.0', '6.2.0'],
     server: 'redis()',
+    scenario: { network: { drop: '10%' } },
     program: `${ioredis('commandTimeout: 200')}
       await redis.subscribe('news').catch(ignore);
       done();`,

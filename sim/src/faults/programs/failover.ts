@@ -9,7 +9,10 @@ import { msg } from '../../violations/text.ts';
 import { restartIfDown } from '../crash.ts';
 import { defineFault } from '../define.ts';
 import { target } from '../target.ts';
-import { chooseServer, type ProgramFaultWorld } from './world.ts';
+import { chooseServer, type Database, type ProgramFaultWorld } from './world.ts';
+
+/** How long the fault waits for a replica that is still starting. Valkey's needs a second. */
+const WITHIN = 2_000_000;
 
 export const failover = defineFault({
   name: 'failover',
@@ -28,23 +31,29 @@ export const failover = defineFault({
     restart: draw.pick('restart', [50_000, 500_000, 2_000_000]),
   }),
   inject(world: ProgramFaultWorld, { target: word, lag, restart }, draw) {
-    const ready = world
+    const replicated = world
       .databases()
-      .filter((one) => one.canFailOver && world.members.includes(one.primary));
-    const database = chooseServer(ready, word, draw);
+      .filter(({ primary, replica }) => replica !== null && world.members.includes(primary));
+    const database = chooseServer(replicated, word, draw);
     if (database === undefined) return null;
 
-    const [primary, replica] = [database.primary, database.replica!];
-    const unblock = world.block(primary.id, replica.id);
-    world.after(lag, () => {
-      unblock();
-      if (!database.canFailOver) return;
-      database.failOver();
-      world.after(restart, () => restartIfDown(world, primary));
-      const message = msg`${primary} loses its power, and ${replica} takes over with a lag of ${lag / 1000} ms`;
-      world.report('failover', message, ['failover']);
-    });
-    const message = msg`${replica} gets nothing from ${primary} for ${lag / 1000} ms, and will take over`;
+    const begin = (): void => lagAndFailOver(world, database, lag, restart);
+    if (database.canFailOver) begin();
+    else world.when(() => database.canFailOver, WITHIN, begin);
+    const message = msg`${database.replica!} will fall behind ${database.primary}, and take over`;
     return { ...described(message), classes: [], isPending: true };
   },
 });
+
+function lagAndFailOver(world: ProgramFaultWorld, database: Database, lag: number, restart: number): void {
+  const [primary, replica] = [database.primary, database.replica!];
+  const unblock = world.block(primary.id, replica.id);
+  world.after(lag, () => {
+    unblock();
+    if (!database.canFailOver) return;
+    database.failOver();
+    world.after(restart, () => restartIfDown(world, primary));
+    const message = msg`${primary} loses its power, and ${replica} takes over with a lag of ${lag / 1000} ms`;
+    world.report('failover', message, ['failover']);
+  });
+}
