@@ -77,7 +77,7 @@ describe.skipIf(!hasServer('postgres'))('a server that reads real randomness', (
       'postgres()',
       `import pg from 'pg';
       const pool = new pg.Pool({ host: 'db', user: 'postgres' });
-      export default () => operation('read', async () => void (await pool.query("SELECT 'it is ' || pg_read_binary_file('${at('noise')}', 0, 16)")));`,
+      export default () => operation('read', async () => void (await pool.query("SELECT 'it is ' || md5(pg_read_binary_file('${at('noise')}', 0, 16))")));`,
     );
     const { code, text } = await project.seedraft(['fuzz', '--seeds', '1', '--workers', '1']);
     expect(text.replace(/\s+/g, ' ')).toMatch(

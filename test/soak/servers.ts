@@ -4,6 +4,7 @@
  * thread, other server processes and the reverse order, and must give the same hashes, which cover
  * every byte on the network and in the logs. The servers are the first in PATH.
  */
+import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { simulate } from 'seedraft';
 import { CASES, type Case, CaseProject } from '../servers/cases.ts';
@@ -20,8 +21,11 @@ async function firstFailure(one: Case): Promise<number | undefined> {
   return found;
 }
 
+/** The hashes of so many seeds are printed as one, to compare a calm machine with a busy one. */
+const COMPARED = 20;
+
 /** Returns the number of seeds that pass, and what went wrong. */
-async function checkFix(one: Case): Promise<{ passed: number; problems: string[] }> {
+async function checkFix(one: Case): Promise<{ passed: number; problems: string[]; digest: string }> {
   const project = new CaseProject(one, true);
   const problems: string[] = [];
   const hashes = new Map<number, string>();
@@ -45,18 +49,20 @@ async function checkFix(one: Case): Promise<{ passed: number; problems: string[]
     }
   }
   project.remove();
-  return { passed, problems };
+  const compared = [...hashes.values()].slice(0, COMPARED).join();
+  return { passed, problems, digest: createHash('sha256').update(compared).digest('hex').slice(0, 16) };
 }
 
 for (const one of CASES) {
   if (positionals.length > 0 && !positionals.includes(one.name)) continue;
   const found = await firstFailure(one);
-  const { passed, problems } = await checkFix(one);
+  const { passed, problems, digest } = await checkFix(one);
   const finding = found === undefined ? 'NOT FOUND' : `found by seed ${found}`;
   const runs = values.once ? 'once' : 'twice';
   console.log(
     `${one.name}: ${finding}; the fix passes ${passed} of ${seeds.length} seeds, run ${runs}; ${problems.length} problems`,
   );
+  console.log(`  hash of the first ${Math.min(COMPARED, seeds.length)} seeds: ${digest}`);
   for (const problem of problems) console.log(`  ${problem}`);
   if (found === undefined || problems.length > 0) process.exitCode = 1;
 }
