@@ -147,6 +147,25 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
     expect(unrepeatable).toBeUndefined();
   });
 
+  test('a primary that waits for its replica in a busy loop lets time pass, and then stops', async () => {
+    const play = await scripts.load(
+      "db: postgres({ setup: './schema.sql', replica: true })",
+      `${PG}
+      async function script() {
+        await until(300);
+        await (await open()).query("INSERT INTO notes VALUES ('x')");
+        await until(2900);
+        return (await open({ host: 'db-replica' })).one('SELECT id FROM notes');
+      }`,
+    );
+    const { found, events } = play([
+      { at: '200ms', pause: 'db-2', for: '2s' },
+      { at: '500ms', own: 'SIGTERM', target: 'db-1', for: '2s' },
+    ]);
+    expect(found).toBe('x');
+    expect(events).toBeLessThan(1000);
+  });
+
   test('runs folders of SQL and programs as its setup, and again when what they read has changed', async () => {
     mkdirSync(path.join(scripts.path, 'migrations/2_rows'), { recursive: true });
     scripts.write(

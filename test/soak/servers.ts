@@ -45,11 +45,13 @@ async function checkFix(one: Case): Promise<{ passed: number; problems: string[]
         problems.push(`seed ${seed}: hash ${first}, then ${hash}`);
       if (first !== undefined) continue;
       if (verdict === 'pass') passed += 1;
-      else problems.push(`seed ${seed}: ${verdict}: ${sentence ?? reason}`);
+      // Faults can keep all operations of a short run from succeeding.
+      else if (verdict !== 'inconclusive') problems.push(`seed ${seed}: ${verdict}: ${sentence ?? reason}`);
     }
   }
   project.remove();
   const compared = [...hashes.values()].slice(0, COMPARED).join();
+  if (passed < 0.9 * seeds.length) problems.push('too many seeds are inconclusive');
   return { passed, problems, digest: createHash('sha256').update(compared).digest('hex').slice(0, 16) };
 }
 

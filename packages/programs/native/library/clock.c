@@ -4,18 +4,8 @@
 #include <sys/resource.h>
 #include <sys/time.h>
 
-/* Code that reads the clock this often without resting is taken to wait for it. */
-#define SPINNING_READS 100000
-#define SPINNING_REST_MICROS 1000
-
-static unsigned reads;
-
-void note_rest(void) {
-  reads = 0;
-}
-
 static int64_t read_clock(bool is_wall_clock) {
-  if (++reads > SPINNING_READS) rest(shared->now + SPINNING_REST_MICROS, NULL);
+  note_busy_call(1);
   return is_wall_clock ? shared->wall_clock : shared->now;
 }
 

@@ -8,6 +8,8 @@
 
 /* The driver sets this as the server's limit. */
 #define MAX_DESCRIPTORS (2 * MAX_CONNECTIONS)
+/* In readings of the clock. Honest work reads the clock far more often than an empty socket. */
+#define EMPTY_RECEIVE_WEIGHT 1000
 
 static struct descriptor descriptors[MAX_DESCRIPTORS];
 
@@ -76,6 +78,14 @@ REPLACES ssize_t read(int fd, void *bytes, size_t length) {
 /* What `read` becomes with _FORTIFY_SOURCE. */
 REPLACES ssize_t __read_chk(int fd, void *bytes, size_t length, size_t capacity) {
   return length > capacity ? fail(EINVAL) : read(fd, bytes, length);
+}
+
+/* While PostgreSQL shuts down, it waits for its replica in a busy loop. */
+REPLACES ssize_t recv(int fd, void *bytes, size_t length, int flags) {
+  ssize_t received = REAL(recv)(fd, bytes, length, flags);
+  if (received >= 0 || errno != EAGAIN) return received;
+  note_busy_call(EMPTY_RECEIVE_WEIGHT);
+  return fail(EAGAIN);
 }
 
 REPLACES ssize_t write(int fd, const void *bytes, size_t length) {

@@ -35,10 +35,10 @@ extern __thread struct task *self __attribute__((tls_model("initial-exec")));
 void block_signals(sigset_t *old);
 void restore_signals(const sigset_t *old);
 bool rest(int64_t deadline, const void *awaited);
+void note_busy_call(unsigned weight);
 
 /* clock.c */
 int64_t micros_of(const struct timespec *time);
-void note_rest(void);
 
 /* descriptors.c */
 enum descriptor_kind { OTHER, PIPE, TCP_SOCKET, LOG_FILE };

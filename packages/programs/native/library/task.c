@@ -11,6 +11,12 @@ struct process_state *shared = &before_attaching;
 struct disk_state *disk;
 __thread struct task *self;
 
+#define MAX_BUSYNESS 100000
+#define BUSY_REST_MICROS 10000
+
+/* The weight of the calls since the last rest that a busy loop would make. */
+static unsigned busyness;
+
 /*
  * PostgreSQL copies uninitialized padding from its stack to the WAL, and with it the stack canary,
  * which is random in each process.
@@ -66,7 +72,7 @@ bool rest(int64_t deadline, const void *awaited) {
   if (self == NULL) return false;
   sigset_t blocked;
   block_signals(&blocked);
-  note_rest();
+  busyness = 0;
 
   self->deadline = deadline;
   self->awaited = awaited;
@@ -83,4 +89,10 @@ bool rest(int64_t deadline, const void *awaited) {
   bool is_interrupted = is_signal_due(&blocked);
   restore_signals(&blocked);
   return is_interrupted;
+}
+
+/* Time stands still while code runs, so a loop that waits without blocking must be made to rest. */
+void note_busy_call(unsigned weight) {
+  busyness += weight;
+  if (busyness > MAX_BUSYNESS) rest(shared->now + BUSY_REST_MICROS, NULL);
 }
