@@ -62,10 +62,14 @@ describe.skipIf(!hasServer('redis'))('a run folder', () => {
     const { config, bundle } = await findConfig(at('seedraft.config.js'));
     const { plan, record } = readRunFolder(at(folder), bundle);
     expect(run(plan, { own: config.system }).hash).toBe(record.hash);
-    expect(() => run({ ...plan, seed: '2' }, { own: config.system })).toThrow(/there is no redis-server or valkey-server in/);
+    expect(() => run({ ...plan, seed: '2' }, { own: config.system })).toThrow(
+      /there is no redis-server or valkey-server in/,
+    );
 
     writeFileSync(at(`${folder}/replies.bin`), 'damaged');
-    expect(() => readRunFolder(at(folder), bundle)).toThrow(/replies\.bin \(7 bytes\) does not match/);
+    expect(() => readRunFolder(at(folder), bundle)).toThrow(
+      /replies\.bin \(7 bytes\) does not match/,
+    );
   });
 });
 

@@ -25,7 +25,9 @@ async function firstFailure(one: Case): Promise<number | undefined> {
 const COMPARED = 20;
 
 /** Returns the number of seeds that pass, and what went wrong. */
-async function checkFix(one: Case): Promise<{ passed: number; problems: string[]; digest: string }> {
+async function checkFix(
+  one: Case,
+): Promise<{ passed: number; problems: string[]; digest: string }> {
   const project = new CaseProject(one, true);
   const problems: string[] = [];
   const hashes = new Map<number, string>();
@@ -46,13 +48,18 @@ async function checkFix(one: Case): Promise<{ passed: number; problems: string[]
       if (first !== undefined) continue;
       if (verdict === 'pass') passed += 1;
       // Faults can keep all operations of a short run from succeeding.
-      else if (verdict !== 'inconclusive') problems.push(`seed ${seed}: ${verdict}: ${sentence ?? reason}`);
+      else if (verdict !== 'inconclusive')
+        problems.push(`seed ${seed}: ${verdict}: ${sentence ?? reason}`);
     }
   }
   project.remove();
   const compared = [...hashes.values()].slice(0, COMPARED).join();
   if (passed < 0.9 * seeds.length) problems.push('too many seeds are inconclusive');
-  return { passed, problems, digest: createHash('sha256').update(compared).digest('hex').slice(0, 16) };
+  return {
+    passed,
+    problems,
+    digest: createHash('sha256').update(compared).digest('hex').slice(0, 16),
+  };
 }
 
 for (const one of CASES) {

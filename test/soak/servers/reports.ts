@@ -52,11 +52,11 @@ export const REPORTS: readonly Report[] = [
     ...POSTGRES_JS,
     issue: 'porsager/postgres#1216',
     server: 'postgres()',
-    program: `${postgresJs('max: 1')}
+    program: `${postgresJs('max: 1, prepare: false')}
       while (!(await sql\`CREATE TABLE IF NOT EXISTS entries (id int, side text)\`.catch(ignore))) await sleep(100);
-      await repeat(300, (id) => sql.begin(async (tx) => {
+      await repeat(600, (id) => sql.begin(async (tx) => {
         await tx\`INSERT INTO entries VALUES (\${id}, 'debit')\`;
-        await sleep(400);
+        await sleep(800);
         await tx\`INSERT INTO entries VALUES (\${id}, 'credit')\`;
       }));
       await sleep(3000);
@@ -159,7 +159,9 @@ export const REPORTS: readonly Report[] = [
       import worker from 'library';
       const logger = { scope: () => logger, error: ignore, warn: ignore, info: ignore, debug: ignore };
       const taskList = { report: (_, { withPgClient }) => withPgClient((db) => db.query('SELECT pg_sleep(0.3)')) };
-      const runner = await worker.run({ connectionString: 'postgres://postgres@db', taskList, logger, crontab: '', noHandleSignals: true });
+      const options = { connectionString: 'postgres://postgres@db', taskList, logger, crontab: '', noHandleSignals: true };
+      let runner;
+      while (!(runner = await worker.run(options).catch(ignore))) await sleep(200);
       runner.promise.catch(ignore);
       done();
       await repeat(400, () => runner.addJob('report'));`,

@@ -45,7 +45,12 @@ export const failover = defineFault({
   },
 });
 
-function lagAndFailOver(world: ProgramFaultWorld, database: Database, lag: number, restart: number): void {
+function lagAndFailOver(
+  world: ProgramFaultWorld,
+  database: Database,
+  lag: number,
+  restart: number,
+): void {
   const [primary, replica] = [database.primary, database.replica!];
   const unblock = world.block(primary.id, replica.id);
   world.after(lag, () => {
