@@ -7,6 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { AddressInfo, Server } from 'node:net';
 import { tmpdir } from 'node:os';
+import { PassThrough } from 'node:stream';
 import realTimers from 'node:timers';
 import { describe, expect, test } from 'vitest';
 import { runningThread } from '../../packages/programs/src/shims/thread-host.ts';
@@ -197,6 +198,11 @@ const STORIES: Record<string, Story> = {
     const seen = [peer, length, `${await stream.toArray()}`, session.alpnProtocol];
     session.close();
     return seen;
+  },
+
+  "TLS wraps any stream, and shows Node's class for it": async ({ tls }) => {
+    const socket = new tls.TLSSocket(new PassThrough() as never);
+    return Reflect.get(socket, '_handle')._parentWrap.constructor.name;
   },
 
   'a promisified lookup gives an object': ({ dns, util }) => util.promisify(dns.lookup)(host),

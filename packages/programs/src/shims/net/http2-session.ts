@@ -107,6 +107,11 @@ function adaptClasses(): new (stream: Duplex) => Duplex {
   ) => Duplex;
 }
 
+export function wrapperClass(): new (stream: Duplex) => Duplex {
+  Wrapper ??= outside(adaptClasses);
+  return Wrapper;
+}
+
 function adaptServerStreams(stream: object): void {
   if (hasServerStreams) return;
   hasServerStreams = true;
@@ -130,8 +135,7 @@ export function adaptServerSession<T extends EventEmitter>(session: T): T {
 export function sessionSocket(socket: Duplex): Duplex {
   const known = wrappers.get(socket);
   if (known !== undefined) return known;
-  Wrapper ??= outside(adaptClasses);
-  const wrapper = new Wrapper(socket);
+  const wrapper = new (wrapperClass())(socket);
   wrappers.set(socket, wrapper);
 
   // Node's wrapper completes a write a turn late. A session that is destroyed before then would not

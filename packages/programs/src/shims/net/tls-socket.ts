@@ -6,6 +6,7 @@ import { certificatesIn } from '../../kernel/certificates.ts';
 import { assertType, codedError, invalidType } from '../../kernel/errors.ts';
 import { refused } from '../../loader/refusal.ts';
 import { type Input, StreamHandle } from './handle.ts';
+import { wrapperClass } from './http2-session.ts';
 import { NETWORK } from './network.ts';
 import { attach, initSocket, RECEIVE, SEND, Socket, sendAfter } from './socket.ts';
 import { refuseOptions, SecureContext } from './tls-context.ts';
@@ -169,6 +170,9 @@ function wrap(socket: TlsSocket, stream: Duplex): void {
   if (!(stream instanceof Socket) || 'encrypted' in stream) {
     attach(socket, new StreamHandle(socket[NETWORK].host, stream));
     socket._handle!.readStart();
+    // The package http2-wrapper, and so got, finds Node's class for such streams here.
+    const get = (): object => ({ constructor: wrapperClass() });
+    Object.defineProperty(socket._handle, '_parentWrap', { get });
     return;
   }
 
