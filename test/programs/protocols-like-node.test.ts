@@ -278,6 +278,18 @@ describe('in the simulator', () => {
     });
   });
 
+  test('a change to an HTTP parser does not reach the next run', async () => {
+    const story: Story = async ({ net, http, sleep }) => {
+      const server = http.createServer();
+      net.connect(await portOf(server), host).end();
+      const [{ parser }] = await once(server, 'connection');
+      parser.uses = (parser.uses ?? 0) + 1;
+      await sleep(10);
+      return parser.uses;
+    };
+    expect([await inSimulator(story), await inSimulator(story)]).toEqual([1, 1]);
+  });
+
   test('real work is reported even if only Node is on the stack', async () => {
     const story = async () => {
       queueMicrotask(realTimers.setTimeout.bind(null, () => {}, 1));

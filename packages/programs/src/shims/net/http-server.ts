@@ -6,6 +6,7 @@ import type { EventEmitter } from 'node:events';
 import realHttp from 'node:http';
 import { codedError } from '../../kernel/errors.ts';
 import type { Timer } from '../../kernel/timers.ts';
+import { realModule } from '../builtins.ts';
 import { NETWORK } from './network.ts';
 import type { Server } from './server.ts';
 import type { Socket } from './socket.ts';
@@ -140,4 +141,10 @@ export function replaceListeners(server: EventEmitter, event: string): void {
   server.removeListener('connection', serve);
   server.on(event, connectionListener);
   trackConnections(server);
+}
+
+/** Node reuses its parsers, with whatever a program has changed in them. Call after a run. */
+export function dropIdleParsers(): void {
+  const { list } = realModule('_http_common').parsers as { list: { close(): void }[] };
+  for (const parser of list.splice(0)) parser.close();
 }

@@ -9,6 +9,7 @@ import { installStackTraces } from '../../loader/stack-traces.ts';
 import { GLOBALS, namesIn } from '../builtin-names.ts';
 import { REPLACED_GLOBALS } from '../environment.ts';
 import { installHttpDate } from '../net/http-date.ts';
+import { dropIdleParsers } from '../net/http-server.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
@@ -139,6 +140,7 @@ export function prepareRealm(): () => SharedChanges {
 
   return () => {
     forgetAddedGlobals();
+    dropIdleParsers();
     setDefaultHighWaterMark(false, marks[0]);
     setDefaultHighWaterMark(true, marks[1]);
     EventEmitter.captureRejections = captureRejections;
