@@ -70,12 +70,20 @@ describe('a refusal', () => {
     });
   });
 
-  test('is kept if it is caught, and whether a module only probed', async () => {
-    const { world } = await simulate(`import dgram from 'node:dgram'; import v8 from 'node:v8';
-      try { dgram.createSocket('udp4'); } catch {}
-      setTimeout(() => { try { v8.getHeapSnapshot(); } catch {} });`);
-    const limits = [...world.limits].map(([message, isProbe]) => [message.split(' ')[2], isProbe]);
-    expect(limits).toEqual([
+  test('is kept if it is caught, and whether the program was only starting', async () => {
+    const { world } = await simulate(
+      `import dgram from 'node:dgram'; import net from 'node:net'; import v8 from 'node:v8';
+      setTimeout(() => { try { dgram.createSocket('udp4'); } catch {} });
+      const server = net.createServer((socket) => {
+        try { v8.getHeapSnapshot(); } catch {}
+        socket.destroy();
+        server.close();
+      }).listen(80);
+      setTimeout(() => net.connect(80, process.title === 'm1' ? 'm2' : 'm1').on('error', () => {}).resume(), 50);`,
+      { machines: 2 },
+    );
+    const limits = [...world.limits].filter(([message]) => message.startsWith('m1'));
+    expect(limits.map(([message, isProbe]) => [message.split(' ')[2], isProbe])).toEqual([
       ['dgram.createSocket', true],
       ['v8.getHeapSnapshot', false],
     ]);

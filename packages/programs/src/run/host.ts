@@ -89,6 +89,8 @@ export class Host extends Process implements MemberView {
   /** The running threads. */
   readonly #threads = new Set<ProgramThread>();
   #threadIds = 0;
+  /** False while the program starts up, until it has a connection with another machine. */
+  #wasConnected = false;
   /** The true time up to which running code has let the clock advance. */
   #spentUntil = 0;
   diskFaults: 'none' | 'hindered' | 'damaged' = 'none';
@@ -198,6 +200,7 @@ export class Host extends Process implements MemberView {
     this.isRunning = true;
     this.isAlive = true;
     this.boots += 1;
+    this.#wasConnected = false;
 
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;
@@ -376,6 +379,7 @@ export class Host extends Process implements MemberView {
         const segment = flight.message as Segment;
         this.#world.network.recycle(flight);
         this.tcp.receive(a, segment);
+        this.#wasConnected ||= this.tcp.connections > 0;
       } else if (kind === EventKind.Tick) this.#tick();
       else this.backlog.call(item as () => void);
     });
@@ -433,8 +437,9 @@ export class Host extends Process implements MemberView {
     return this.#world.hostNamed(name);
   }
 
-  /** `isProbe` is true if a module meets the limit while it loads. */
-  limit(message: string, isProbe: boolean): void {
+  /** A module that loads, or a program that starts up, is taken to look for an optional feature. */
+  limit(message: string, isLoading: boolean): void {
+    const isProbe = isLoading || (this.options.ends === true && !this.#wasConnected);
     this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
   }
 

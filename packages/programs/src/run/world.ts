@@ -65,8 +65,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   earlyObserver: ProgramObserver | null = null;
   readonly tcpObservers: TcpObserver[] = [];
   /**
-   * The limits of the simulator that programs have met. The value is true if only the top level of
-   * a module met it, as libraries do that look for an optional feature.
+   * The limits of the simulator that programs have met. The value is true if each time the program
+   * only looked for an optional feature.
    */
   readonly limits = new Map<string, boolean>();
   /** What programs changed in built-in objects. Known once the run has ended. */
