@@ -75,7 +75,7 @@ describe.runIf(process.platform === 'linux')('as on Node:', () => {
   test.runIf('glob' in fs)('glob', () =>
     expectLikeNode(`fs.unlinkSync('shortcut'); fs.writeFileSync('lib/.hidden', '');
       for (const pattern of ['**', '**/*.txt', 'lib/*', 'lib/**', '*/', '{lib/deep,lib}/?.txt', 'lib/.*', 'none/*', './lib/a.txt']) {
-        log(pattern, fs.globSync(pattern).sort().join());
+        log(pattern, JSON.stringify(fs.globSync(pattern).sort()));
       }
       for await (const name of fsp.glob('**/*.txt', { cwd: 'lib', exclude: ['deep/**'] })) log(name);`),
   );
