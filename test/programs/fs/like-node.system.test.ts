@@ -36,6 +36,12 @@ describe.runIf(process.platform === 'linux')('as on Node:', () => {
       log(fs.readSync(fs.openSync('/dev/urandom'), random), random.some(Boolean), fs.existsSync(process.execPath));
       log(await (await fs.openAsBlob('x')).text());`));
 
+  test('the file of a Unix socket is no regular file', () =>
+    expectLikeNode(`import net from 'node:net';
+      const server = net.createServer().listen('sock');
+      log(fs.statSync('sock').isSocket(), await codeOf(() => fs.openSync('sock')), await codeOf(() => fsp.cp('sock', 'x')));
+      server.close();`));
+
   test('a handle closes once, after its operations and streams', () =>
     expectLikeNode(`const handle = await fsp.open('x', 'w+');
       handle.on('close', () => log('closes'));

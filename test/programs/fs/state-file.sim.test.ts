@@ -4,7 +4,9 @@
  */
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
+import { relevantPast } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { recorderOf } from '../recorded.ts';
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => at + 1);
 const configOf = (way: string) =>
@@ -27,6 +29,15 @@ test('a synchronous call is interrupted after the given number of changes', asyn
   };
   // Truncate, write, sync, and truncate again.
   expect([1, 2, 3, 4].map(verdictAfter)).toEqual(['violation', 'pass', 'pass', 'violation']);
+});
+
+test('the explanation shows the change after which the program crashed', async () => {
+  const { play } = await recorderOf('fs/state/sync.config.ts');
+  const faults = [{ at: '500ms', 'crash-in-write': 'app-1', disk: 'kept', restart: '1ms' }];
+  const { steps } = relevantPast(play({ workload: { for: '1s' }, faults }).recording);
+  const story = steps.map(({ why }) => why).join('\n');
+  expect(story).toContain('app-1 truncates /data/state.json');
+  expect(story).toContain('app-1 crashes while it changes its files');
 });
 
 test('write, sync, rename and a sync of the folder pass', async () => {

@@ -88,7 +88,7 @@ export class SimulatedFileSystem {
   readonly view: Image = {
     stat: (path) => {
       const inode = this.paths.find(path, false);
-      if (inode === null || inode.kind === 'device') return null;
+      if (inode === null || inode.kind === 'device' || inode.kind === 'socket') return null;
       const { kind, size, mode } = inode;
       if (kind !== 'link') return { kind, size, mode };
       return { kind, size, mode, target: posix.resolve(posix.dirname(path), inode.target) };

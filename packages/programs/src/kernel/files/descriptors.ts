@@ -32,6 +32,7 @@ function whyNotOpened({ inode, hasSlash }: Place, flags: number): Code | null {
     return creates || flags & O_TRUNC || accessOf(flags) !== O_RDONLY ? 'EISDIR' : null;
   }
   if (hasSlash || flags & O_DIRECTORY) return 'ENOTDIR';
+  if (inode.kind === 'socket') return 'ENXIO';
   return inode.kind === 'link' ? 'ELOOP' : null;
 }
 

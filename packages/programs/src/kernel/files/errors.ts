@@ -16,6 +16,7 @@ const ERRORS = {
   ENOTDIR: [20, 'not a directory'],
   ENOTEMPTY: [39, 'directory not empty'],
   ENOTSUP: [95, 'operation not supported on socket'],
+  ENXIO: [6, 'no such device or address'],
   EPERM: [1, 'operation not permitted'],
 } as const;
 

@@ -1,8 +1,8 @@
-/** A file, folder, symbolic link or device of a simulated machine. */
+/** A file, folder, symbolic link, device or socket of a simulated machine. */
 import type { FileBytes } from '#simulator';
 import type { Image } from '../image.ts';
 
-export type Kind = 'file' | 'folder' | 'link' | 'device';
+export type Kind = 'file' | 'folder' | 'link' | 'device' | 'socket';
 
 export interface Watcher {
   readonly isRecursive: boolean;

@@ -85,6 +85,11 @@ export class PathCalls {
     this.#disk.changed(null);
   }
 
+  /** Creates the file of a Unix socket. */
+  bind(path: string): void {
+    this.create(orThrow(this.#freePlace(path), 'bind', path), 'socket', 0o777);
+  }
+
   symlink(target: string, path: string): void {
     const place = target === '' ? 'ENOENT' : this.#freePlace(path);
     const link = this.create(orThrow(place, 'symlink', target, path), 'link', 0o777);

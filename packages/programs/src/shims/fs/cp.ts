@@ -14,6 +14,7 @@ const REFUSALS = {
   EEXIST: ['EEXIST', 'Target already exists'],
   DIR_TO_NON_DIR: ['EISDIR', 'Cannot overwrite non-directory with directory'],
   NON_DIR_TO_DIR: ['ENOTDIR', 'Cannot overwrite directory with non-directory'],
+  SOCKET: ['EINVAL', 'Cannot copy a socket file'],
   SYMLINK_TO_SUBDIRECTORY: ['EINVAL', 'Cannot overwrite symlink in subdirectory of self'],
 } as const satisfies Record<string, readonly [Code, string]>;
 
@@ -88,6 +89,7 @@ class Copy {
 
   #check(from: string, to: string, source: Inode, existing: Inode | null): void {
     const isFolder = source.kind === 'folder';
+    if (source.kind === 'socket') throw refusal('SOCKET', to, `cannot copy a socket file: ${to}`);
     if (source === existing) throw refusal('EINVAL', to, 'src and dest cannot be the same');
     if (existing !== null && isFolder !== (existing.kind === 'folder')) {
       throw isFolder

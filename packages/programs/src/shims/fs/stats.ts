@@ -5,7 +5,7 @@ import type { Inode, Kind } from '../../kernel/files/inode.ts';
 import type { Options } from './arguments.ts';
 
 const { S_IFBLK, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK } = constants;
-const TYPES = { file: S_IFREG, folder: S_IFDIR, link: S_IFLNK, device: S_IFCHR };
+const TYPES = { file: S_IFREG, folder: S_IFDIR, link: S_IFLNK, device: S_IFCHR, socket: S_IFSOCK };
 const TYPE = Symbol('type');
 
 export const NODE_MAJOR: number = Number.parseInt(versions.node, 10);

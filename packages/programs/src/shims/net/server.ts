@@ -165,7 +165,7 @@ function listenOnPath(server: Server, path: string, options: ListenOptions): voi
 
   server._pipeName = path;
   try {
-    if (!isAbstract(path)) files.closeSync(files.openSync(path, 'wx', 0o777));
+    if (!isAbstract(path)) host.files.paths.bind(path);
     if (access !== 0) files.chmodSync(path, files.statSync(path).mode | access);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
