@@ -6,12 +6,11 @@ import { assertType, codedError, invalidType } from '../../kernel/errors.ts';
 import { watchShared } from '../realm/shared-objects.ts';
 import type { ThreadHost } from '../thread-host.ts';
 import { type Options, pathOf, secondsOf } from './arguments.ts';
+import { CALLS } from './calls.ts';
 import * as contents from './contents.ts';
-import { cp } from './cp.ts';
-import { Dir, opendir } from './dir.ts';
+import { Dir } from './dir.ts';
 import { FileHandle } from './file-handle.ts';
 import { glob } from './glob.ts';
-import * as metadata from './metadata.ts';
 import * as names from './names.ts';
 import { BigIntStats, Dirent, Stats } from './stats.ts';
 import {
@@ -30,11 +29,6 @@ type Module = Record<string, unknown>;
 type Method = (...args: unknown[]) => unknown;
 
 const { F_OK, R_OK, W_OK, X_OK } = realFs.constants;
-
-/** The functions that this version of Node has, and the names of their synchronous forms. */
-const CALLS = Object.entries<unknown>({ ...contents, ...metadata, ...names, cp, glob, opendir })
-  .filter(([name]) => name in realFs)
-  .map(([name, call]) => [name, `${name}Sync`, call as Call] as const);
 
 /** The functions that return a `Transfer`, and the names of its parts. */
 const TRANSFERS: Readonly<Record<string, readonly [string, string]>> = {
