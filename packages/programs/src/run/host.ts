@@ -439,7 +439,8 @@ export class Host extends Process implements MemberView {
 
   /** A module that loads, or a program that starts up, is taken to look for an optional feature. */
   limit(message: string, isLoading: boolean): void {
-    const isProbe = isLoading || (this.options.ends === true && !this.#wasConnected);
+    const isStarting = !this.#wasConnected && this.tcp.connections === 0;
+    const isProbe = isLoading || (this.options.ends === true && isStarting);
     this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
   }
 
