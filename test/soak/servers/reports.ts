@@ -54,13 +54,13 @@ export const REPORTS: readonly Report[] = [
     server: 'postgres()',
     program: `${postgresJs('max: 1, prepare: false')}
       while (!(await sql\`CREATE TABLE IF NOT EXISTS entries (id int, side text)\`.catch(ignore))) await sleep(100);
-      await repeat(600, (id) => sql.begin(async (tx) => {
+      repeat(600, (id) => sql.begin(async (tx) => {
         await tx\`INSERT INTO entries VALUES (\${id}, 'debit')\`;
         await sleep(800);
         await tx\`INSERT INTO entries VALUES (\${id}, 'credit')\`;
       }));
-      await sleep(3000);
-      const halves = await sql\`SELECT id FROM entries GROUP BY id HAVING count(*) = 1\`.catch(() => []);
+      await sleep(10000);
+      const halves = await postgres({ host: 'db', user: 'postgres' })\`SELECT id FROM entries GROUP BY id HAVING count(*) = 1\`.catch(() => []);
       if (halves.length > 0) expose('problem', 'half of a transaction was committed');
       done();`,
   },

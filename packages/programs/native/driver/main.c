@@ -55,14 +55,14 @@ static void open_data_folder(void) {
   close(fd);
 }
 
-/* In its own session the driver survives a signal to the simulator's group, and can clean up. */
+/* In its own process group the driver survives a signal to the simulator's, and can clean up. */
 static void detach(void) {
   fflush(stdout);
   pid_t pid = fork();
   if (pid < 0) die("fork");
   if (pid > 0) _exit(0);
 
-  setsid();
+  setpgid(0, 0);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   int null = open("/dev/null", O_RDWR | O_CLOEXEC);
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) dup2(null, fd);

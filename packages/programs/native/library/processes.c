@@ -109,6 +109,11 @@ REPLACES pid_t getppid(void) {
   return self == NULL ? 1 : self->parent_pid;
 }
 
+/* Linux shares the processors by session, so a new one would escape the simulator's priority. */
+REPLACES pid_t setsid(void) {
+  return getpid();
+}
+
 static bool is_process(const struct task *task) {
   return task->state != FREE && !task->is_thread;
 }
