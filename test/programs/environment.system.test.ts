@@ -70,6 +70,12 @@ describe('a refusal', () => {
     });
   });
 
+  test('reaches the callback of a command that a program can do without', async () => {
+    const text = `import { execFile } from 'node:child_process';
+      execFile('npm', ['-v'], (error) => console.log(error.code));`;
+    expect(await linesOf(text)).toEqual(['ERR_NOT_SIMULATED']);
+  });
+
   test('is kept if it is caught, and whether the program was only starting', async () => {
     const { world } = await simulate(
       `import dgram from 'node:dgram'; import net from 'node:net'; import v8 from 'node:v8';
@@ -222,10 +228,12 @@ describe('machines and runs do not share', () => {
     for (const _ of [1, 2]) {
       const { lines, world } = await simulate(text);
       expect(lines).toEqual(['undefined function undefined']);
-      expect(world.sharedChanges.names.toSorted()).toEqual([
+      // The name of a class depends on the module that loaded it first.
+      const names = world.sharedChanges.names.map((name) => name.replace(/^.*(?=Readable)/, ''));
+      expect(names.sort()).toEqual([
         'Array.prototype.count',
+        'Readable.prototype.pipe',
         'globalThis.stray',
-        'stream.Readable.prototype.pipe',
       ]);
     }
   });

@@ -133,7 +133,7 @@ describe('a program', () => {
     expect(lineStarting('ecdsa')).toBe('server: ecdsa true');
     expect(lineStarting('generated')).toBe('server: generated 0 0');
     expect(lineStarting('the program calls')).toMatch(
-      /child_process\.spawn at test\/programs\/services\/computing\.ts:\d+:\d+, which is not simulated\. Skip the call if process\.env\.SEEDRAFT_SIMULATION is set\./,
+      /child_process\.spawn at test\/programs\/services\/computing\.ts:\d+:\d+, which is not simulated\. Skip it if process\.env\.SEEDRAFT_SIMULATION is set\./,
     );
   });
 

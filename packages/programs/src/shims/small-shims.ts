@@ -1,10 +1,12 @@
 /** Modules in which only a few names depend on the machine. */
 import { EventEmitter } from 'node:events';
 import path from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
 import { pathToFileURL } from 'node:url';
 import util from 'node:util';
 import vm from 'node:vm';
 import { assertType } from '../kernel/errors.ts';
+import { notSimulated } from '../loader/refusal.ts';
 import { MEMORY_BYTES } from './os.ts';
 import type { ThreadHost } from './thread-host.ts';
 
@@ -168,9 +170,29 @@ function moduleOf(host: ThreadHost): object {
   });
 }
 
+/** A machine has no other programs. With a callback, that is reported as when one is missing. */
+function childProcessOf(host: ThreadHost): object {
+  const failing = (name: string): Callable => {
+    return (...args: unknown[]): unknown => {
+      const error = notSimulated(`calls child_process.${name}`);
+      const done = args.at(-1);
+      if (typeof done !== 'function') throw error;
+      host.timers.setImmediate(() => done(error, '', ''));
+      const streams = {
+        stdin: new PassThrough(),
+        stdout: Readable.from([]),
+        stderr: Readable.from([]),
+      };
+      return Object.assign(new EventEmitter(), streams, { kill: () => false, unref: () => {} });
+    };
+  };
+  return { exec: failing('exec'), execFile: failing('execFile') };
+}
+
 const inspectorOf = (): object => ({ url: () => undefined });
 
 export const SMALL_SHIMS: Readonly<Record<string, (host: ThreadHost) => object>> = {
+  child_process: childProcessOf,
   cluster: () =>
     Object.assign(new EventEmitter(), {
       isPrimary: true,
