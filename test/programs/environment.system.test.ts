@@ -263,6 +263,11 @@ describe('as on Node,', () => {
       process.once('beforeExit', () => setTimeout(console.log, 1, 'again'));`,
   ])('a program ends: %#', (text) => expectLikeNode(text));
 
+  test('a library finds its caller, as pino does', () =>
+    expectLikeNode(`import util from 'node:util';
+      const callers = () => util.getCallSites?.(2).map((site) => [site.scriptName, site.lineNumber]);
+      console.log(String(callers()));`));
+
   test('time passes while a loop waits for it', () =>
     expectLikeNode(`const until = Date.now() + 30; while (Date.now() < until);
       let isDue = false; setTimeout(() => { isDue = true; }, 30);

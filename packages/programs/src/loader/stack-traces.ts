@@ -144,6 +144,22 @@ export function callSites(): readonly NodeJS.CallSite[] {
   });
 }
 
+/** Returns the caller's frames in its program, like `util.getCallSites`. */
+export function programFrames(count = 10): object[] {
+  return callSites()
+    .filter(isOfProgram)
+    .slice(0, count)
+    .map((site) => {
+      const [, scriptName, line, column] = /^(.*):(\d+):(\d+)$/s.exec(positionOf(site))!;
+      const position = {
+        lineNumber: Number(line),
+        column: Number(column),
+        columnNumber: Number(column),
+      };
+      return { functionName: site.getFunctionName() ?? '', scriptId: '0', scriptName, ...position };
+    });
+}
+
 /** Returns the calling line of the program as ` at FILE:LINE:COLUMN`, or '' if none is running. */
 export function callerLocation(): string {
   const site = callSites().find(isOfProgram);

@@ -224,15 +224,20 @@ export class RuleSet {
 
 /** Returns the rule's failure message, or null if it holds. */
 function checkRule(name: string, rule: ServiceRule, seen: Seen): string | null {
+  let isAsync = false;
   try {
     const answer: unknown = rule(seen);
     if (answer === undefined || answer === true) return null;
     if (answer === false) return `the rule "${name}" returned false`;
     if (typeof answer === 'string') return answer;
+    isAsync = answer instanceof Promise;
+    // Its rejection would be taken for one of a program.
+    if (answer instanceof Promise) answer.catch(() => {});
   } catch (error) {
     if (error instanceof Error && error.name === 'AssertionError') return error.message;
     throw new OwnMistake(`the rule "${name}" threw`, error);
   }
+  if (isAsync) throw new OwnMistake(`the rule "${name}" returns a promise: remove its async`);
   throw new OwnMistake(
     `the rule "${name}" must return true, false, or a message that says what is wrong; it may also use node:assert`,
   );

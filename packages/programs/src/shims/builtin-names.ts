@@ -23,7 +23,7 @@ const UTIL: Names = {
     isDeepStrictEqual isError isFunction isNull isNullOrUndefined isNumber isObject isPrimitive
     isRegExp isString isSymbol isUndefined MIMEParams MIMEType parseEnv promisify
     stripVTControlCharacters TextDecoder TextEncoder toUSVString types`,
-  refused: `getCallSite getCallSites log setTraceSigInt transferableAbortController
+  refused: `log setTraceSigInt transferableAbortController
     transferableAbortSignal`,
 };
 const INSPECTOR: Names = {

@@ -7,6 +7,7 @@ import util from 'node:util';
 import vm from 'node:vm';
 import { assertType } from '../kernel/errors.ts';
 import { notSimulated } from '../loader/refusal.ts';
+import { programFrames } from '../loader/stack-traces.ts';
 import { MEMORY_BYTES } from './os.ts';
 import type { ThreadHost } from './thread-host.ts';
 
@@ -78,7 +79,12 @@ function utilOf(host: ThreadHost): object {
     return Object.setPrototypeOf(deprecated, original) as Callable;
   };
 
+  const getCallSites = (count?: unknown): object[] =>
+    programFrames(typeof count === 'number' ? count : undefined);
+
   return {
+    ...('getCallSite' in util && { getCallSite: getCallSites }),
+    ...('getCallSites' in util && { getCallSites }),
     debuglog,
     deprecate,
     debug: debuglog,
