@@ -112,10 +112,10 @@ export class RealServers {
   }
 
   /** Sends the requests of the latest run again. Describes a server that answers differently. */
-  verify(): string | null {
+  verify(onStep: () => void): string | null {
     for (const [name, transcript] of this.#transcripts) {
       const { server, driver } = this.#prepared.get(name)!;
-      const difference = driver.isClosed ? null : transcript.repeat();
+      const difference = driver.isClosed ? null : transcript.repeat(onStep);
       if (difference === null) continue;
       const { version, executable } = server.installation;
       return `${name} (${version}, ${executable}) answered the same requests in two ways: ${difference}. Use a build that docs/databases.md lists, and no extension or query that reads the real machine`;

@@ -34,9 +34,10 @@ export class Transcript implements ServerLink {
   }
 
   /** Sends all requests again. Describes the first byte that differs, or returns null. */
-  repeat(): string | null {
+  repeat(onStep: () => void): string | null {
     const offsets = new Map<string, number>();
     for (const { request, reply } of this.#exchanges) {
+      onStep();
       const again = this.#link.exchange(request);
       if (!again.equals(reply)) return differenceOf(framesOf(reply), framesOf(again), offsets);
       for (const one of framesOf(reply)) advance(offsets, one);

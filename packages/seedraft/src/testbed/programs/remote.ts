@@ -19,6 +19,8 @@ import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 /** The real time after which a callback of a program counts as an endless loop. */
 const STUCK_MS = 120_000;
+/** Compiling and making templates count no steps, and are slow on a busy machine. */
+const PREPARING_MS = 1_800_000;
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
@@ -120,10 +122,11 @@ function startThread(bundle: Work['bundle']): (request: Request) => Answer {
     Atomics.store(signal, 0, 0);
     work.port1.postMessage(request);
     let steps = signal[1];
-    while (Atomics.wait(signal, 0, 0, STUCK_MS) === 'timed-out') {
+    const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
+    while (Atomics.wait(signal, 0, 0, limit) === 'timed-out') {
       if (signal[1] === steps) {
         void thread.terminate();
-        const error = `a program has run for over ${STUCK_MS / 1000} s without returning to the event loop. Look for an endless loop.`;
+        const error = `a program has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop.`;
         return { error, isUsage: true };
       }
       steps = signal[1]!;

@@ -74,6 +74,11 @@ let lastPlan = '';
 let isLast = false;
 let runs = 0;
 
+/** Shows the caller that this thread is not stuck. */
+function countStep(): void {
+  signal[1]! += 1;
+}
+
 async function execute({ plan, options, isRecorded, replies }: RunRequest): Promise<RunAnswer> {
   const { loaded, servers } = await loading!;
   const links = replies === undefined ? await servers?.begin() : playReplies(replies);
@@ -89,7 +94,7 @@ async function execute({ plan, options, isRecorded, replies }: RunRequest): Prom
 
   const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
   const ran = await drive(world, () => {
-    signal[1]! += 1;
+    countStep();
     return run.step();
   });
   runs += 1;
@@ -97,7 +102,7 @@ async function execute({ plan, options, isRecorded, replies }: RunRequest): Prom
     runs <= VERIFIED_FIRST ||
     runs % VERIFIED_EVERY === 0 ||
     (options.record?.choices && !isRecorded);
-  const unrepeatable = isVerified && replies === undefined ? servers?.verify() : null;
+  const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
   const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
   isLast ||= !world.sharedChanges.isUndone;
