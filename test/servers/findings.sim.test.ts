@@ -1,6 +1,6 @@
 /**
  * Proves: each bug of cases.ts is found and explained in SQL or Redis commands, with a lane for
- * each connection. Its fix passes under random faults, and a seed gives the same bytes again. The
+ * each connection. Fixes pass under random faults, and a seed gives the same bytes again. The
  * long form is `npm run soak -- servers`.
  */
 import { simulate } from 'seedraft';
@@ -13,6 +13,9 @@ import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 
 const installed = { postgres: hasServer('postgres'), redis: hasServer('redis') };
+
+/** One server of each kind, and a replica. The other fixes run in the long form only. */
+const FIXED_HERE = ['unknown commit', 'failover', 'job runs twice'];
 
 function load(one, isFixed) {
   const project = new CaseProject(one, isFixed);
@@ -47,8 +50,7 @@ for (const one of CASES) {
     expect(lanes.map(({ name }) => name)).toEqual(expect.arrayContaining(told));
   });
 
-  // One fix serves both bugs of the shop.
-  if (one.name === 'lost update') continue;
+  if (!FIXED_HERE.includes(one.name)) continue;
 
   test.skipIf(!installed[one.server])(`${one.name} is fixed, and its seeds repeat`, async () => {
     const config = await load(one, true);
