@@ -32,6 +32,19 @@ test('a member can be stopped while it starts', async () => {
   expect(system.world.member(1).boots).toBe(2);
 });
 
+test('a member whose own name does not resolve exits, and serves once it does', async () => {
+  const play = await membersWith(null);
+  const faults = [
+    { at: '100ms', 'dns-failure': 'n1', for: '1s' },
+    { at: '200ms', crash: 'n1', restart: '100ms' },
+  ];
+  const workload = { clients: 1, rate: 5, for: '2s' };
+  const { result, system } = await play({ name: 'nameless', workload, faults }, 1);
+  expect(result).toMatchObject({ verdict: 'pass' });
+  expect(system.world.printed.some(({ line }) => line.includes('EAI_AGAIN store-1'))).toBe(true);
+  expect(system.world.member(1).boots).toBe(3);
+});
+
 test.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const play = await membersWith(bug);

@@ -280,6 +280,7 @@ export function listeningFailed(address: Address, error: NodeJS.ErrnoException):
         sentence: `This user may not listen on ${where}. Choose a port above 1023, or grant the right.`,
       };
     case 'EADDRNOTAVAIL':
+    case 'EAI_AGAIN':
     case 'ENOTFOUND':
       return {
         ok: false,

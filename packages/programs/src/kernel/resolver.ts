@@ -9,11 +9,14 @@ export interface Resolved {
   readonly address: string;
   /** The faults that lookups of its name suffer now. */
   readonly dnsFaults: ReadonlySet<DnsFault>;
+  /** Set when its program looks up its own name in vain. */
+  lacksOwnName: boolean;
 }
 
 export type LookupFailure = NonNullable<DnsFault['code']>;
 
 export interface ResolverHost {
+  readonly address: string;
   readonly timers: Timers;
   /** Finds a machine by name or address, whatever the faults. Returns null if it is unknown. */
   resolve(name: string): Resolved | null;
@@ -33,6 +36,7 @@ export function lookUp(
 
   const faults = found === null || name === 'localhost' ? [] : [...found.dnsFaults];
   const answer = faults.find(({ code }) => code !== undefined)?.code ?? found ?? 'ENOTFOUND';
+  if (typeof answer === 'string' && found?.address === host.address) found.lacksOwnName = true;
   const delay = Math.max(0, ...faults.map((fault) => fault.delay ?? 0));
   if (delay === 0) done(answer);
   else host.timers.set(() => done(answer), delay / 1000);

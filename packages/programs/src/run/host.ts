@@ -70,6 +70,7 @@ export class Host extends Process implements MemberView {
   tcp: TcpStack;
   readonly backlog: Backlog = new Backlog(this, () => this.#wake());
   readonly dnsFaults = new Set<DnsFault>();
+  lacksOwnName = false;
   /** Promises must settle between two inputs, also after a pause. */
   protected override readonly inputsPerDrain = 1;
   isRunning = false;
@@ -201,6 +202,7 @@ export class Host extends Process implements MemberView {
     this.isAlive = true;
     this.boots += 1;
     this.#wasConnected = false;
+    this.lacksOwnName = false;
 
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;

@@ -48,6 +48,7 @@ const CONVERGE_TIMEOUT = 15_000_000;
 
 /** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
+const BAD_ADDRESS = 64;
 const KILLED = 137;
 
 /** Rules that hold for all programs. */
@@ -164,7 +165,9 @@ export class ProgramsSystem implements System {
     const host = this.world.hostNamed(name)!;
     this.#nodes.delete(name);
     const isStopped = code === INTERRUPTED && !host.isSupervised;
-    if (code === 0 || isStopped || host.diskFaults !== 'none') return;
+    // A member cannot listen on a name that does not resolve, and says so with this code.
+    const cannotListen = code === BAD_ADDRESS && host.lacksOwnName;
+    if (code === 0 || isStopped || cannotListen || host.diskFaults !== 'none') return;
     this.#failAlive(host, code);
   }
 

@@ -65,12 +65,18 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
   return [...standing, ...waiting];
 }
 
+const LOG = /^log \d+$/;
+
 /** For protocols: each member's state at the end, and the operations that were still open. */
 function whoWaitsOfOwn({ header, states: changes, operations }: Recording): readonly Waiting[] {
   const states = stateAt({ states: changes }, Infinity);
   const standing = header.members.map(({ name }): Waiting => {
     const { status, own } = states.get(name) ?? BEFORE_BOOT;
-    const fields = Object.entries(own?.fields ?? {}).map(([field, text]) => `${field} ${text}`);
+    const all = Object.entries(own?.fields ?? {});
+    // Of a program's printed lines, only the start of the last one fits into a table.
+    const last = all.findLast(([field]) => LOG.test(field));
+    const fields = all.filter(([field]) => !LOG.test(field)).map((field) => field.join(' '));
+    if (last !== undefined) fields.push(`last printed: ${last[1].split('\n')[0]!.slice(0, 100)}`);
     return { who: name, what: [status, ...fields].join(', '), event: null };
   });
 

@@ -3,6 +3,7 @@
  * Machines are the members, and what their programs write to connections are the messages. Segments
  * occur only as the inputs of events.
  */
+import { stripVTControlCharacters } from 'node:util';
 import type { MemberView, Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
 import { decodeChoices, type Plan } from 'seedraft/sim';
 import {
@@ -179,7 +180,10 @@ export class ProgramRecorder {
     const exposed = Object.entries(this.#system.seen.exposed[name] ?? {});
     const fields = Object.fromEntries([
       ...exposed.map(([key, value]) => [key, shown(value)]),
-      ...(this.#lines.get(name) ?? []).map((line, index) => [`log ${index + 1}`, line]),
+      ...(this.#lines.get(name) ?? []).map((line, index) => [
+        `log ${index + 1}`,
+        stripVTControlCharacters(line),
+      ]),
     ]);
     const own = ownPatch(this.#states.known(name).own, { fields, records: {} });
     if (own !== null) this.#states.note(name, { own });

@@ -108,8 +108,10 @@ function endSlowRequests(server: HttpServer): void {
 
 function startChecking(this: HttpServer): void {
   const tracking = trackingOf(this);
+  // A server that is handed its connections emits `listening` without a port.
+  const hasPort = this.listening;
   const check = (): void => {
-    if (this.listening) endSlowRequests(this);
+    if (this.listening || !hasPort) endSlowRequests(this);
     else tracking.check?.close();
   };
   tracking.check?.close();

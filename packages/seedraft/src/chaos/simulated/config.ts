@@ -96,6 +96,10 @@ export default defineConfig({
         { at: '2s', crash: 'n3', restart: '500ms' },
         { at: '1ms', own: 'SIGHUP', target: 'all' },
         { at: '3s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '3s' },
+        // One direction fails first, with no acknowledgement on its way that TCP's keepalive could
+        // repeat. Only the members themselves can then revive the connection in time.
+        { at: '10s', partition: { from: 'n1' }, for: '1s' },
+        { at: '10500ms', partition: { from: 'n2' }, for: '500ms' },
         { at: '11s', partition: { groups: [['n1'], ['n2'], ['n3']] }, for: '17s' },
       ],
     },

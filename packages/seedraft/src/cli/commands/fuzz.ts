@@ -282,6 +282,9 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
   const { scenarios, flags, activeConfig, root, seeds } = request;
   const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
   const units = [...result.tally.failures, ...result.beyond];
+  // Programs run again for their folders, which takes long enough to look like a hang.
+  const isSlow = units.length > 0 && activeConfig.bundle?.attachments !== undefined;
+  if (isSlow && flags.json !== true) note('saving the failed runs');
   const failures = detailFailures(units, sourceOf, flags.out, activeConfig);
 
   const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;

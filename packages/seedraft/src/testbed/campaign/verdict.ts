@@ -22,7 +22,7 @@ const MAX_SHARE_WITHOUT_SUCCESS = 0.5;
 
 const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['error', EXIT.internal, 'seedraft itself failed in'],
-  ['mistake', EXIT.usage, 'the workload, model or machine of your config made a mistake in'],
+  ['mistake', EXIT.usage, 'the code of your config made a mistake in'],
   ['violation', EXIT.safety, 'safety was violated in'],
   ['liveness', EXIT.liveness, 'liveness was violated in'],
   ['nondeterminism', EXIT.nondeterminism, 'the same seed did not give the same run in'],
