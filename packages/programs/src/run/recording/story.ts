@@ -191,7 +191,8 @@ export class Story {
     const told = [...bars.map(stepOfFault), ...steps]
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
-    const lost = losses.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
+    // A file that none of the operations wrote may have nothing to do with the violation.
+    const lost = touched.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
     return {
       steps: told,
       details: [...lost.slice(-2), ...this.#fates.values()].slice(0, MAX_DETAILS),
