@@ -68,8 +68,8 @@ function print(packages: readonly ReturnType<typeof packageCoverage>[]): void {
   }
 }
 
-if (!existsSync(path.join(checkout, 'packages/programs/dist/loader/program.js'))) {
-  console.error(`--checkout ${checkout}: give a checkout of 0.2.0 or later, after npm run build.`);
+if (!existsSync(path.join(checkout, 'packages/programs/dist/loader/stack-traces.js'))) {
+  console.error(`--checkout ${checkout}: give a checkout of 0.3.0 or later, after npm run build.`);
   process.exit(64);
 }
 
