@@ -23,13 +23,18 @@ test('partitioned members reconnect soon after the partition heals', async () =>
   expect(await isForgotten(world)).toBe(true);
 });
 
-test('a member can be stopped while it starts', async () => {
+test('members can be stopped while they start, also if slow DNS delays that', async () => {
   const play = await membersWith(null);
-  const fault = { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' };
+  const faults = [
+    { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' },
+    { at: '100ms', 'dns-slow': 'n2', delay: '400ms', for: '300ms' },
+    { at: '150ms', crash: 'n2', restart: '50ms' },
+    { at: '300ms', own: 'SIGTERM', target: 'n2', for: '100ms' },
+  ];
   const workload = { clients: 1, rate: 5, for: '2s' };
-  const { result, system } = await play({ name: 'told', workload, faults: [fault] }, 1);
+  const { result, system } = await play({ name: 'told', workload, faults }, 1);
   expect(result).toMatchObject({ verdict: 'pass' });
-  expect(system.world.member(1).boots).toBe(2);
+  expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
 });
 
 test('a member whose own name does not resolve exits, and serves once it does', async () => {

@@ -54,9 +54,9 @@ test.each([1_000, 3_000_000])('a reader that pauses for %i ms gets everything', 
   const slow = (load: Load) =>
     new Promise<number>((resolve) => {
       netOf(load)
-        .createServer(async (socket) => {
-          await sleepOf(load)(ms);
-          socket.resume().on('end', () => resolve(socket.bytesRead));
+        .createServer((socket) => {
+          socket.on('end', () => resolve(socket.bytesRead));
+          void sleepOf(load)(ms).then(() => socket.resume());
         })
         .listen(7000);
     });

@@ -81,6 +81,8 @@ export class Host extends Process implements MemberView {
   isUpgraded = false;
   /** Whether the program is restarted after it exits. */
   isSupervised = true;
+  /** Whether the program has got SIGTERM since it started. */
+  wasTerminated = false;
   /** Microseconds by which the wall clock is ahead of the monotonic one. */
   wallOffset = 0;
   /** Set if the program is a real server, which has no threads here. */
@@ -203,6 +205,7 @@ export class Host extends Process implements MemberView {
     this.boots += 1;
     this.#wasConnected = false;
     this.lacksOwnName = false;
+    this.wasTerminated = false;
 
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;
@@ -245,6 +248,7 @@ export class Host extends Process implements MemberView {
 
   /** Delivers a signal in a separate event. The program exits if it has no handler for it. */
   signal(name: NodeJS.Signals): void {
+    this.wasTerminated ||= name === 'SIGTERM';
     if (this.server !== null) {
       this.server.signal(name);
       return;

@@ -164,7 +164,7 @@ export class ProgramsSystem implements System {
   #memberEnded(name: string, code: number): void {
     const host = this.world.hostNamed(name)!;
     this.#nodes.delete(name);
-    const isStopped = code === INTERRUPTED && !host.isSupervised;
+    const isStopped = code === INTERRUPTED && host.wasTerminated;
     // A member cannot listen on a name that does not resolve, and says so with this code.
     const cannotListen = code === BAD_ADDRESS && host.lacksOwnName;
     if (code === 0 || isStopped || cannotListen || host.diskFaults !== 'none') return;
