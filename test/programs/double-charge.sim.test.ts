@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
+import { isSoak } from '../tools/soak.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('test/programs/shop');
@@ -19,7 +20,8 @@ const faults = [
 const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, faults };
 writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
 
-test('a double charge is found, shrunk to one fault, and explained', async () => {
+// CI shrinks and explains smaller services (findings.sim.test.ts).
+test.runIf(isSoak)('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', 'hang.json', '--seeds', '2..2']);
   expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
   expect(found.code).toBe(10);

@@ -1,4 +1,4 @@
 /**
- * True under `npm run soak -- tests`, which runs some tests with more seeds than CI has time for.
+ * True under `npm run soak -- tests`, which runs the tests and seeds that CI has no time for.
  */
 export const isSoak = process.env.SOAK_TESTS === '1';
