@@ -6,7 +6,8 @@
 import { constants } from 'node:os';
 import { OwnMistake } from '#simulator';
 import type { ServerDefinition } from '../define.ts';
-import type { Connection, TcpStack } from '../kernel/tcp.ts';
+import type { Connection } from '../kernel/tcp.ts';
+import type { TcpStack } from '../kernel/tcp-stack.ts';
 import type { Timer, Timers } from '../kernel/timers.ts';
 import {
   decodeAddress,

@@ -2,7 +2,7 @@
 import { running, type Scope } from '../kernel/context.ts';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import type { ResolverHost } from '../kernel/resolver.ts';
-import type { TcpStack } from '../kernel/tcp.ts';
+import type { TcpStack } from '../kernel/tcp-stack.ts';
 import type { Loader } from '../loader/loader.ts';
 
 /** The state that the threads of a process share. */

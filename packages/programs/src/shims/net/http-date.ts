@@ -1,6 +1,6 @@
 /** The Date header of HTTP/1 responses. Node would read the real clock, and set a real timer. */
 import realHttp from 'node:http';
-import { wrapMethod } from '../realm/locale.ts';
+import { wrapMethod } from '../realm/methods.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 
 /** Internals of Node on which libraries rely, too. */

@@ -8,15 +8,14 @@ import { Duplex } from 'node:stream';
 import { outside } from '../../kernel/context.ts';
 import { assertType } from '../../kernel/errors.ts';
 import type { Timer } from '../../kernel/timers.ts';
-import { wrapMethod } from '../realm/locale.ts';
-import { runningThread, type ThreadHost } from '../thread-host.ts';
+import { type Method, replaceInPrograms } from '../realm/methods.ts';
+import type { ThreadHost } from '../thread-host.ts';
 import { httpDate } from './http-date.ts';
 import { respondWithFile } from './http2-files.ts';
 import { timeoutOf } from './socket.ts';
 
 type Values = Record<PropertyKey, unknown>;
-type Method<T> = (host: ThreadHost, self: T, args: unknown[], real: Real) => unknown;
-type Real = (...args: unknown[]) => unknown;
+type Real = Parameters<Method<unknown>>[3];
 
 interface Timed extends EventEmitter {
   readonly destroyed: boolean;
@@ -32,21 +31,6 @@ const FORWARDED = `address alpnProtocol authorizationError authorized bytesRead 
   encrypted getCertificate getCipher getPeerCertificate getPeerX509Certificate getProtocol
   isSessionReused localAddress localFamily localPort ref remoteAddress remoteFamily remotePort
   server servername setKeepAlive unref`.split(/\s+/);
-
-function replace<T>(object: object, name: string, method: Method<T>): void {
-  let owner = object;
-  while (!Object.hasOwn(owner, name)) owner = Object.getPrototypeOf(owner) as object;
-  wrapMethod(
-    owner,
-    name,
-    (original) =>
-      function (...args) {
-        const host = runningThread();
-        const real: Real = (...given) => Reflect.apply(original, this, given);
-        return host === null ? real(...args) : method(host, this as T, args, real);
-      },
-  );
-}
 
 /** Node refreshes whatever timer it finds under its symbol. */
 const setTimeout: Method<Timed> = ({ timers }, self, [ms, onTimeout]) => {
@@ -96,10 +80,10 @@ function adaptClasses(): new (stream: Duplex) => Duplex {
   const { constructor: found } = Object.getPrototypeOf(session.socket) as Values;
   session.destroy();
 
-  replace(session, 'setTimeout', setTimeout);
-  replace(stream, 'setTimeout', setTimeout);
-  replace(session, 'ping', ping);
-  replace(session, 'settings', (host, _, [settings, callback], real) =>
+  replaceInPrograms(session, 'setTimeout', setTimeout);
+  replaceInPrograms(stream, 'setTimeout', setTimeout);
+  replaceInPrograms(session, 'ping', ping);
+  replaceInPrograms(session, 'settings', (host, _, [settings, callback], real) =>
     real(settings, timed(host, callback, 2)),
   );
   return found as new (
@@ -120,10 +104,10 @@ function adaptServerStreams(stream: object): void {
   const aliases = Reflect.ownKeys(prototype).filter(
     (key) => Object.getOwnPropertyDescriptor(prototype, key)!.value === prototype.respond,
   );
-  replace(stream, 'respond', respond);
+  replaceInPrograms(stream, 'respond', respond);
   for (const key of aliases) prototype[key] = prototype.respond;
-  replace(stream, 'respondWithFile', respondWithFile('path'));
-  replace(stream, 'respondWithFD', respondWithFile('fd'));
+  replaceInPrograms(stream, 'respondWithFile', respondWithFile('path'));
+  replaceInPrograms(stream, 'respondWithFD', respondWithFile('fd'));
 }
 
 /** Call before a server's session has any other listener. */

@@ -1,6 +1,7 @@
 /** `Date`, with the wall clock and the time zone of the running machine. */
 import { runningThread } from '../thread-host.ts';
-import { RealDateTimeFormat, timeZoneOf, wrapMethod } from './locale.ts';
+import { RealDateTimeFormat, timeZoneOf } from './locale.ts';
+import { wrapMethod } from './methods.ts';
 
 /** The start of virtual time: 1 January 2027, UTC. */
 export const EPOCH_MS = 1_798_761_600_000;

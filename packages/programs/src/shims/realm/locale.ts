@@ -3,6 +3,7 @@
  * for the whole process, so the machine's are passed explicitly.
  */
 import { runningThread, type ThreadHost } from '../thread-host.ts';
+import { wrapMethod } from './methods.ts';
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
 type Options = Readonly<Record<string, unknown>>;
@@ -48,22 +49,6 @@ function withDefaults(args: unknown[], at: number, isDate: boolean): unknown[] {
     filled[at + 1] = Object.create(Object(options), { timeZone: { value: timeZoneOf(host) } });
   }
   return filled;
-}
-
-/** Replaces a method, and keeps its name, length and attributes. */
-export function wrapMethod(
-  owner: object,
-  name: string,
-  wrap: (original: Callable) => Callable,
-): void {
-  const descriptor = Object.getOwnPropertyDescriptor(owner, name);
-  if (descriptor === undefined) return;
-  const original = descriptor.value as Callable;
-  const value = Object.defineProperties(wrap(original), {
-    name: { value: original.name },
-    length: { value: original.length },
-  });
-  Object.defineProperty(owner, name, { value });
 }
 
 const METHODS: readonly (readonly [owner: object, names: string, at: number])[] = [

@@ -14,7 +14,8 @@ import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
 import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
 import { SimulatedFunction } from './language.ts';
-import { installLocale, wrapMethod } from './locale.ts';
+import { installLocale } from './locale.ts';
+import { replaceInPrograms } from './methods.ts';
 import {
   type SharedChanges,
   undoSharedChanges,
@@ -55,27 +56,8 @@ export class Settings {
 
 const { now: NOW } = SimulatedDate;
 
-/** Replaces a function of Node while a program runs. */
-function replaceInPrograms(
-  owner: object,
-  name: string,
-  replacement: (host: ThreadHost, ...args: never[]) => unknown,
-): void {
-  wrapMethod(
-    owner,
-    name,
-    (original) =>
-      function (...args) {
-        const host = runningThread();
-        return host === null
-          ? Reflect.apply(original, this, args)
-          : replacement(host, ...(args as never[]));
-      },
-  );
-}
-
 function installWebApis(): void {
-  replaceInPrograms(AbortSignal, 'timeout', ({ timers }, ms: number) => {
+  replaceInPrograms(AbortSignal, 'timeout', ({ timers }, _, [ms]) => {
     assertInteger('delay', ms, 0, 2 ** 32 - 1);
     const controller = new AbortController();
     const abort = (): void =>
@@ -102,7 +84,8 @@ function installWebApis(): void {
   });
 
   // Node prints most of its own warnings once per real process, so a run cannot depend on them.
-  replaceInPrograms(process, 'emitWarning', (host, warning: Error, type?: string) => {
+  replaceInPrograms(process, 'emitWarning', (host, _, args) => {
+    const [warning, type] = args as [Error, string?];
     const isRepeatable =
       warning.name === 'MaxListenersExceededWarning' || type === 'TimeoutOverflowWarning';
     if (isRepeatable) (host.builtin('process') as NodeJS.Process).emitWarning(warning, type);

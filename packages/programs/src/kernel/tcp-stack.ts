@@ -1,0 +1,190 @@
+/** Passes a machine's segments to its connections and listeners. */
+import type { Stream } from 'seedraft/sim';
+import type { TcpActivity } from './activity.ts';
+import type { Backlog } from './backlog.ts';
+import { addressOf, type Binding, Ports } from './ports.ts';
+import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
+import type { Timers } from './timers.ts';
+
+const TIME_WAIT_MS = 60_000;
+/**
+ * Probability, in ppm, that a write is split at a random position, since parsers must not rely on
+ * how bytes are grouped. Within a machine, Linux splits no small write.
+ */
+const SPLIT_PPM = 50_000;
+
+/** The host's interface for its TCP stack. */
+export interface TcpHost {
+  readonly id: number;
+  /** The host's timers, which continue when the program has died. */
+  readonly timers: Timers;
+  send(to: number, segment: Segment): void;
+  /** All calls of the program's code go through this. */
+  readonly backlog: Backlog;
+  report(connection: Connection, activity: TcpActivity): void;
+}
+
+interface Listener extends Binding {
+  readonly onConnection: (connection: Connection) => void;
+}
+
+/** All connections and listening ports of one host, from its start until it loses its power. */
+export class TcpStack {
+  readonly #host: TcpHost;
+  readonly #cuts: Stream;
+  readonly #connections = new Map<number, Connection>();
+  readonly #listeners: Ports<Listener>;
+  readonly #ended = new Map<number, number>();
+  readonly #forgotten = new Map<number, Cut>();
+  #dialed: number;
+
+  constructor(host: TcpHost, boots: number, cuts: Stream) {
+    this.#host = host;
+    this.#cuts = cuts;
+    this.#listeners = new Ports(boots);
+    this.#dialed = boots * 100_000;
+  }
+
+  get timers(): Timers {
+    return this.#host.timers;
+  }
+
+  get connections(): number {
+    return this.#connections.size;
+  }
+
+  send(to: number, segment: Segment): void {
+    this.#host.send(to, segment);
+  }
+
+  get backlog(): Backlog {
+    return this.#host.backlog;
+  }
+
+  report(connection: Connection, activity: TcpActivity): void {
+    this.#host.report(connection, activity);
+  }
+
+  /** The connections that a fault can strike. */
+  *working(): Generator<Connection> {
+    for (const id of this.#connections.keys())
+      if (this.isWorking(id)) yield this.#connections.get(id)!;
+  }
+
+  isWorking(id: number): boolean {
+    return this.#connections.get(id)?.isInUse === true && !this.#forgotten.has(id);
+  }
+
+  /** Cuts this end of a connection off. With `isReset` it is told so, in an event of its own. */
+  cutOff(id: number, cut: Cut, isReset: boolean): void {
+    const connection = this.#connections.get(id)!;
+    this.#forgotten.set(id, cut);
+    this.report(connection, { type: 'cut' });
+    if (isReset) this.timers.setImmediate(() => connection.receive(resetOf(id, 0)));
+  }
+
+  /** Returns how many of `length` bytes to send in the next segment. */
+  cut(peer: number, length: number): number {
+    if (length < 2 || peer === this.#host.id || !this.#cuts.chance(SPLIT_PPM)) return length;
+    return this.#cuts.between(1, length - 1);
+  }
+
+  /**
+   * Removes a connection. `expected` is set if it ended normally, and is kept for a while in case
+   * the last acknowledgement is lost (TIME_WAIT).
+   */
+  forget(id: number, expected: number | null): void {
+    this.#connections.delete(id);
+    if (expected === null) return;
+    this.#ended.set(id, expected);
+    this.timers.set(() => this.#ended.delete(id), TIME_WAIT_MS);
+  }
+
+  dial(peer: number, port: number, route = this.#routeTo(peer)): Connection {
+    this.#dialed += 1;
+    // There are few hosts, and each dials fewer than 2^32 times.
+    const id = this.#host.id * 2 ** 32 + 2 * this.#dialed;
+    const connection = new Connection(this, id, peer, port, route);
+    this.#connections.set(id, connection);
+    this.report(connection, { type: 'dialed' });
+    return connection;
+  }
+
+  #routeTo(peer: number): Route {
+    const source = { address: addressOf(this.#host.id), port: this.freePort() };
+    return { source, destination: addressOf(peer) };
+  }
+
+  /** Returns the function that stops listening, or null if the address is in use. */
+  listen(
+    port: number,
+    onConnection: Listener['onConnection'],
+    where: Omit<Binding, 'port'> = { address: '::' },
+  ): (() => void) | null {
+    return this.#listeners.bind({ ...where, port, onConnection });
+  }
+
+  isFree(binding: Binding): boolean {
+    return this.#listeners.isFree(binding);
+  }
+
+  freePort(): number {
+    return this.#listeners.ephemeral();
+  }
+
+  receive(from: number, segment: Segment): void {
+    const { connection: id, kind, port, route } = segment;
+    const cut = this.#forgotten.get(id);
+    if (cut !== undefined && (!cut.isOver || kind !== 'reset')) {
+      if (cut.isOver) this.#refuse(from, segment);
+      return;
+    }
+
+    const known = this.#connections.get(id);
+    if (known !== undefined) {
+      known.receive(segment);
+      return;
+    }
+    if (kind === 'ack' || kind === 'reset') return;
+
+    const expected = this.#ended.get(id);
+    if (expected !== undefined) {
+      const nothing = { port: 0, sequence: 0, bytes: null, expected, window: 0 };
+      this.send(from, { type: 'Segment', connection: otherEnd(id), kind: 'ack', ...nothing });
+      return;
+    }
+
+    const listener = route && this.#listeners.find({ address: route.destination, port });
+    if (route === undefined || listener === undefined) {
+      this.#refuse(from, segment);
+      return;
+    }
+
+    const connection = new Connection(this, id, from, port, route);
+    this.#connections.set(id, connection);
+    connection.isOpen = true;
+    connection.receive(segment);
+    this.backlog.call(() => {
+      // A program that hung may have stopped to listen before it gets to this.
+      const isListening = this.#listeners.find(connection.local) === listener;
+      this.report(connection, { type: 'accepted' });
+      if (isListening) listener.onConnection(connection);
+      else connection.reset();
+    });
+  }
+
+  #refuse(to: number, { connection, sequence }: Segment): void {
+    this.send(to, resetOf(otherEnd(connection), sequence));
+  }
+
+  /** Notifies the owners of all connections that the program has ended. */
+  forgetOwners(): void {
+    for (const connection of this.#connections.values()) connection.forgetOwner();
+  }
+
+  /** Closes all ports and connections of a program that has died while the host keeps running. */
+  abandon(): void {
+    this.#listeners.clear();
+    for (const connection of [...this.#connections.values()]) connection.abandon();
+  }
+}
