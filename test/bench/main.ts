@@ -1,10 +1,11 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow.
+ * fails for being slow. `campaigns` takes minutes, and runs only if it is named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
+import { benchCampaigns } from './campaigns/report.ts';
 import { benchClient } from './client.ts';
 import { benchCore } from './core.ts';
 import { benchCheck } from './linearizability.ts';
@@ -16,7 +17,14 @@ import { benchStore } from './store.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { json: { type: 'boolean' }, rounds: { type: 'string', default: '5' } },
+  options: {
+    json: { type: 'boolean' },
+    rounds: { type: 'string', default: '5' },
+    build: { type: 'string' },
+    only: { type: 'string' },
+    scale: { type: 'string' },
+    jobs: { type: 'string' },
+  },
 });
 const wants = (part: string): boolean => positionals.length === 0 || positionals.includes(part);
 const rounds = Number(values.rounds);
@@ -26,9 +34,10 @@ const say = (line: string): void => {
 };
 const report: Record<string, unknown> = { node: process.version, cpu: cpus()[0]?.model ?? '' };
 
-say(
-  `Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}; medians of ${rounds} interleaved rounds`,
-);
+const method =
+  positionals.join() === 'campaigns' ? '' : `; medians of ${rounds} interleaved rounds`;
+say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
+if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
 if (wants('core')) {
   say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
   report.core = [1, 64].map((batch) => {

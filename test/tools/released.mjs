@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `node released.mjs [VERSION]` builds a released version (default 0.1.0) and prints its folder.
+// `node released.mjs [VERSION|COMMIT]` builds a release (default 0.1.0) and prints its folder.
 // The source comes from the repository's history, and the build is kept in the user's cache folder.
 // Exits with 3 if there is no history or no registry.
 import { execFileSync } from 'node:child_process';
@@ -22,9 +22,10 @@ const RELEASES = {
   '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
   '0.2.0': 'a116c6b51546419a02f8ed8ab863270a41b8bf4a',
 };
-const COMMIT = RELEASES[process.argv[2] ?? '0.1.0'];
+const asked = process.argv[2] ?? '0.1.0';
+const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];
 if (COMMIT === undefined) {
-  console.error(`${process.argv[2]} is not one of ${Object.keys(RELEASES).join(', ')}`);
+  console.error(`${asked} is not a commit's hash, nor one of ${Object.keys(RELEASES).join(', ')}`);
   process.exit(2);
 }
 const root = fileURLToPath(new URL('../..', import.meta.url));

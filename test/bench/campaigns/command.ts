@@ -1,0 +1,78 @@
+/** Runs `seedraft fuzz` of a build as a user would, in a new project and with empty caches. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { Reading } from './probe.ts';
+
+export const PROBE = new URL('./probe.js', import.meta.url).href;
+
+export interface Fuzz {
+  /** The top folder of a built seedraft. */
+  readonly build: string;
+  readonly args: readonly string[];
+  /** A folder whose files the project begins with. */
+  readonly project?: string;
+  /** Called with each reading; true ends the command. */
+  readonly isEnough?: (reading: Reading) => boolean;
+}
+
+export interface Fuzzed {
+  /** The last reading. Its figures are NaN if there was none. */
+  readonly reading: Reading;
+  readonly runs: number;
+  readonly events: number;
+  /** Operations that a cluster acknowledged. */
+  readonly ops: number;
+  /** Why the figures are worth nothing, or null. */
+  readonly problem: string | null;
+}
+
+/** A short campaign may leave something unexercised, which takes nothing from its speed. */
+const GOOD_EXITS = [0, 14];
+
+export async function inTemporaryFolder<T>(action: (folder: string) => Promise<T>): Promise<T> {
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
+  try {
+    return await action(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+export function fuzz({ build, args, project, isEnough }: Fuzz): Promise<Fuzzed> {
+  return inTemporaryFolder(async (folder) => {
+    if (project !== undefined) cpSync(project, folder, { recursive: true });
+    writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
+    for (const name of ['node_modules', '.cache']) mkdirSync(path.join(folder, name));
+    symlinkSync(build, path.join(folder, 'node_modules/seedraft'));
+
+    const cache = path.join(folder, '.cache');
+    const bin = path.join(build, 'packages/seedraft/bin/seedraft.js');
+    const words = ['--import', PROBE, bin, 'fuzz', ...args, '--workers', '1', '--json'];
+    const child = spawn(process.execPath, words, {
+      cwd: folder,
+      env: { PATH: process.env.PATH, XDG_CACHE_HOME: cache, TMPDIR: cache },
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    });
+    const ended = Promise.all([text(child.stdout!), text(child.stderr!), once(child, 'close')]);
+
+    let reading: Reading = { seconds: NaN, megabytes: NaN };
+    for await (const line of createInterface(child.stdio[3] as Readable)) {
+      if (child.killed) continue;
+      reading = JSON.parse(line) as Reading;
+      if (isEnough?.(reading)) child.kill('SIGKILL');
+    }
+
+    const [stdout, stderr, [code]] = await ended;
+    const json = (stdout.startsWith('{') ? JSON.parse(stdout) : {}) as Record<string, number>;
+    const { runs = 0, events = 0, ops = 0, verdict, error } = json;
+    const why = verdict ?? error ?? stderr.trim().split('\n')[0];
+    const problem = GOOD_EXITS.includes(code) && runs > 0 ? null : `exit ${code}: ${why}`;
+    return { reading, runs, events, ops, problem };
+  });
+}

@@ -1,0 +1,66 @@
+/** Events and acknowledged operations per CPU second of whole campaigns, in two builds. */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { type Fuzzed, fuzz } from './command.ts';
+
+/** Both builds test the examples of the baseline, so that the code under test is the same. */
+const EXAMPLES = { machine: 'counter', protocol: 'two-phase-commit', service: 'seats' } as const;
+export const SUBJECTS = ['swarm', 'machine', 'protocol', 'service'] as const;
+export type Subject = (typeof SUBJECTS)[number];
+
+const SWARM_SEEDS = 200;
+/** The others get a time, because their seeds differ in size from build to build. */
+const SECONDS = 20;
+
+export interface Builds {
+  readonly baseline: string;
+  readonly measured: string;
+}
+
+export interface Speed extends Fuzzed {
+  readonly args: readonly string[];
+  readonly eventsPerSecond: number;
+  readonly opsPerSecond: number;
+}
+
+export interface Throughput {
+  readonly baseline: Speed;
+  readonly measured: Speed;
+  /** Null unless both campaigns passed. */
+  readonly ratios: { readonly events: number; readonly ops: number } | null;
+}
+
+export async function benchThroughput(
+  builds: Builds,
+  subject: Subject,
+  scale: number,
+): Promise<Throughput> {
+  const speedOf = async (build: string): Promise<Speed> => {
+    const hasMachine = existsSync(path.join(build, 'scenarios/machine.yaml'));
+    const scenario = subject === 'machine' && hasMachine ? 'machine' : 'swarm';
+    const args =
+      subject === 'swarm'
+        ? [scenario, '--seeds', String(Math.ceil(SWARM_SEEDS * scale))]
+        : [scenario, '--for', `${Math.ceil(SECONDS * scale)}s`];
+    const project = subject !== 'swarm' && {
+      project: path.join(builds.baseline, 'examples', EXAMPLES[subject]),
+    };
+
+    const done = await fuzz({ build, args, ...project });
+    const { seconds } = done.reading;
+    return {
+      ...done,
+      args,
+      eventsPerSecond: done.events / seconds,
+      opsPerSecond: done.ops / seconds,
+    };
+  };
+
+  const baseline = await speedOf(builds.baseline);
+  const measured = await speedOf(builds.measured);
+  const ratios = {
+    events: measured.eventsPerSecond / baseline.eventsPerSecond,
+    ops: measured.opsPerSecond / baseline.opsPerSecond,
+  };
+  return { baseline, measured, ratios: (baseline.problem ?? measured.problem) ? null : ratios };
+}
