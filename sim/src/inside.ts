@@ -3,6 +3,7 @@
  * exported by the package.
  */
 
+export { Pace } from './clients/pace.ts';
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { type Fate, Inode as FileBytes } from './disk/inode.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
@@ -41,9 +42,18 @@ export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
+export { soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';
-export { type MachineView, NEWER_MACHINE, usersOwn, withTimeOf } from './workloads/own-system.ts';
+export {
+  type MachineView,
+  NEWER_MACHINE,
+  NO_DIGEST,
+  type SampledMachine,
+  type Sampling,
+  usersOwn,
+  withTimeOf,
+} from './workloads/own-system.ts';
 export { WorkloadDraw } from './workloads/own-workload.ts';

@@ -199,6 +199,11 @@ export interface Plan {
   readonly beyondDriftBound: boolean;
   /** Also checks the whole history for linearizability by search. */
   readonly blackBox: boolean;
+  /**
+   * For a user's machine: states are compared only at restores and at the end, and the rules about
+   * Raft are left out. A run that fails is repeated with every check. Default: every check.
+   */
+  readonly checks?: 'sampled';
   readonly limits: {
     readonly maxEvents: number;
     readonly maxSimulatedTime: number;

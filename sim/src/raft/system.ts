@@ -14,13 +14,22 @@ import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { machineBehind } from '../workloads/own-machine.ts';
-import { type OwnSystem, usersOwn } from '../workloads/own-system.ts';
+import {
+  type OwnSystem,
+  type SampledMachine,
+  type Sampling,
+  usersOwn,
+} from '../workloads/own-system.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
 import { Rollout } from './rollout.ts';
+import { SampledStates } from './sampled-states.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
+
+/** Sampled checks are about a user's machine, so they leave out the rules about Raft. */
+const SAMPLED_RULES = ['S18', 'S20'];
 
 export class RaftSystem implements System {
   readonly world: World;
@@ -30,15 +39,23 @@ export class RaftSystem implements System {
   readonly #own: OwnSystem | null;
   readonly #nemesis: Nemesis;
   readonly #rulebook: Rulebook;
+  readonly #states: SampledStates | null = null;
   #checked = 0;
   /** Counts of the checks after everything was healed. */
   #live: Readonly<Record<string, number>> = {};
 
   constructor(plan: Plan, own: OwnSystem | undefined, options: PlayOptions) {
-    const { record, rules, machine } = options;
+    const isSampled = plan.checks === 'sampled' && plan.workload.kind === 'own';
+    const { record, rules = isSampled ? SAMPLED_RULES : undefined, machine } = options;
+    const sampling: Sampling | undefined = isSampled
+      ? { beforeRestore: (restoring) => this.#states!.beforeRestore(restoring) }
+      : undefined;
     this.#own = plan.workload.kind === 'own' ? own! : null;
-    const checked = this.#own?.forRun?.(() => this.world.roster.rollout?.isComplete ?? true);
-    this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine);
+    const checked = this.#own?.forRun?.(
+      () => this.world.roster.rollout?.isComplete ?? true,
+      sampling,
+    );
+    this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, sampling);
     this.world = new World({
       plan,
       machine: this.#subject.machine,
@@ -47,6 +64,10 @@ export class RaftSystem implements System {
       digests: record?.digests,
     });
     if (checked?.before !== undefined) this.world.roster.rollout = new Rollout(checked.before);
+    if (isSampled) {
+      const replay = checked?.replay ?? (this.#subject.machine as () => SampledMachine);
+      this.#states = new SampledStates(this.world, replay);
+    }
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
@@ -59,7 +80,8 @@ export class RaftSystem implements System {
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
-    this.world.start([this.clients, ...trace, ...earlyObservers, this.#rulebook, ...observers]);
+    const rules = this.#states === null ? [this.#rulebook] : [this.#rulebook, this.#states];
+    this.world.start([this.clients, ...trace, ...earlyObservers, ...rules, ...observers]);
     this.#nemesis.schedule();
     this.world.roster.rollout?.schedule(this.#nemesis, this.world.randomness.draw('rollout', 0));
     this.clients.start();

@@ -20,6 +20,7 @@ import { knobClassesOf } from '../scenario/draw-plan.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setTraps, withoutAmbient } from '../time/ambient.ts';
 import type { OwnSystem } from '../workloads/own-system.ts';
+import { runSampled } from './sampled.ts';
 
 export interface RunOptions extends PlayOptions {
   /**
@@ -32,6 +33,10 @@ export interface RunOptions extends PlayOptions {
 /** Executes the plan. Never throws because of the plan or the system under test. */
 export function run(plan: Plan, options: RunOptions = {}): RunResult {
   if (plan.workload.kind === 'programs') return runPrograms(plan, options);
+  return plan.checks === 'sampled' ? runSampled(plan, options, execute) : execute(plan, options);
+}
+
+function execute(plan: Plan, options: RunOptions): RunResult {
   const steps = new Run(plan, options);
   // Each step also sets the traps, which costs more than some steps do. Setting them once here
   // avoids that.

@@ -41,6 +41,7 @@ import {
   drawWorkload,
   type Switches,
 } from './knobs.ts';
+import { drawMachineScenario, withRestarts } from './machine.ts';
 import type { Scenario } from './schema.ts';
 import { drawFaults, drawIntensity, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
@@ -48,6 +49,8 @@ import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 export interface PlanOptions {
   /** The plan is for a user's state machine, and all its operations come from there. */
   readonly own?: boolean;
+  /** @internal The user's state machine is checked once it has settled. */
+  readonly isSettling?: boolean;
   /** The plan is for a user's protocol, and nothing specific to Raft is drawn. */
   readonly protocol?: Protocol;
   /** The plan is for whole programs. */
@@ -60,12 +63,21 @@ export function planOptionsOf(
 ): PlanOptions {
   if (own === null || own === undefined) return {};
   if (isPrograms(own)) return { programs: own };
-  return isProtocol(own) ? { protocol: own } : { own: true };
+  if (isProtocol(own)) return { protocol: own };
+  return own.settled === undefined ? { own: true } : { own: true, isSettling: true };
 }
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
-  const { protocol, programs } = options;
+  const { protocol, programs, isSettling = false } = options;
+  if (scenario.swarm.includes('machine')) {
+    const drawn =
+      (protocol ?? programs) === undefined
+        ? drawMachineScenario(scenario, seed, isSettling)
+        : withRestarts(scenario);
+    return scenarioToPlan(drawn, seed, options);
+  }
+
   if (programs !== undefined) return planPrograms(scenario, seed, programs);
   return protocol === undefined
     ? planCluster(scenario, seed, options.own ?? false)
@@ -138,6 +150,11 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
       !(keepsDriftBound && isBeyondDriftBound([], [planned], raft)),
   );
 
+  // A state on disk has no digest while it is being replaced.
+  const canSample =
+    workload.kind === 'own' && state === 'memory' && scenario.schedule === undefined;
+  const isSampled = scenario.checks === 'sampled' && scenario.expect === 'pass' && canSample;
+
   return {
     ...head,
     members,
@@ -162,6 +179,7 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
     liveness: scenario.liveness,
     beyondDriftBound: isBeyondDriftBound(members, faults, raft),
     blackBox: scenario.blackBox ?? drawBlackBox(draw, workload, duration),
+    ...(isSampled && { checks: 'sampled' as const }),
     limits: limitsOf(duration),
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),
     expect: scenario.expect,

@@ -58,6 +58,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     swarm: 'none',
     bytes: plan.bytes,
     blackBox: plan.blackBox,
+    ...(plan.checks !== undefined && { checks: plan.checks }),
     liveness: plan.liveness,
     expect: plan.expect === 'pass' ? 'pass' : `violation ${plan.expect.violation}`,
   };

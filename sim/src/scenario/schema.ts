@@ -195,12 +195,14 @@ export const scenarioSchema = z.strictObject({
     .array(z.string().refine((text) => parseStep(text) !== null, EXPECTED_STEP))
     .max(100_000)
     .optional(),
+  /** `machine` draws only what can break a state machine (machine.ts). */
   swarm: z
-    .union([z.enum(['all', 'none']), z.array(z.enum(SWARM_GROUPS))])
+    .union([z.enum(['all', 'none', 'machine']), z.array(z.enum(SWARM_GROUPS))])
     .default('none')
-    .transform((written): readonly SwarmGroup[] =>
-      written === 'all' ? SWARM_GROUPS : written === 'none' ? [] : written,
-    ),
+    .transform((written): readonly (SwarmGroup | 'machine')[] => {
+      if (written === 'machine') return [written];
+      return written === 'all' ? SWARM_GROUPS : written === 'none' ? [] : written;
+    }),
   /**
    * Encodes messages as frames and stores bytes on simulated disks, instead of passing objects; by
    * default the seed decides.
@@ -208,6 +210,8 @@ export const scenarioSchema = z.strictObject({
   bytes: z.boolean().optional(),
   /** Also checks the whole history for linearizability by search; by default the seed decides. */
   blackBox: z.boolean().optional(),
+  /** For a user's machine (see Plan). Default: `sampled` with `swarm: machine`, or else `all`. */
+  checks: z.enum(['all', 'sampled']).optional(),
   /** Checks afterwards that a healed majority works again. */
   liveness: z.boolean().default(true),
   expect: z

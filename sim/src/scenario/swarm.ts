@@ -19,7 +19,7 @@ import {
 import { own } from '../faults/own.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
-import type { SwarmGroup } from './schema.ts';
+import type { Scenario } from './schema.ts';
 
 const HALF = 500_000;
 
@@ -41,7 +41,7 @@ const OF_CLUSTERS: ReadonlySet<string> = new Set(FAULT_CLASSES);
 export function drawSwitches(
   draw: Draw,
   intensity: Intensity,
-  groups: readonly SwarmGroup[],
+  groups: Scenario['swarm'],
   supported: ReadonlySet<string> = OF_CLUSTERS,
 ): string[] {
   if (intensity === 'calm') return [];
@@ -56,7 +56,7 @@ export function drawSwitches(
     if (groups.includes(KNOB_GROUPS[knob]) && supported.has(knob) && on(knob)) classes.push(knob);
   }
   for (const fault of DRAWN_FAULTS) {
-    if (!(groups as readonly FaultGroup[]).includes(fault.group)) continue;
+    if (!(groups as readonly string[]).includes(fault.group)) continue;
     if (fault.group === 'disk' && intensity === 'swarm' && !disks) continue;
     for (const name of classesOf(fault)) if (supported.has(name) && on(name)) classes.push(name);
   }

@@ -52,7 +52,7 @@ function membersOf(scenario: Scenario, own: readonly string[] | undefined): Memb
     return { first: own, all: own, aliases: memberNames(own.length) };
   }
   const { cluster, swarm, faults } = scenario;
-  const isDrawn = swarm.includes('cluster');
+  const isDrawn = swarm.includes('cluster') || swarm.includes('machine');
   if (isDrawn && (cluster.voters === undefined || cluster.learners === undefined)) {
     return { first: null, all: null, aliases: [] };
   }

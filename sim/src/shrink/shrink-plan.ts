@@ -9,6 +9,7 @@
  */
 
 import type { Plan } from '../plan/plan.ts';
+import { withEveryCheck } from '../run/sampled.ts';
 import { derived } from '../scenario/draw-plan.ts';
 import { planToScenario } from '../scenario/print.ts';
 import { readScenario } from '../scenario/scenario.ts';
@@ -75,8 +76,13 @@ export function shrinkPlan(
   onProgress: (progress: ShrinkProgress) => void = () => {},
 ): PlanShrink {
   const tried = new Set<string>();
-  let best = startOf(plan);
-  const first = sameFailure(best, Infinity);
+  // With every check a candidate ends at its first wrong event. Nearly all failures remain.
+  let best = startOf(withEveryCheck(plan));
+  let first = sameFailure(best, Infinity);
+  if (first === null && plan.checks !== undefined) {
+    best = startOf(plan);
+    first = sameFailure(best, Infinity);
+  }
   if (first === null) throw new Error('a plan that does not fail cannot be shrunk');
 
   let trial = first;

@@ -11,7 +11,14 @@ import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica
 import { describeThrown, locationOf, OwnMistake } from '../engine/stop-reason.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { shown } from '../violations/shown.ts';
-import { frozen, isFrozenWrite, usersOwn } from './own-system.ts';
+import {
+  frozen,
+  isFrozenWrite,
+  NO_DIGEST,
+  type SampledMachine,
+  type Sampling,
+  usersOwn,
+} from './own-system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
@@ -22,7 +29,10 @@ const hash = new Hash64();
  * Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same
  * object twice, since members would share one state.
  */
-export function withContractChecks(create: () => StateMachine): () => StateMachine {
+export function withContractChecks(
+  create: () => StateMachine,
+  sampling?: Sampling,
+): () => SampledMachine {
   const given = new WeakSet<StateMachine>();
   return () => {
     const machine = usersOwn('machine()', create);
@@ -37,7 +47,7 @@ export function withContractChecks(create: () => StateMachine): () => StateMachi
       );
     }
     given.add(machine);
-    return new CheckedMachine(machine);
+    return new CheckedMachine(machine, sampling);
   };
 }
 
@@ -46,17 +56,19 @@ export function machineBehind(machine: StateMachine): StateMachine {
   return machine instanceof CheckedMachine ? machine.machine : machine;
 }
 
-class CheckedMachine implements StateMachine {
+class CheckedMachine implements SampledMachine {
   readonly machine: StateMachine;
   readonly disk?: MachineOnDisk;
+  readonly #sampling: Sampling | undefined;
   #index = 0;
   /** The method that runs, and its command or query. */
   #method = '';
   #request: unknown;
   #digest: Digest | null = null;
 
-  constructor(machine: StateMachine) {
+  constructor(machine: StateMachine, sampling: Sampling | undefined) {
     this.machine = machine;
+    this.#sampling = sampling;
     if (machine.disk !== undefined) this.disk = machine.disk;
   }
 
@@ -81,6 +93,7 @@ class CheckedMachine implements StateMachine {
   }
 
   restore(chunks: Iterable<unknown>): void {
+    this.#sampling?.beforeRestore(this);
     this.#index = 0;
     this.#digest = null;
     this.#call('restore', () => this.machine.restore(chunks));
@@ -102,6 +115,10 @@ class CheckedMachine implements StateMachine {
   }
 
   digest(): Digest {
+    return this.#sampling === undefined ? this.stateDigest() : NO_DIGEST;
+  }
+
+  stateDigest(): Digest {
     if (this.machine.digest !== undefined) return this.#ownDigest();
     this.#digest ??= this.#digestOfSnapshot();
     return this.#digest;

@@ -6,6 +6,7 @@
  */
 
 import type { Model } from 'seedraft/check';
+import type { Digest } from 'seedraft/codec';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { Violation } from '../violations/violation.ts';
@@ -82,13 +83,30 @@ export interface OwnSystem {
    * @internal Present for a machine of `defineMachine`: creates machines that check their contract
    * themselves. `isUpgraded` tells whether no member will run the earlier version again.
    */
-  readonly forRun?: (isUpgraded: () => boolean) => CheckedRun;
+  readonly forRun?: (isUpgraded: () => boolean, sampling?: Sampling) => CheckedRun;
+  /** @internal A faster `model` whose steps change its state. Only its consent is believed. */
+  readonly inPlaceModel?: Model;
 }
 
-/** The machines and clients of one run. */
+/** @internal In a run with sampled checks, `digest` returns NO_DIGEST, which costs nothing. */
+export interface SampledMachine extends StateMachine {
+  stateDigest(): Digest;
+}
+
+/** @internal Given to the machines of a run with sampled checks. */
+export interface Sampling {
+  beforeRestore(machine: SampledMachine): void;
+}
+
+/** @internal */
+export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
+
+/** @internal The machines and clients of one run. */
 export interface CheckedRun extends Pick<OwnSystem, 'machine' | 'workload'> {
   /** Creates the earlier version, on which members start. */
   readonly before?: () => StateMachine;
+  /** With sampled checks: creates the machine that applies the whole log at the end. */
+  readonly replay: () => SampledMachine;
 }
 
 /** The code with which an earlier version of a machine stops at a snapshot of a later one. */

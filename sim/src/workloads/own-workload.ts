@@ -4,6 +4,7 @@
  * same in every run of a plan.
  */
 
+import { checkClaimedOrder, type Model, type Operation } from 'seedraft/check';
 import { encode, tryEncode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
@@ -42,7 +43,7 @@ interface OwnIntent extends Intent {
 }
 
 /** The operations of clients for a user's state machine. */
-export function ownSubject(own: OwnSystem): Subject {
+export function ownSubject(own: OwnSystem, isSampled = false): Subject {
   const { machine, model } = own;
   // The search would only confirm the order of the log, and each of its steps copies a whole state.
   const searches = own.forRun === undefined;
@@ -50,9 +51,12 @@ export function ownSubject(own: OwnSystem): Subject {
     machine,
     // An error thrown by the model is a bug in the model, not a verdict.
     check: (history, blackBox) =>
-      usersOwn(`the model ${model.name}`, () =>
-        assertHistory(history, { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS }),
-      ),
+      usersOwn(`the model ${model.name}`, () => {
+        const options = { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS };
+        return isSampled && !options.blackBox && fitsLog(own, history)
+          ? { outcome: 'linearizable', operations: history.length, steps: 0 }
+          : assertHistory(history, options);
+      }),
     client: (plan, randomness, index, traits) =>
       new OwnWorkload(own, plan, randomness, index, traits),
     askFor: (intent) => (intent as OwnIntent).ask,
@@ -75,6 +79,25 @@ export function ownSubject(own: OwnSystem): Subject {
     claimsOf,
     withTime: withTimeOf(own),
   };
+}
+
+/** Whether the order of the log is legal. Keys of states cost much, and only explain a failure. */
+function fitsLog({ model, inPlaceModel }: OwnSystem, history: readonly Operation[]): boolean {
+  const keyless: Model = {
+    name: model.name,
+    initial: (partition) => model.initial(partition),
+    step: (state, operation) => model.step(state, operation),
+    key: () => '',
+    isReadOnly: (operation) => model.isReadOnly(operation),
+    refuses: (operation) => model.refuses?.(operation) ?? null,
+    ...(model.partition && { partition: (operation) => model.partition!(operation) }),
+  };
+  try {
+    return checkClaimedOrder(history, inPlaceModel ?? keyless).verdict === 'ok';
+  } catch {
+    // The full check reports it.
+    return false;
+  }
 }
 
 /** Only the workload knows the valid queries, so this repeats each query of the run once. */

@@ -6,7 +6,7 @@ import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
 import { freshDeletion, kvSubject, type Subject } from './kv.ts';
 import { withContractChecks } from './own-machine.ts';
-import type { OwnSystem } from './own-system.ts';
+import type { OwnSystem, Sampling } from './own-system.ts';
 import { ownSubject } from './own-workload.ts';
 
 /** Limits small enough for clients to reach them. */
@@ -20,10 +20,13 @@ export function subjectOf(
   plan: Plan,
   own: OwnSystem | undefined,
   substitute: (() => StateMachine) | undefined,
+  sampling?: Sampling,
 ): Subject {
   if (plan.workload.kind === 'own') {
-    if (own?.forRun !== undefined) return ownSubject(own);
-    if (own !== undefined) return ownSubject({ ...own, machine: withContractChecks(own.machine) });
+    if (own !== undefined) {
+      const machine = own.forRun ? own.machine : withContractChecks(own.machine, sampling);
+      return ownSubject({ ...own, machine }, sampling !== undefined);
+    }
     throw new OwnMistake(
       'the plan needs a user-defined state machine (kind: own), but none was given',
     );

@@ -1,42 +1,69 @@
-/** The machine of a simulated member, in either version. The reference checks each of its steps. */
+/**
+ * The machine of a simulated member, in either version. The reference checks each of its steps, or
+ * those that the sampler chooses.
+ */
 import type { Digest } from 'seedraft/codec';
 import { type ApplyContext, MemberStopped, type StateMachine } from 'seedraft/replica';
-import { DefinedMachine, encodeAnswer, type Request, SnapshotError, type Spec } from '#machine';
-import { NEWER_MACHINE } from '#simulator';
+import {
+  type Answer,
+  DefinedMachine,
+  encodeAnswer,
+  type Request,
+  SnapshotError,
+  type Spec,
+} from '#machine';
+import { NEWER_MACHINE, NO_DIGEST, type SampledMachine, type Sampling } from '#simulator';
 import { thrownBy, unreadableSnapshot } from './findings.ts';
 import { type Reference, type Step, snapshotOf, takeStep } from './reference.ts';
+import { Positions, type Sampler } from './sampler.ts';
 import { EMPTY_READ } from './workload.ts';
 
-export class CheckedMachine implements StateMachine {
+/** What the machines of a run share. */
+export interface Checks {
+  readonly reference: Reference;
+  /** Null if every step is checked. */
+  readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
+}
+
+export class CheckedMachine implements StateMachine, SampledMachine {
   readonly #reference: Reference;
+  readonly #sampled: Checks['sampled'];
   readonly #machine: DefinedMachine;
   /**
    * The state in the current version: the machine itself, or a converted copy of an earlier one.
    */
   readonly #current: DefinedMachine;
-  /** Of `#current`, so that members of both versions can be compared. A failed step leaves it. */
-  #digest: Digest;
+  readonly #positions = new Positions();
+  /**
+   * Of `#current`, so that members of both versions can be compared. A failed step leaves it. Null
+   * after a step that was not checked; a converted copy is then outdated too.
+   */
+  #digest: Digest | null = null;
 
   /** `earlier` is the version that this member runs, unless it runs the current one. */
-  constructor(reference: Reference, earlier?: Spec) {
+  constructor({ reference, sampled }: Checks, earlier?: Spec) {
     this.#reference = reference;
+    this.#sampled = sampled;
     this.#current = reference.create();
     this.#machine =
       earlier === undefined
         ? this.#current
         : reference.guarded(() => new DefinedMachine(earlier), true);
 
-    this.#convert();
-    this.#digest = reference.digestOf(this.#current);
+    this.stateDigest();
     if (earlier !== undefined) reference.assertInitial(this.#current);
   }
 
   get state(): object {
+    if (this.#digest === null) this.#convert();
     return (this.#reference.failed ?? this.#current).state;
   }
 
   apply(command: unknown, { index, time }: ApplyContext): unknown {
-    return this.#take({ kind: 'command', request: command as Request, index, time });
+    const step: Step = { kind: 'command', request: command as Request, index, time };
+    const answer = this.#take(step);
+    this.#sampled?.sampler.taken(this.#positions.ofNextCommand(index), step, answer);
+    return answer;
   }
 
   query(query: unknown, { index, time }: Omit<ApplyContext, 'sessionId'>): unknown {
@@ -50,8 +77,11 @@ export class CheckedMachine implements StateMachine {
   }
 
   onTime(time: number, index: number): void {
-    const due = Math.min(this.#machine.nextDeadline(), this.#current.nextDeadline());
-    if (due <= time) this.#take({ kind: 'timers', index, time });
+    const converted = this.#digest === null ? Infinity : this.#current.nextDeadline();
+    if (Math.min(this.#machine.nextDeadline(), converted) > time) return;
+    const step: Step = { kind: 'timers', index, time };
+    this.#take(step);
+    this.#sampled?.sampler.taken(this.#positions.ofTimers(index), step, null);
   }
 
   snapshot(): Iterator<unknown> {
@@ -59,18 +89,22 @@ export class CheckedMachine implements StateMachine {
   }
 
   restore(chunks: Iterable<unknown>): void {
+    this.#sampled?.sampling.beforeRestore(this);
     try {
       this.#machine.restore(chunks);
     } catch (thrown) {
       if (thrown instanceof SnapshotError) throw new MemberStopped(NEWER_MACHINE, thrown.message);
       throw thrown;
     }
-    this.#convert();
-    this.#digest = this.#reference.digestOf(this.#current);
+    this.#updateDigest();
   }
 
   digest(): Digest {
-    return this.#digest;
+    return this.#sampled === null ? this.stateDigest() : NO_DIGEST;
+  }
+
+  stateDigest(): Digest {
+    return this.#digest ?? this.#updateDigest();
   }
 
   size(): number {
@@ -81,9 +115,14 @@ export class CheckedMachine implements StateMachine {
     return this.#machine.neverGrows(command);
   }
 
-  #take(step: Step): unknown {
+  #take(step: Step): Answer | null {
     const isEarlier = this.#machine !== this.#current;
-    const before = { member: this.#current, digest: this.#digest, isEarlier };
+    if (this.#sampled?.sampler.isDue() === false) {
+      this.#digest = null;
+      return this.#reference.unchecked(step, this.#machine, isEarlier);
+    }
+
+    const before = { member: this.#current, digest: this.stateDigest(), isEarlier };
     const outcome = this.#reference.check(step, before, () => {
       const answer = takeStep(this.#machine, step);
       this.#convert();
@@ -91,6 +130,12 @@ export class CheckedMachine implements StateMachine {
     });
     this.#digest = outcome.digest;
     return outcome.answer;
+  }
+
+  #updateDigest(): Digest {
+    this.#convert();
+    this.#digest = this.#reference.digestOf(this.#current);
+    return this.#digest;
   }
 
   #convert(): void {
@@ -105,5 +150,21 @@ export class CheckedMachine implements StateMachine {
         isRefused ? unreadableSnapshot(thrown.message) : thrownBy('migrate()', thrown),
       );
     }
+  }
+}
+
+/** Leaves out the commands that members rejected, so its state differs if one changed theirs. */
+export class ReplayingMachine extends CheckedMachine {
+  readonly #rejections: Sampler['rejections'];
+  readonly #positions = new Positions();
+
+  constructor(checks: Checks) {
+    super(checks);
+    this.#rejections = checks.sampled!.sampler.rejections;
+  }
+
+  override apply(command: unknown, context: ApplyContext): unknown {
+    const position = this.#positions.ofNextCommand(context.index);
+    return this.#rejections.get(position) ?? super.apply(command, context);
   }
 }

@@ -33,14 +33,10 @@ export function copyModel(spec: Spec): Model<State> {
   let machine: DefinedMachine | undefined;
   const stateOf = (one: DefinedMachine): State => ({ snapshot: snapshotOf(one), value: one.state });
 
-  const run = (state: State, { f, input: timed }: Operation): unknown => {
-    const { input, time } = timed as TimedInput;
-    const request = encodeRequest(f, inputFromJson(spec, f, input));
-    const kind = spec.commands.has(f) ? 'command' : 'query';
+  const run = (state: State, operation: Operation): unknown => {
     machine ??= new DefinedMachine(spec);
     machine.restore(state.snapshot);
-    machine.onTime(time);
-    return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
+    return perform(machine, operation);
   };
 
   return {
@@ -61,13 +57,39 @@ export function copyModel(spec: Spec): Model<State> {
   };
 }
 
+/** Like `copyModel`, but a step changes its state, so only one order can be checked with it. */
+export function inPlaceModel(spec: Spec): Model<DefinedMachine> {
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => new DefinedMachine(spec),
+    step(machine, operation) {
+      const { f, output } = operation;
+      if (operationNamed(spec, f) === undefined) return machine;
+      const returned = perform(machine, operation);
+      return output === undefined || agree(returned, outputFromJson(output)) ? machine : null;
+    },
+    key: () => '',
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+  };
+}
+
+/** Returns what the handler returned. */
+function perform(machine: DefinedMachine, { f, input: timed }: Operation): unknown {
+  const { spec } = machine;
+  const { input, time } = timed as TimedInput;
+  const request = encodeRequest(f, inputFromJson(spec, f, input));
+  const kind = spec.commands.has(f) ? 'command' : 'query';
+  machine.onTime(time);
+  return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
+}
+
 /** The order of keys, and of the entries of a Map or Set, does not count. */
 function agree(expected: unknown, actual: unknown): boolean {
   const textOf = (returned: unknown): string => {
     if (!(returned instanceof Rejection)) return show(sorted(returned, 'everything'));
     return `rejected ${show(returned.code)} ${textOf(returned.details)}`;
   };
-  return textOf(expected) === textOf(actual);
+  return Object.is(expected, actual) || textOf(expected) === textOf(actual);
 }
 
 function describerOf(spec: Spec): (operation: Operation) => string {
@@ -77,7 +99,7 @@ function describerOf(spec: Spec): (operation: Operation) => string {
 }
 
 /** The user's simpler machine, which borrows the schemas of the real one. Throws UsageError. */
-export function specifiedModel(spec: Spec, specification: AnySpecification): Model<State> {
+export function specificationOf(spec: Spec, specification: AnySpecification): Spec {
   let own: Spec;
   try {
     own = specOf(specification, 'model');
@@ -97,12 +119,7 @@ export function specifiedModel(spec: Spec, specification: AnySpecification): Mod
     );
 
   const name = own.name ?? spec.name;
-  return copyModel({
-    ...own,
-    name,
-    commands: withSchemas('commands'),
-    queries: withSchemas('queries'),
-  });
+  return { ...own, name, commands: withSchemas('commands'), queries: withSchemas('queries') };
 }
 
 /**

@@ -56,6 +56,8 @@ export class Reference {
   readonly spec: Spec;
   /** After a step that failed here, before any member took it: the machine as it left it. */
   failed: DefinedMachine | null = null;
+  /** The size of the state in the latest trial. */
+  stateBytes = 0;
   /**
    * In an upgrade the order of keys and entries does not count, since `migrate` seldom keeps it.
    */
@@ -64,6 +66,8 @@ export class Reference {
   /** The latest trial of each operation. */
   readonly #latest = new Map<string, Trial>();
   #machine: DefinedMachine | null = null;
+  /** With sampled checks: takes every step of the log, for the invariants. */
+  #follower: DefinedMachine | null = null;
   #initial: object = {};
   /** Null while the machine starts. */
   #step: Step | null = null;
@@ -82,9 +86,9 @@ export class Reference {
     this.#begin(null);
     return this.guarded(() => {
       if (this.#machine === null) {
-        this.#machine = new DefinedMachine(this.#withInvariants());
+        this.#machine = new DefinedMachine(this.#withInvariants(copyOf));
         this.#initial = copyOf(this.#machine.state);
-        this.#assertInvariants(this.#initial);
+        this.#assertInvariants(this.#initial, copyOf);
       }
       return this.#createInitial();
     });
@@ -104,15 +108,41 @@ export class Reference {
 
   outcomeOf(machine: DefinedMachine, answer: Answer | null): Outcome {
     const digest = this.digestOf(machine);
-    if (answer === null || !this.#isUpgrade) return { answer, state: machine.state, digest };
+    return { answer: this.#comparable(answer), state: machine.state, digest };
+  }
 
-    // Members compare the bytes of their answers.
+  /** Members compare the bytes of their answers. */
+  #comparable(answer: Answer | null): Answer | null {
+    if (answer === null || !this.#isUpgrade) return answer;
     const returned = decodeAnswer(answer);
     const ordered =
       returned instanceof Rejection
         ? new Rejection(returned.code, sorted(returned.details, 'keys'))
         : sorted(returned, 'keys');
-    return { answer: encodeAnswer(ordered), state: machine.state, digest };
+    return encodeAnswer(ordered);
+  }
+
+  /** Lets a member's machine take a step that is not checked, and returns its answer. */
+  unchecked(step: Step, machine: DefinedMachine, isEarlier: boolean): Answer | null {
+    this.#begin(step);
+    return this.#comparable(this.guarded(() => takeStep(machine, step), isEarlier));
+  }
+
+  /**
+   * Checks the invariants after the next step of the log, without copying the state. They may
+   * change it, so whatever fails here is only a reason to run every check.
+   */
+  follow(step: Step): void {
+    if (this.spec.invariants.size === 0) return;
+    this.#begin(step);
+    try {
+      this.#follower ??= new DefinedMachine(this.#withInvariants((state) => state));
+      this.#follower.onTime(step.time);
+      takeStep(this.#follower, step);
+    } catch (thrown) {
+      const operation = this.#running();
+      this.fail(['MACHINE.invariant', { problem: String(thrown), operation }]);
+    }
   }
 
   /**
@@ -175,6 +205,7 @@ export class Reference {
       this.#assertRepeatable({ ...earlier, step: { ...earlier.step, index: step.index } });
 
     const snapshot = snapshotOf(member);
+    this.stateBytes = member.size();
     this.failed = this.#machine;
     const outcome = this.#take(step, snapshot);
     const trial = { step, snapshot, from: member.digest(), outcome, timer: this.#timer };
@@ -261,11 +292,11 @@ export class Reference {
     return step.kind === 'timers' ? `the time ${step.time}` : showRequest(step.request);
   }
 
-  #withInvariants(): Spec {
+  #withInvariants(copy: (state: object) => object): Spec {
     const commands = Array.from(this.spec.commands, ([name, command]) => {
       const run: Operation['run'] = (state, input, context) => {
         const returned = command.run(state, input, context);
-        if (!(returned instanceof Rejection)) this.#assertInvariants(state);
+        if (!(returned instanceof Rejection)) this.#assertInvariants(state, copy);
         return returned;
       };
       return [name, { ...command, run }] as const;
@@ -275,21 +306,21 @@ export class Reference {
         this.#timer = name;
         timer.run(state, context);
         this.#timerRuns += 1;
-        if (this.#timerRuns <= CHECKED_TIMER_RUNS) this.#assertInvariants(state);
+        if (this.#timerRuns <= CHECKED_TIMER_RUNS) this.#assertInvariants(state, copy);
       };
       return [name, { ...timer, run }] as const;
     });
     return { ...this.spec, commands: new Map(commands), timers: new Map(timers) };
   }
 
-  #assertInvariants(state: object): void {
+  #assertInvariants(state: object, copy: (state: object) => object): void {
     if (this.spec.invariants.size === 0) return;
     // Members do not run invariants, so one that sorts a list must not change the state.
-    const copy = copyOf(state);
+    const given = copy(state);
     for (const [name, holds] of this.spec.invariants) {
       let returned: unknown;
       try {
-        returned = holds(copy);
+        returned = holds(given);
       } catch (thrown) {
         this.fail(findings.thrownBy(`the invariant "${name}" after ${this.#running()}`, thrown));
       }

@@ -3,10 +3,11 @@ import type { Model } from 'seedraft/check';
 import type { OwnSystem } from 'seedraft/sim';
 import { isMachineDefinition, type Spec } from '#machine';
 import { UsageError } from '../../support/exit-codes.ts';
-import { CheckedMachine } from './checked.ts';
+import { CheckedMachine, type Checks, ReplayingMachine } from './checked.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
-import { adaptedModel, copyModel, specifiedModel } from './model.ts';
+import { adaptedModel, copyModel, inPlaceModel, specificationOf } from './model.ts';
 import { Reference } from './reference.ts';
+import { Sampler } from './sampler.ts';
 import { viewOf } from './view.ts';
 import { drawnWorkload, ownWorkload } from './workload.ts';
 
@@ -42,26 +43,32 @@ function complete(config: DefinitionConfig): OwnSystem {
   return {
     machine,
     workload: workload(() => true),
-    model: modelOf(spec, config),
+    ...modelsOf(spec, config),
     timed: true,
     ...(settles !== undefined && { settles }),
     ...(settled !== undefined && { settled: (one) => settled(one as CheckedMachine) }),
     view: viewOf(spec),
-    forRun(isUpgraded) {
+    forRun(isUpgraded, sampling) {
       const reference = new Reference(spec, earlier !== undefined);
+      const sampled = sampling === undefined ? null : { sampling, sampler: new Sampler(reference) };
+      const checks: Checks = { reference, sampled };
       return {
-        machine: () => new CheckedMachine(reference),
+        machine: () => new CheckedMachine(checks),
+        replay: () => new ReplayingMachine(checks),
         workload: workload(isUpgraded),
-        ...(earlier !== undefined && { before: () => new CheckedMachine(reference, earlier) }),
+        ...(earlier !== undefined && { before: () => new CheckedMachine(checks, earlier) }),
       };
     },
   };
 }
 
-function modelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model {
-  if (model === undefined) return copyModel(spec);
-  if (isModel(model)) return adaptedModel(spec, model, timed);
-  return specifiedModel(spec, model as AnySpecification);
+function modelsOf(
+  spec: Spec,
+  { model, timed = false }: DefinitionConfig,
+): Pick<OwnSystem, 'model' | 'inPlaceModel'> {
+  if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
+  const copied = model === undefined ? spec : specificationOf(spec, model as AnySpecification);
+  return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
 }
 
 function isModel(model: unknown): model is Model {

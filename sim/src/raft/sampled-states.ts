@@ -1,0 +1,95 @@
+/**
+ * Compares the states of a user's machine in a run with sampled checks, where no digest is taken
+ * after each command. A member's state is noted when it has been restored, before a snapshot or a
+ * crash destroys it, and at the end. Then one more machine applies the whole log, and must pass
+ * through each of these states.
+ */
+
+import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
+import { ClusterTime, ReplicatedState } from 'seedraft/replica';
+import type { Digest, MemberView, Observer } from '../plan/observer.ts';
+import { unhandledError } from '../properties/s22-bounds.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
+import type { SampledMachine } from '../workloads/own-system.ts';
+import type { World } from './world.ts';
+
+interface Sample {
+  readonly member: MemberView;
+  readonly index: Index;
+  readonly digest: Digest;
+}
+
+/** The name of the machine that applies the whole log, in messages. */
+const REPLAY = 'a replay of the log';
+
+export class SampledStates implements Observer {
+  readonly #world: World;
+  readonly #createReplay: () => SampledMachine;
+  readonly #log: Entry[] = [];
+  readonly #samples: Sample[] = [];
+  /** The machine that restores a snapshot. During a boot its member does not have it yet. */
+  #restoring: SampledMachine | null = null;
+
+  constructor(world: World, createReplay: () => SampledMachine) {
+    this.#world = world;
+    this.#createReplay = createReplay;
+  }
+
+  beforeRestore(machine: SampledMachine): void {
+    this.#restoring = machine;
+    const member = this.#world.acting;
+    if (member?.machine === machine) this.#noteRunning(member);
+  }
+
+  onRestore(member: MemberView, { lastIncludedIndex }: SnapshotMetadata): void {
+    this.#note(member, lastIncludedIndex, this.#restoring!);
+  }
+
+  onCrash(member: MemberView): void {
+    this.#noteRunning(member);
+  }
+
+  onApply(_member: MemberView, entry: Entry): void {
+    if (entry.index === this.#log.length + 1) this.#log.push(entry);
+  }
+
+  onEnd(): void {
+    for (const member of this.#world.members) this.#noteRunning(member);
+
+    const machine = this.#createReplay();
+    const { bootstrap } = this.#world.roster;
+    const state = new ReplicatedState(machine, new ClusterTime(0), bootstrap, undefined);
+    for (const { member, index, digest } of this.#samples.sort((a, b) => a.index - b.index)) {
+      const expected = blaming(REPLAY, () => {
+        while (state.index < index) state.apply(this.#log[state.index]!, 0);
+        return machine.stateDigest();
+      });
+      if (expected.hi === digest.hi && expected.lo === digest.lo) continue;
+      throw new Violation(
+        'S20',
+        msg`at index ${ref.index(index)} the state of ${member} differs from that of ${REPLAY}`,
+      );
+    }
+  }
+
+  #noteRunning(member: MemberView): void {
+    const { replica, machine } = member;
+    if (replica !== null) this.#note(member, replica.appliedIndex, machine as SampledMachine);
+  }
+
+  #note(member: MemberView, index: Index, machine: SampledMachine): void {
+    const { hi, lo } = blaming(member.name, () => machine.stateDigest());
+    this.#samples.push({ member, index, digest: { hi, lo } });
+    this.#world.choices.mix(hi);
+    this.#world.choices.mix(lo);
+  }
+}
+
+function blaming<T>(name: string, action: () => T): T {
+  try {
+    return action();
+  } catch (thrown) {
+    throw unhandledError(name, thrown);
+  }
+}

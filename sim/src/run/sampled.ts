@@ -1,0 +1,50 @@
+/**
+ * A plan with sampled checks. If it fails, it runs again with every check. That run has the same
+ * events, and stops at the first one that is wrong, so its result is the one that counts.
+ */
+
+import type { PlayOptions, RunResult } from '../engine/result.ts';
+import type { Plan } from '../plan/plan.ts';
+
+type Options = PlayOptions & { readonly own?: object };
+
+const NOT_REPEATED =
+  'With every check the same run passed, so it depends on a variable outside of the machine, or on how often snapshot() or digest() is called';
+
+/** By plan: the system with which it has failed. A failure is run many times to be explained. */
+const failing = new WeakMap<Plan, Options['own']>();
+
+export const withEveryCheck = ({ checks: _, ...plan }: Plan): Plan => plan;
+
+const hasFailed = ({ verdict }: RunResult): boolean =>
+  verdict !== 'pass' && verdict !== 'inconclusive';
+
+export function runSampled<Given extends Options>(
+  plan: Plan,
+  options: Given,
+  execute: (plan: Plan, options: Given) => RunResult,
+): RunResult {
+  const thorough = withEveryCheck(plan);
+  // Observers must see one run, so they wait until it is known which.
+  const { observers, earlyObservers, witnesses, stopAt, ...unobserved } = options;
+  const isObserved = (observers ?? earlyObservers ?? witnesses ?? stopAt) !== undefined;
+  if (isObserved && failing.has(plan) && failing.get(plan) === options.own) {
+    return execute(thorough, options);
+  }
+
+  const first = execute(plan, unobserved as Given);
+  if (!hasFailed(first)) return isObserved ? execute(plan, options) : first;
+
+  const second = execute(thorough, unobserved as Given);
+  if (hasFailed(second)) failing.set(plan, options.own);
+  // Sampled invariants see a state that they may have changed themselves.
+  if (hasFailed(second) || first.check === 'MACHINE.invariant') {
+    return isObserved ? execute(thorough, options) : second;
+  }
+
+  const observed = isObserved ? execute(plan, options) : first;
+  if (stopAt !== undefined) return observed;
+  return first.sentence === null
+    ? first
+    : { ...first, sentence: `${first.sentence.replace(/\.$/, '')}. ${NOT_REPEATED}` };
+}

@@ -1,0 +1,243 @@
+/**
+ * `swarm: machine`: draws the settings and faults that can break a state machine. Clients keep
+ * three members busy, and faults end quickly, so that few events are heartbeats or waiting. What
+ * the scenario itself gives stays.
+ */
+
+import type { FaultPlan } from '../plan/plan.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+import { type Draw, expandSeed, Randomness } from '../time/random.ts';
+import { DEFAULTS } from './defaults.ts';
+import type { Scenario } from './schema.ts';
+import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
+
+type Fault = Omit<FaultPlan, 'id'>;
+type Drawn = Pick<Scenario, 'cluster' | 'network' | 'workload'>;
+
+const MILLISECOND = 1_000;
+
+/** Lengths in time units. A seed stretches the unit, so that timers meet different loads. */
+const EPISODE = 300;
+const RUN = 2_000;
+/** The mean time from one operation of a client to its next. */
+const ROUND = 25;
+
+/** Returns a scenario that leaves nothing to the seed. `isSettling` keeps the liveness phase. */
+export function drawMachineScenario(given: Scenario, seed: string, isSettling: boolean): Scenario {
+  const solo = SOLO_SEED.exec(seed);
+  if (solo !== null) return drawSoloScenario(given, seed, Number(solo[1]));
+
+  const [first, ...variations] = lineageOf(seed);
+  const randomness = new Randomness(expandSeed(first!));
+  const draw = randomness.draw('plan.machine', 0);
+  const { electionTimeout, heartbeatInterval } = given.cluster.raft ?? {};
+  const hasTimeouts = electionTimeout !== undefined || heartbeatInterval !== undefined;
+  const unit = MILLISECOND * (hasTimeouts ? 1 : draw.pick('unit', [1, 1, 2, 4, 8]));
+
+  const lastFault = Math.max(0, ...given.faults.map(({ at, duration }) => at + duration));
+  const duration = given.workload.for ?? Math.max(RUN * unit, lastFault + EPISODE * unit);
+  const { cluster, network, workload } = drawSettings(draw, given, unit, duration);
+
+  const drawAll: FaultDrawer = (from, firstId) =>
+    numbered(drawFaults(from.draw('plan.machine faults', 0), unit, duration), firstId);
+  const ids = given.faults.map(({ id }, position) => id ?? position);
+  let faults = drawAll(randomness, Math.max(-1, ...ids) + 1);
+  for (const variation of variations) {
+    faults = variedFaults(faults, variation, { duration, drawAll });
+  }
+
+  return {
+    ...given,
+    cluster: {
+      ...under(given.cluster, cluster),
+      raft: under(given.cluster.raft, cluster.raft),
+      snapshot: under(given.cluster.snapshot, cluster.snapshot),
+    },
+    network: under(given.network, network),
+    workload: under(given.workload, workload),
+    faults: [...given.faults, ...faults],
+    swarm: [],
+    bytes: given.bytes ?? false,
+    blackBox: given.blackBox ?? false,
+    checks: given.checks ?? 'sampled',
+    liveness: given.liveness && isSettling,
+  };
+}
+
+/** Protocols and programs have no snapshots and no leader of ours: they get restarts, briefly. */
+export function withRestarts(given: Scenario): Scenario {
+  const length = given.workload.for ?? (given.faults.length > 0 ? DEFAULTS.duration : 5_000_000);
+  const workload = { ...given.workload, for: length };
+  return { ...given, workload, swarm: ['cluster', 'process'], bytes: given.bytes ?? false };
+}
+
+/** Fills the fields that `given` leaves out. */
+function under<T extends object>(given: T | undefined, drawn: T | undefined): T {
+  const fixed = Object.entries(given ?? {}).filter(([, value]) => value !== undefined);
+  return { ...drawn, ...Object.fromEntries(fixed) } as T;
+}
+
+const numbered = (faults: readonly Fault[], firstId: number): FaultPlan[] =>
+  faults.map((fault, position) => ({ id: firstId + position, ...fault }));
+
+function drawSettings(draw: Draw, given: Scenario, unit: number, duration: number): Drawn {
+  const clients = given.workload.clients ?? draw.pick('clients', [8, 16, 24, 32, 32]);
+  const rate = given.workload.rate ?? Math.ceil((clients * 1_000_000) / (ROUND * unit));
+  // A snapshot costs as much as the state is large, so a longer run gets no more of them.
+  const operations = (rate * duration) / 1_000_000;
+  const everyEntries = Math.ceil(operations / draw.pick('snapshots', [12, 24, 48])) || 1;
+
+  return {
+    cluster: {
+      voters: 3,
+      raft: timeouts(unit / MILLISECOND),
+      snapshot: { everyEntries, keep: draw.pick('keep', [0, 5, 20]) },
+      turn: 8 * unit,
+    },
+    network: { latency: { distribution: 'uniform', minimum: unit, mean: 2 * unit } },
+    workload: {
+      ...drawKeys(draw),
+      clients,
+      rate,
+      timeout: 150 * unit,
+      retries: 10,
+      duplicates: draw.pick('duplicates', [0, 20_000, 100_000]),
+      for: duration,
+    },
+  };
+}
+
+function timeouts(factor: number): Scenario['cluster']['raft'] {
+  const [shortest, longest] = DEFAULTS.electionTimeout;
+  return {
+    electionTimeout: [shortest * factor, longest * factor],
+    heartbeatInterval: DEFAULTS.heartbeatInterval * factor,
+  };
+}
+
+const drawKeys = (draw: Draw): Scenario['workload'] => ({
+  keys: draw.pick('keys', [1, 2, 5, 10, 30]),
+  skew: draw.pick('skew', [0, 0, 300_000, 800_000]),
+});
+
+const fault = (at: number, name: string, parameters: Fault['parameters'], duration = 0): Fault => ({
+  at,
+  duration,
+  fault: name,
+  parameters,
+});
+
+/** Spares the cluster the wait for an election timeout. */
+const election = (at: number, target = 'random'): Fault => fault(at, 'campaign', { target });
+
+const powerFailure = (at: number, restart: number): Fault =>
+  fault(at, 'crash-all', { disk: 'drawn', restart, spread: 0 });
+
+/** What can happen in an episode that begins at `at`. `units` draws a length of time. */
+const EPISODES: readonly ((
+  at: number,
+  units: (fewest: number, most: number) => number,
+  draw: Draw,
+) => Fault[])[] = [
+  // A member restores its own snapshot and replays its log, or has missed too much for that.
+  (at, units) => [
+    fault(at, 'crash', { target: 'follower', disk: 'drawn', restart: units(1, 150) }),
+  ],
+
+  // A snapshot replaces the state of a running member, which then answers the clients.
+  (at, units) => {
+    const isolated = {
+      shape: 'isolate',
+      target: 'follower',
+      direction: 'symmetric',
+      clients: false,
+    };
+    const length = units(80, 140);
+    return [
+      fault(at, 'partition', isolated, length),
+      fault(at + length / 2, 'snapshot', { target: 'leader' }),
+      fault(at + length + units(80, 120), 'transfer', { to: 'follower' }),
+    ];
+  },
+
+  (at, units) => {
+    const notice = { target: 'leader', alarm: 'right', to: 'all', within: units(1, 5) };
+    return [fault(at, 'peer-down', { ...notice, restart: units(1, 100) })];
+  },
+
+  // Only what snapshots and logs hold survives.
+  (at, units) => {
+    const restart = units(1, 5);
+    return [powerFailure(at, restart), election(at + restart + 1)];
+  },
+
+  // Answers are lost, so clients repeat commands that have been applied.
+  (at, units) => [
+    fault(at, 'clients-cut', { target: 'leader', direction: 'outbound' }, units(5, 20)),
+  ],
+
+  // Cluster time follows the leader's clock, so timers fall due that no run is long enough for.
+  (at, _, draw) => {
+    const seconds = draw.pick('seconds', [1, 1, 5, 5, 30, 60, 600, 3_600]);
+    return [fault(at, 'clock-step', { target: 'leader', by: seconds * 1_000_000 })];
+  },
+];
+
+function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
+  const units = (fewest: number, most: number): number =>
+    draw.between('length', fewest, most) * unit;
+  const faults = [election(0)];
+  for (let at = units(50, EPISODE); at + EPISODE * unit <= duration; at += EPISODE * unit) {
+    faults.push(...draw.pick('episode', EPISODES)(at, units, draw));
+  }
+  return faults;
+}
+
+// --- runs that one machine can play without a cluster
+
+const SOLO_SEED = /\+solo([1-9]\d?)$/;
+
+/** The planned operations of each solo run. Short ones come first, since they explain best. */
+const SOLO_OPERATIONS = [20, 20, 20, 20, 50, 50, 50, 50, 120, 120, 240, 240];
+const SOLO_RATE = 20;
+const SOLO_RESTARTS = 3;
+const INSTANT: LatencyKnobs = { distribution: 'uniform', minimum: 10, mean: 10 };
+
+/**
+ * Seeds for a search without a cluster. In their runs an operation ends before the next begins,
+ * and the only fault is a restart of all members from a new snapshot. So one machine alone comes
+ * to the same results, and a failure that it finds can be replayed like that of any other seed.
+ */
+export const soloSeeds = (seed: string): string[] =>
+  SOLO_OPERATIONS.map((_, position) => `${seed}+solo${position + 1}`);
+
+function drawSoloScenario(given: Scenario, seed: string, number: number): Scenario {
+  const draw = new Randomness(expandSeed(seed)).draw('plan.machine', 0);
+  const operations = SOLO_OPERATIONS[(number - 1) % SOLO_OPERATIONS.length]!;
+  const duration = (operations * 1_000_000) / SOLO_RATE;
+
+  // The first runs have no restart, so that a bug that needs none is shown without one.
+  const faults = [election(0, 'n1')];
+  for (let n = 1; number > 2 && n <= SOLO_RESTARTS; n += 1) {
+    const at = (n * duration) / (SOLO_RESTARTS + 1);
+    const snapshot = fault(at, 'snapshot', { target: 'all' });
+    faults.push(snapshot, powerFailure(at + 2_000, 100), election(at + 2_200, 'n1'));
+  }
+
+  const { keys, skew } = under(given.workload, drawKeys(draw));
+  const clients = given.workload.clients ?? (number % 2 === 1 ? 1 : 3);
+  return {
+    name: given.name,
+    cluster: { voters: 3, raft: timeouts(10) },
+    network: { latency: INSTANT },
+    disk: { write: INSTANT, fsync: INSTANT, read: INSTANT },
+    clocks: {},
+    workload: { clients, rate: SOLO_RATE, keys, skew, for: duration },
+    faults: numbered(faults, 0),
+    swarm: [],
+    bytes: false,
+    blackBox: false,
+    liveness: false,
+    expect: given.expect,
+  };
+}
