@@ -42,7 +42,7 @@ export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
-export { soloSeeds } from './scenario/machine.ts';
+export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { shown } from './violations/shown.ts';

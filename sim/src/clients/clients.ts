@@ -66,7 +66,7 @@ export class Clients extends Invocations implements ClientHandlers {
   #fresh = 0;
 
   constructor(world: Engine<Process>, subject: Subject) {
-    const { kind, clients, rate } = world.plan.workload;
+    const { kind, clients, callers, rate } = world.plan.workload;
     super(world, subject, clients);
     this.#world = world;
     this.#watches = new Watches();
@@ -74,7 +74,8 @@ export class Clients extends Invocations implements ClientHandlers {
       this.#lost(message as Submission | Submitted, loss);
     const active = kind !== 'none' && rate > 0;
     this.#pace = new Pace(world, clients, active ? rate : 0);
-    this.#callers = world.randomness.draw('client', 0).pick('callers', [1, 1, 2, clients]);
+    this.#callers =
+      callers ?? world.randomness.draw('client', 0).pick('callers', [1, 1, 2, clients]);
     for (let index = 0; active && index < clients; index += 1) this.#add(index, null);
   }
 

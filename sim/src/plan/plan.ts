@@ -54,6 +54,8 @@ export interface WorkloadPlan {
    */
   readonly kind: (typeof WORKLOAD_KINDS)[number];
   readonly clients: number;
+  /** How many clients share one connection and session. Default: the run draws it. */
+  readonly callers?: number;
   /** Operations per second, over all clients. */
   readonly rate: number;
   readonly keys: number;

@@ -17,8 +17,9 @@ type Drawn = Pick<Scenario, 'cluster' | 'network' | 'workload'>;
 const MILLISECOND = 1_000;
 
 /** Lengths in time units. A seed stretches the unit, so that timers meet different loads. */
-const EPISODE = 300;
 const RUN = 2_000;
+/** The shortest and the longest time between two episodes of faults. */
+const CALM = [120, 380] as const;
 /** The mean time from one operation of a client to its next. */
 const ROUND = 25;
 
@@ -34,8 +35,7 @@ export function drawMachineScenario(given: Scenario, seed: string, isSettling: b
   const hasTimeouts = electionTimeout !== undefined || heartbeatInterval !== undefined;
   const unit = MILLISECOND * (hasTimeouts ? 1 : draw.pick('unit', [1, 1, 2, 4, 8]));
 
-  const lastFault = Math.max(0, ...given.faults.map(({ at, duration }) => at + duration));
-  const duration = given.workload.for ?? Math.max(RUN * unit, lastFault + EPISODE * unit);
+  const duration = given.workload.for ?? Math.max(RUN * unit, endOf(given.faults) + CALM[1] * unit);
   const { cluster, network, workload } = drawSettings(draw, given, unit, duration);
 
   const drawAll: FaultDrawer = (from, firstId) =>
@@ -98,6 +98,7 @@ function drawSettings(draw: Draw, given: Scenario, unit: number, duration: numbe
     workload: {
       ...drawKeys(draw),
       clients,
+      callers: draw.pick('callers', [1, 4, 4]),
       rate,
       timeout: 150 * unit,
       retries: 10,
@@ -133,18 +134,16 @@ const election = (at: number, target = 'random'): Fault => fault(at, 'campaign',
 const powerFailure = (at: number, restart: number): Fault =>
   fault(at, 'crash-all', { disk: 'drawn', restart, spread: 0 });
 
-/** What can happen in an episode that begins at `at`. `units` draws a length of time. */
-const EPISODES: readonly ((
-  at: number,
-  units: (fewest: number, most: number) => number,
-  draw: Draw,
-) => Fault[])[] = [
-  // A member restores its own snapshot and replays its log, or has missed too much for that.
-  (at, units) => [
-    fault(at, 'crash', { target: 'follower', disk: 'drawn', restart: units(1, 150) }),
-  ],
+/** Draws a length of time, between two numbers of units. */
+type Units = (fewest: number, most: number) => number;
 
-  // A snapshot replaces the state of a running member, which then answers the clients.
+/** What can happen in an episode that begins at `at`. */
+const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] = [
+  // A member restores its own snapshot, and replays its log.
+  (at, units) => [fault(at, 'crash', { target: 'follower', disk: 'drawn', restart: units(1, 50) })],
+
+  // A snapshot replaces the state of a running member, which then answers the clients. The leader
+  // keeps the entries that a follower lacks until it has been silent for an election timeout.
   (at, units) => {
     const isolated = {
       shape: 'isolate',
@@ -152,11 +151,12 @@ const EPISODES: readonly ((
       direction: 'symmetric',
       clients: false,
     };
-    const length = units(80, 140);
+    const silence = units(310, 330);
+    const length = silence + units(30, 40);
     return [
       fault(at, 'partition', isolated, length),
-      fault(at + length / 2, 'snapshot', { target: 'leader' }),
-      fault(at + length + units(80, 120), 'transfer', { to: 'follower' }),
+      fault(at + silence, 'snapshot', { target: 'leader' }),
+      fault(at + length + units(90, 120), 'transfer', { to: 'follower' }),
     ];
   },
 
@@ -184,14 +184,19 @@ const EPISODES: readonly ((
 ];
 
 function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
-  const units = (fewest: number, most: number): number =>
-    draw.between('length', fewest, most) * unit;
+  const units: Units = (fewest, most) => draw.between('length', fewest, most) * unit;
   const faults = [election(0)];
-  for (let at = units(50, EPISODE); at + EPISODE * unit <= duration; at += EPISODE * unit) {
-    faults.push(...draw.pick('episode', EPISODES)(at, units, draw));
+  const episodes = draw.shuffle('episodes', EPISODES);
+  for (let n = 0; ; n += 1) {
+    const at = endOf(faults) + units(...CALM);
+    const episode = episodes[n % episodes.length]!(at, units, draw);
+    if (endOf(episode) + CALM[0] * unit > duration) return faults;
+    faults.push(...episode);
   }
-  return faults;
 }
+
+const endOf = (faults: readonly Pick<Fault, 'at' | 'duration'>[]): number =>
+  faults.reduce((end, { at, duration }) => Math.max(end, at + duration), 0);
 
 // --- runs that one machine can play without a cluster
 
@@ -210,6 +215,8 @@ const INSTANT: LatencyKnobs = { distribution: 'uniform', minimum: 10, mean: 10 }
  */
 export const soloSeeds = (seed: string): string[] =>
   SOLO_OPERATIONS.map((_, position) => `${seed}+solo${position + 1}`);
+
+export const isSoloSeed = (seed: string): boolean => SOLO_SEED.test(seed);
 
 function drawSoloScenario(given: Scenario, seed: string, number: number): Scenario {
   const draw = new Randomness(expandSeed(seed)).draw('plan.machine', 0);
@@ -232,7 +239,7 @@ function drawSoloScenario(given: Scenario, seed: string, number: number): Scenar
     network: { latency: INSTANT },
     disk: { write: INSTANT, fsync: INSTANT, read: INSTANT },
     clocks: {},
-    workload: { clients, rate: SOLO_RATE, keys, skew, for: duration },
+    workload: { clients, callers: 1, rate: SOLO_RATE, keys, skew, for: duration },
     faults: numbered(faults, 0),
     swarm: [],
     bytes: false,

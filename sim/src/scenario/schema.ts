@@ -117,6 +117,8 @@ const diskSchema = z.strictObject({
 const workloadSchema = z.strictObject({
   kind: z.enum(WORKLOAD_KINDS).optional(),
   clients: z.int().min(0).max(1_000).optional(),
+  /** How many clients share one connection and session; by default the seed decides. */
+  callers: z.int().min(1).max(1_000).optional(),
   /** Operations per second, over all clients. */
   rate: z.int().min(0).max(100_000).optional(),
   keys: z.int().min(1).max(1_000_000).optional(),

@@ -128,7 +128,7 @@ const OF_CLIENTS = [
   'retries',
 ] as const;
 /** A user's machine seldom depends on these, and its test is easier to read without them. */
-const OF_OWN_CLIENTS = [...OF_CLIENTS, 'timeout', 'sessionTimeout'] as const;
+const OF_OWN_CLIENTS = [...OF_CLIENTS, 'callers', 'timeout', 'sessionTimeout'] as const;
 const GONE = Symbol('names the member that goes');
 
 /** Renumbers the members in a parameter: those after the removed one move down by one. */

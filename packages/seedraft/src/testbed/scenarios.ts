@@ -12,7 +12,7 @@ import { fileProblem } from '../support/read-input.ts';
 import { readText } from '../support/read-text.ts';
 import { commandLine, shownPath } from '../support/shell.ts';
 import type { ScenarioSource } from './campaign/task.ts';
-import { type Config, fixedMembers } from './config/define.ts';
+import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { parseScenario } from './scenario-file.ts';
 
@@ -118,14 +118,27 @@ function inlineScenarios({ scenarios = [] }: Config, origin: string): ScenarioSo
   });
 }
 
+function scenariosOf(config: Config): NonNullable<Config['scenarios']> {
+  return config.scenarios ?? [hasDefinition(config) ? 'machine' : 'swarm'];
+}
+
+/** Whether a config tests a state machine under `swarm`, and not under `machine`. */
+export function prefersSwarm(config: Config | null): boolean {
+  if (config === null || !('machine' in config)) return false;
+  const names = scenariosOf(config).map((one) => (typeof one === 'string' ? one : one?.swarm));
+  return names.includes('swarm') && !names.includes('machine');
+}
+
 /** The default scenarios. Files are looked up beside the config. */
 function defaultNames(config: Config | null, bundle: ActiveConfig['bundle']): string[] {
   if (config === null) return [shippedFolder()];
   const beside = path.dirname(bundle?.file ?? '.');
-  const { scenarios = ['swarm'] } = config;
-  return scenarios.map((one, location) => {
+  return scenariosOf(config).map((one, location) => {
     if (typeof one !== 'string') return one?.name ?? `scenarios[${location}]`;
     const file = path.join(beside, one);
+    // A default is never a file of the project, such as a folder `machine` with its sources.
+    if (config.scenarios === undefined && one === 'machine')
+      return path.join(shippedFolder(), 'machine.yaml');
     return existsSync(file) ? file : one;
   });
 }

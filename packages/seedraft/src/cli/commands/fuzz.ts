@@ -8,11 +8,12 @@ import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaig
 import { type DetailedFailure, detailFailures } from '../../testbed/campaign/failure-detail.ts';
 import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
+import { searchWithoutCluster } from '../../testbed/campaign/solo.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import type { UnitResult } from '../../testbed/campaign/unit.ts';
 import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
-import { planOptions, systemOf } from '../../testbed/config/define.ts';
+import { machineSystemOf, planOptions, systemOf } from '../../testbed/config/define.ts';
 import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
@@ -20,7 +21,7 @@ import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts'
 import { brokenText, campaignProgress } from '../../testbed/reporters/campaign-text.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
 import { assertWritable } from '../../testbed/run-folder/write.ts';
-import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
+import { findScenarios, loadScenario, prefersSwarm } from '../../testbed/scenarios.ts';
 import { Learning } from '../../testbed/steering/learning.ts';
 import { Steering } from '../../testbed/steering/steering.ts';
 import type { CliCommand } from '../command.ts';
@@ -105,6 +106,7 @@ interface Request {
   readonly root: string;
   readonly seeds: SeedRange;
   readonly isOpenEnded: boolean;
+  readonly suggestsMachine: boolean;
   readonly forMilliseconds: number;
   readonly unitMilliseconds: number;
   readonly workers: number;
@@ -130,6 +132,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
     activeConfig,
     seeds: seedRange(flags.seeds, flags.shard),
     isOpenEnded,
+    suggestsMachine: names.length === 0 && prefersSwarm(activeConfig.config),
     forMilliseconds: time === null ? Infinity : parseTime('--for', time),
     unitMilliseconds:
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
@@ -220,9 +223,15 @@ function execute(
 
   return interruptible(async (signal) => {
     if (!quiet) remark(firstLine(request));
+    if (!quiet && request.suggestsMachine) remark(machineHint(activeConfig));
     try {
+      const began = performance.now();
+      // A file of results has a line for each seed, and no place for another failure.
+      const early = recorder === null ? withoutCluster(request) : null;
+      if (early !== null) return early;
       return await runCampaign({
         ...options,
+        forMilliseconds: options.forMilliseconds - (performance.now() - began),
         ...(activeConfig.bundle && { config: activeConfig.bundle }),
         ...(guide && { guide }),
         ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
@@ -254,6 +263,16 @@ function firstLine(request: Request): string {
   const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
   return `testing ${subjectOf(activeConfig)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
 }
+
+/** A bug that needs no cluster ends the campaign, since most seeds would only find it again. */
+function withoutCluster(request: Request): CampaignResult | null {
+  const { config } = request.activeConfig;
+  if (config === null || !('machine' in config)) return null;
+  return searchWithoutCluster(request, machineSystemOf(config));
+}
+
+const machineHint = ({ words }: ActiveConfig): string =>
+  `tip: ${commandLine('fuzz', 'machine', ...words)} tests your machine faster than swarm`;
 
 /** Reports a slow run. This line is the only sign of an endless loop, such as one in `apply`. */
 function slowRunLine(

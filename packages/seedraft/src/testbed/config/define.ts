@@ -84,7 +84,7 @@ export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>,
  * ```ts
  * import machine from './machine.ts';
  *
- * export default defineConfig({ machine, scenarios: ['swarm'] });
+ * export default defineConfig({ machine, scenarios: ['machine', 'swarm'] });
  * ```
  */
 export function defineConfig<State extends object, Commands, Queries, ModelState>(
@@ -107,7 +107,7 @@ export function configOf<Given>(given: Given | AnyDefinition): Given | Definitio
   return configs.get(given)!;
 }
 
-function hasDefinition(config: object): config is DefinitionConfig {
+export function hasDefinition(config: object): config is DefinitionConfig {
   return 'machine' in config && isMachineDefinition(config.machine);
 }
 

@@ -37,8 +37,8 @@ import machine from './${machine}';
 // node_modules/seedraft/docs/models.md
 export default defineConfig({
   machine,
-  // Your own scenario, and a shipped one with random faults.
-  scenarios: ['scenarios/leader-crashes.yaml', 'swarm'],
+  // Your own scenario, and a shipped one with random restarts, snapshots and retries.
+  scenarios: ['scenarios/leader-crashes.yaml', 'machine'],
 });
 `;
 

@@ -88,6 +88,6 @@ export interface DefinitionConfig<
   readonly settles?: number;
   /** Checks the machine once it has settled. Throws `violation(...)` if it is wrong. */
   settled?(machine: { readonly state: NoInfer<State> }): void;
-  /** The scenarios that `fuzz` runs by default: objects, files or names. Default: `swarm`. */
+  /** The scenarios that `fuzz` runs by default: objects, files or names. Default: `machine`. */
   readonly scenarios?: readonly (string | ScenarioInput)[];
 }

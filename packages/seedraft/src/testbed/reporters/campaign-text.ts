@@ -2,7 +2,7 @@
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
-import { NO_SUCCESS } from '#simulator';
+import { isSoloSeed, NO_SUCCESS } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { shellWord } from '../../support/shell.ts';
@@ -78,6 +78,9 @@ function operationLines({ result }: CampaignReport, isVerbose: boolean): string[
 
 function briefCounts(report: CampaignReport): string {
   const { units, inconclusive } = report.result.tally;
+  if (units === 0 && report.failures.some(({ unit }) => isSoloSeed(unit.seed))) {
+    return 'found without a cluster, before the first seed';
+  }
   const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
   return `${plural(units, 'run')}${undecided}, ${seedsText(report)}`;
 }

@@ -1,0 +1,119 @@
+/**
+ * Looks for bugs that need no cluster, before the first seed of `swarm: machine`. It plays the
+ * operations of a few plans on one machine. Only a plan that fails so is run in a cluster, so a
+ * finding is an ordinary run, which can be replayed, explained and shrunk.
+ *
+ * It runs in the main thread, since a worker takes longer to start than the search.
+ */
+import { createContext, Script } from 'node:vm';
+import {
+  type OwnSystem,
+  type Plan,
+  planOptionsOf,
+  Randomness,
+  run,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { Pace, soloSeeds, WorkloadDraw, withoutAmbient } from '#simulator';
+import { loadScenario } from '../scenarios.ts';
+import { runAlone, type Step } from '../testing/run-alone.ts';
+import type { CampaignOptions, CampaignResult } from './campaign.ts';
+import { seedOf, UnitRunner } from './runner.ts';
+import { CampaignTally } from './tally.ts';
+import { isFailure, type UnitResult } from './unit.ts';
+
+/**
+ * In ms, for one plan alone and in a cluster. They take a twentieth of this, so the result does not
+ * depend on the host. A machine that hangs is left to the workers, which can report it.
+ */
+const LIMITS = { alone: 2_000, cluster: 10_000 };
+
+type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
+
+/** Returns a campaign that ended before its first seed, or null if the search found nothing. */
+export function searchWithoutCluster(search: Search, own: OwnSystem): CampaignResult | null {
+  const began = performance.now();
+  const failure = firstFailure(search, own);
+  if (failure === null) return null;
+
+  const { first } = search.seeds;
+  return {
+    tally: new CampaignTally(),
+    seeds: { first, last: first - 1 },
+    beyond: [failure],
+    interrupted: false,
+    wallSeconds: (performance.now() - began) / 1000,
+    workers: 1,
+  };
+}
+
+function firstFailure({ scenarios, root, seeds }: Search, own: OwnSystem): UnitResult | null {
+  const loaded = scenarios.map(loadScenario);
+  const position = loaded.findIndex(
+    ({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass',
+  );
+  if (position < 0) return null;
+
+  const work = { scenarios, root };
+  const unit = seeds.first * scenarios.length + position;
+  const options = planOptionsOf(own);
+  const runner = new UnitRunner(work, (plan) => run(plan, { own }), options);
+  for (const seed of soloSeeds(seedOf(work, unit))) {
+    const plan = scenarioToPlan(loaded[position]!, seed, options);
+    const isSuspect = within(LIMITS.alone, () => failsAlone(own, plan));
+    if (isSuspect === false) continue;
+
+    const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
+    if (result === null || isFailure(result)) return result;
+  }
+  return null;
+}
+
+/** Runs code that may never return, with the traps set. Returns null if it takes too long. */
+function within<T>(timeout: number, action: () => T): T | null {
+  const [script, context] = [new Script('action()'), createContext({ action })];
+  try {
+    // The traps are outside, since a script that is stopped skips its `finally` blocks.
+    return withoutAmbient(() => script.runInContext(context, { timeout }) as T, true);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return null;
+    throw thrown;
+  }
+}
+
+function failsAlone(own: OwnSystem, plan: Plan): boolean {
+  try {
+    runAlone(own, stepsOf(plan), { startsEarlier: true });
+    return false;
+  } catch {
+    // The run in a cluster tells what is wrong.
+    return true;
+  }
+}
+
+/** The operations that the plan's clients draw, in the order of their arrival, and its restarts. */
+function* stepsOf({ root, workload, faults, duration }: Plan): Generator<Step> {
+  const randomness = new Randomness(root);
+  const pace = new Pace({ now: 0, scheduleClient: () => {} }, workload.clients, workload.rate);
+  const arrivals: { readonly at: number; readonly draw: WorkloadDraw }[] = [];
+  for (let index = 0; index < workload.clients; index += 1) {
+    const draw = new WorkloadDraw(randomness.stream('client.own', index), index, workload);
+    const arrival = randomness.stream('client.arrival', index);
+    const client = { index, arrival, nextArrival: 0, token: 0 };
+    for (pace.awaitArrival(client); client.nextArrival < duration; pace.awaitArrival(client)) {
+      arrivals.push({ at: client.nextArrival, draw });
+    }
+  }
+
+  const restarts = faults.filter(({ fault }) => fault === 'crash-all');
+  let id = 0;
+  for (const { at, draw } of arrivals.sort((one, other) => one.at - other.at)) {
+    while (restarts[0] !== undefined && restarts[0].at <= at) {
+      // A cluster has both versions during the second third of its run.
+      yield restarts.shift()!.at > duration / 3 ? 'upgrade' : 'restore';
+    }
+    id += 1;
+    draw.id = id;
+    yield { time: Math.floor(at / 1000), draw };
+  }
+}
