@@ -30,4 +30,6 @@ export const SHORT = {
   faults: [{ at: '1500ms', crash: 'leader', restart: '300ms' }],
 };
 
+export const SAMPLED = { name: 'sampled', swarm: 'machine', workload: { for: '800ms' } };
+
 export const runOf = (config, seed = 1) => simulate(config, SHORT, seed);

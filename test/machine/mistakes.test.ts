@@ -1,10 +1,10 @@
 /** Proves: each kind of mistake in a machine is found, and its violation names the cause. */
 import * as fc from 'fast-check';
-import { defineMachine, reject, scenarioTests } from 'seedraft';
+import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { booking, runOf, SEATS, SHORT, seatsWith } from './fixtures.ts';
+import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith } from './fixtures.ts';
 
 const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
@@ -176,6 +176,7 @@ test.each([
     sentence: expect.stringMatching(sentence),
     subject: { members: [expect.stringMatching(/^n\d$/)] },
   });
+  expect(simulate(create(), SAMPLED, 1).check).toBe(`MACHINE.${check}`);
 });
 
 test('a wrong answer is found by an own model, and only by that', () => {
@@ -190,6 +191,7 @@ test('a wrong answer is found by an own model, and only by that', () => {
     rule: 'LIN',
     sentence: expect.stringMatching(/free\(\).* 48\b/),
   });
+  expect(simulate({ machine, model }, SAMPLED, 1).rule).toBe('LIN');
 });
 
 test('a run that finds module state keeps its hash, so that it can be replayed and shrunk', () => {

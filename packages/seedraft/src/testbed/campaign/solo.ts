@@ -28,6 +28,9 @@ import { isFailure, type UnitResult } from './unit.ts';
  */
 const LIMITS = { alone: 2_000, cluster: 10_000 };
 
+/** Failures alone that a cluster does not have, such as one that depends on the ids of sessions. */
+const MAX_FALSE_ALARMS = 3;
+
 type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
 
 /** Returns a campaign that ended before its first seed, or null if the search found nothing. */
@@ -58,6 +61,7 @@ function firstFailure({ scenarios, root, seeds }: Search, own: OwnSystem): UnitR
   const unit = seeds.first * scenarios.length + position;
   const options = planOptionsOf(own);
   const runner = new UnitRunner(work, (plan) => run(plan, { own }), options);
+  let falseAlarms = 0;
   for (const seed of soloSeeds(seedOf(work, unit))) {
     const plan = scenarioToPlan(loaded[position]!, seed, options);
     const isSuspect = within(LIMITS.alone, () => failsAlone(own, plan));
@@ -65,6 +69,8 @@ function firstFailure({ scenarios, root, seeds }: Search, own: OwnSystem): UnitR
 
     const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
     if (result === null || isFailure(result)) return result;
+    falseAlarms += 1;
+    if (falseAlarms === MAX_FALSE_ALARMS) break;
   }
   return null;
 }
