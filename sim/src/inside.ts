@@ -56,4 +56,4 @@ export {
   usersOwn,
   withTimeOf,
 } from './workloads/own-system.ts';
-export { WorkloadDraw } from './workloads/own-workload.ts';
+export { fitsLog, WorkloadDraw } from './workloads/own-workload.ts';

@@ -304,8 +304,16 @@ describe('init', () => {
     ]);
     const fuzzed = await seedraft(folder, 'fuzz', '--workers', '1');
     expect([fuzzed.code, fuzzed.text]).toEqual([10, expect.stringMatching(/one seat a guest/)]);
+    expect(fuzzed.text).toMatch(/violated in 1 run .*found without a cluster/s);
+    const replayed = await seedraft(
+      folder,
+      'replay',
+      /runs\/machine-seed-[\w-]+/.exec(fuzzed.text)![0],
+    );
+    expect([replayed.code, replayed.text]).toEqual([10, expect.stringContaining('replayed: hash')]);
     // It ends with the task in which the tenth run fails, not with its time limit.
-    expect(fuzzed.text).toMatch(/violated in 1[0-3] runs/);
+    const seeded = await seedraft(folder, 'fuzz', 'scenarios', '--workers', '1');
+    expect(seeded.text).toMatch(/violated in 1[0-3] runs/);
     rmSync(path.join(folder, 'seedraft.config.ts'));
     const again = await seedraft(folder, 'init');
     expect(again.code).toBe(64);

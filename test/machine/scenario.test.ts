@@ -89,8 +89,15 @@ test('a run restarts, installs snapshots, repeats commands, and takes few snapsh
       return super.snapshot();
     }
   }
-  const result = simulate(counting(() => new Counting()), 'machine', 1);
-  expect(result).toMatchObject({ verdict: 'pass', faults: { 'crash-all': 1, 'peer-down:right': 1 } });
+  const result = simulate(
+    counting(() => new Counting()),
+    'machine',
+    1,
+  );
+  expect(result).toMatchObject({
+    verdict: 'pass',
+    faults: { 'crash-all': 1, 'peer-down:right': 1 },
+  });
   expect(result.sometimes['a snapshot was installed']).toBeGreaterThan(0);
   expect(result.sometimes['a duplicate was answered from the session table']).toBeGreaterThan(0);
   expect(result.events).toBeLessThan(8 * result.operations.acknowledged);
@@ -136,7 +143,10 @@ describe('sampled checks', () => {
     ['that a crash destroys', [{ at: '500ms', crash: 'n2' }]],
   ])('find a difference %s, and the run with every check finds where it began', (_, faults) => {
     const result = simulate(withWrongFollower(), scenarioWith(...faults), 1);
-    expect(result).toMatchObject({ rule: 'S20', sentence: expect.stringMatching(/^after applying/) });
+    expect(result).toMatchObject({
+      rule: 'S20',
+      sentence: expect.stringMatching(/^after applying/),
+    });
     expect(result.simulatedMicros).toBeLessThan(500_000);
   });
 
@@ -149,10 +159,10 @@ describe('sampled checks', () => {
     });
   });
 
-  const atHundredth = (run, changes = {}) =>
+  const atFortieth = (run, changes = {}) =>
     seatsWith(
       booking((state) => {
-        if (state.count === 100 && !state.isOdd) return run(state);
+        if (state.count === 40 && !state.isOdd) return run(state);
         state.count += 1;
         return null;
       }),
@@ -160,14 +170,14 @@ describe('sampled checks', () => {
     );
 
   test('find an invariant that is broken by one command, and mended by the next', () => {
-    const invariants = { 'never 100': ({ count }) => count !== 100 };
-    const machine = atHundredth((state) => ++state.count, { invariants });
-    expect(simulate(machine, SAMPLED, 1).finding).toMatchObject({ invariant: 'never 100' });
+    const invariants = { 'never 40': ({ count }) => count !== 40 };
+    const machine = atFortieth((state) => ++state.count, { invariants });
+    expect(simulate(machine, SAMPLED, 1).finding).toMatchObject({ invariant: 'never 40' });
   });
 
   test('find the one rejected command that changed the state', () => {
     const rejection = SEATS.commands.book.run({ seats: new Map([[1, '']]) }, { seat: 1 });
-    const machine = atHundredth((state) => Object.assign(state, { isOdd: true }) && rejection);
+    const machine = atFortieth((state) => Object.assign(state, { isOdd: true }) && rejection);
     expect(simulate(machine, SAMPLED, 1).check).toBe('MACHINE.rejection');
   });
 
@@ -187,7 +197,10 @@ describe('sampled checks', () => {
       restore() {}
     }
     const restart = { at: '1s', crash: 'n2', restart: '10ms' };
-    const { plan, own } = planOf(counting(() => new Lossy()), scenarioWith(restart));
+    const { plan, own } = planOf(
+      counting(() => new Lossy()),
+      scenarioWith(restart),
+    );
     const { result, recording } = record(plan, { own });
     const plain = run(plan, { own });
     expect([result.rule, result.hash]).toEqual(['S19', plain.hash]);
@@ -203,33 +216,36 @@ describe('sampled checks', () => {
 describe('the search without a cluster', () => {
   function search(config, name = 'machine') {
     const request = { scenarios: findScenarios([name]), root: '', seeds: { first: 7, last: 9 } };
-    return searchWithoutCluster(request, machineSystemOf(config));
+    return searchWithoutCluster(request, async () => machineSystemOf(config));
   }
   const throwing = seatsWith(booking(({ seats }, { seat }) => seats.get(seat).length));
   const forgetful = counting(() => Object.assign(new Counter(), { restore() {} }));
+  const { book, cancel } = SEATS.commands;
+  const model = { state: SEATS.state, commands: { book: book.run, cancel: cancel.run } };
   const changed = { before: seatsWith(), machine: seatsWith(booking(() => null)) };
 
   test.each([
     ['an exception', throwing, 'MACHINE'],
+    ['a wrong answer', { machine: seatsWith(booking(() => 0)), model }, 'LIN'],
     ['a changed meaning', changed, 'MACHINE'],
     ['a class that restores nothing', forgetful, 'S19'],
-  ])('finds %s, with a seed that replays it', (_, config, rule) => {
-    const { beyond, tally } = search(config);
+  ])('finds %s, with a seed that replays it', async (_, config, rule) => {
+    const { beyond, tally } = await search(config);
     expect([beyond.length, tally.units]).toEqual([1, 0]);
     expect(beyond[0]).toMatchObject({ rule, seed: expect.stringMatching(/^7\+solo[1-3]$/) });
     expect(simulate(config, 'machine', beyond[0].seed).hash).toBe(beyond[0].hash);
   });
 
-  test('finds nothing in a sound machine, and is not made for swarm', () => {
-    expect(search(seatsWith())).toBeNull();
-    expect(search(throwing, 'swarm')).toBeNull();
+  test('finds nothing in a sound machine, and is not made for swarm', async () => {
+    expect(await search(seatsWith())).toBeNull();
+    expect(await search(throwing, 'swarm')).toBeNull();
   });
 
-  test('leaves a machine that hangs to the workers, and the clock to its host', () => {
+  test('leaves a machine that hangs to the workers, and the clock to its host', async () => {
     const spin = () => {
       for (;;);
     };
-    expect(search(seatsWith(booking(spin)))).toBeNull();
+    expect(await search(seatsWith(booking(spin)))).toBeNull();
     expect(Date.now()).toBeGreaterThan(0);
   });
 });

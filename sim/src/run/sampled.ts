@@ -35,14 +35,17 @@ export function runSampled<Given extends Options>(
   const first = execute(plan, unobserved as Given);
   if (!hasFailed(first)) return isObserved ? execute(plan, options) : first;
 
-  const second = execute(thorough, unobserved as Given);
+  // Sampled invariants see a state that they may have changed themselves, so they prove nothing.
+  const isSuspicion = first.check === 'MACHINE.invariant';
+  // After these, observers see the events of the result, however the second run ends.
+  const isWatched = isSuspicion || (first.rule === 'LIN' && stopAt === undefined);
+  const second = execute(thorough, isWatched ? options : (unobserved as Given));
   if (hasFailed(second)) failing.set(plan, options.own);
-  // Sampled invariants see a state that they may have changed themselves.
-  if (hasFailed(second) || first.check === 'MACHINE.invariant') {
-    return isObserved ? execute(thorough, options) : second;
+  if (hasFailed(second) || isSuspicion) {
+    return isObserved && !isWatched ? execute(thorough, options) : second;
   }
 
-  const observed = isObserved ? execute(plan, options) : first;
+  const observed = isObserved && !isWatched ? execute(plan, options) : first;
   if (stopAt !== undefined) return observed;
   return first.sentence === null
     ? first

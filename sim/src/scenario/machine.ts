@@ -140,7 +140,9 @@ type Units = (fewest: number, most: number) => number;
 /** What can happen in an episode that begins at `at`. */
 const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] = [
   // A member restores its own snapshot, and replays its log.
-  (at, units) => [fault(at, 'crash', { target: 'follower', disk: 'drawn', restart: units(1, 50) })],
+  (at, units) => [
+    fault(at, 'crash', { target: 'follower', disk: 'drawn', within: 0, restart: units(1, 50) }),
+  ],
 
   // A snapshot replaces the state of a running member, which then answers the clients. The leader
   // keeps the entries that a follower lacks until it has been silent for an election timeout.

@@ -82,7 +82,10 @@ export function ownSubject(own: OwnSystem, isSampled = false): Subject {
 }
 
 /** Whether the order of the log is legal. Keys of states cost much, and only explain a failure. */
-function fitsLog({ model, inPlaceModel }: OwnSystem, history: readonly Operation[]): boolean {
+export function fitsLog(
+  { model, inPlaceModel }: OwnSystem,
+  history: readonly Operation[],
+): boolean {
   const keyless: Model = {
     name: model.name,
     initial: (partition) => model.initial(partition),

@@ -5,13 +5,13 @@ import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
 
 /** Returns the default export of a bundle. Throws UsageError if its code throws. */
-export async function importDefault({
-  file,
-  module,
-}: Pick<Bundle, 'file' | 'module'>): Promise<unknown> {
+export async function importDefault(
+  { file, module }: Pick<Bundle, 'file' | 'module'>,
+  instance = '',
+): Promise<unknown> {
   process.setSourceMapsEnabled(true);
   try {
-    return defaultOf(await import(pathToFileURL(module).href));
+    return defaultOf(await import(pathToFileURL(module).href + (instance && `?${instance}`)));
   } catch (error) {
     throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
   }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import type { OwnSystem } from 'seedraft/sim';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
@@ -13,8 +14,8 @@ import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import type { UnitResult } from '../../testbed/campaign/unit.ts';
 import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
-import { machineSystemOf, planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { planOptions, systemOf } from '../../testbed/config/define.ts';
+import { type ActiveConfig, findConfig, runBundle, subjectOf } from '../../testbed/config/load.ts';
 import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
@@ -227,7 +228,7 @@ function execute(
     try {
       const began = performance.now();
       // A file of results has a line for each seed, and no place for another failure.
-      const early = recorder === null ? withoutCluster(request) : null;
+      const early = recorder === null ? await withoutCluster(request) : null;
       if (early !== null) return early;
       return await runCampaign({
         ...options,
@@ -265,10 +266,12 @@ function firstLine(request: Request): string {
 }
 
 /** A bug that needs no cluster ends the campaign, since most seeds would only find it again. */
-function withoutCluster(request: Request): CampaignResult | null {
-  const { config } = request.activeConfig;
-  if (config === null || !('machine' in config)) return null;
-  return searchWithoutCluster(request, machineSystemOf(config));
+async function withoutCluster(request: Request): Promise<CampaignResult | null> {
+  const { config, bundle } = request.activeConfig;
+  if (config === null || bundle === null || !('machine' in config)) return null;
+  // A run folder replays only if no earlier run has changed the variables of the module.
+  const load = async () => systemOf(await runBundle(bundle, 'solo')) as OwnSystem;
+  return await searchWithoutCluster(request, load);
 }
 
 const machineHint = ({ words }: ActiveConfig): string =>

@@ -12,14 +12,16 @@ import {
   planOptionsOf,
   Randomness,
   run,
+  type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { Pace, soloSeeds, WorkloadDraw, withoutAmbient } from '#simulator';
+import { fitsLog, Pace, soloSeeds, WorkloadDraw, withoutAmbient } from '#simulator';
 import { loadScenario } from '../scenarios.ts';
 import { runAlone, type Step } from '../testing/run-alone.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { seedOf, UnitRunner } from './runner.ts';
 import { CampaignTally } from './tally.ts';
+import type { CampaignWork } from './task.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 
 /**
@@ -33,13 +35,24 @@ const MAX_FALSE_ALARMS = 3;
 
 type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
 
-/** Returns a campaign that ended before its first seed, or null if the search found nothing. */
-export function searchWithoutCluster(search: Search, own: OwnSystem): CampaignResult | null {
+/**
+ * Returns a campaign that ended before its first seed, or null if the search found nothing. `load`
+ * is called only if there is a scenario to search.
+ */
+export async function searchWithoutCluster(
+  { scenarios, root, seeds: { first } }: Search,
+  load: () => Promise<OwnSystem>,
+): Promise<CampaignResult | null> {
   const began = performance.now();
-  const failure = firstFailure(search, own);
-  if (failure === null) return null;
+  const loaded = scenarios.map(loadScenario);
+  const position = loaded.findIndex(
+    ({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass',
+  );
+  if (position < 0) return null;
 
-  const { first } = search.seeds;
+  const unit = first * scenarios.length + position;
+  const failure = firstFailure({ scenarios, root }, unit, loaded[position]!, await load());
+  if (failure === null) return null;
   return {
     tally: new CampaignTally(),
     seeds: { first, last: first - 1 },
@@ -50,20 +63,17 @@ export function searchWithoutCluster(search: Search, own: OwnSystem): CampaignRe
   };
 }
 
-function firstFailure({ scenarios, root, seeds }: Search, own: OwnSystem): UnitResult | null {
-  const loaded = scenarios.map(loadScenario);
-  const position = loaded.findIndex(
-    ({ swarm, expect }) => swarm[0] === 'machine' && expect === 'pass',
-  );
-  if (position < 0) return null;
-
-  const work = { scenarios, root };
-  const unit = seeds.first * scenarios.length + position;
+function firstFailure(
+  work: CampaignWork,
+  unit: number,
+  scenario: Scenario,
+  own: OwnSystem,
+): UnitResult | null {
   const options = planOptionsOf(own);
   const runner = new UnitRunner(work, (plan) => run(plan, { own }), options);
   let falseAlarms = 0;
   for (const seed of soloSeeds(seedOf(work, unit))) {
-    const plan = scenarioToPlan(loaded[position]!, seed, options);
+    const plan = scenarioToPlan(scenario, seed, options);
     const isSuspect = within(LIMITS.alone, () => failsAlone(own, plan));
     if (isSuspect === false) continue;
 
@@ -89,8 +99,9 @@ function within<T>(timeout: number, action: () => T): T | null {
 
 function failsAlone(own: OwnSystem, plan: Plan): boolean {
   try {
-    runAlone(own, stepsOf(plan), { startsEarlier: true });
-    return false;
+    const history = runAlone(own, stepsOf(plan), { startsEarlier: true });
+    const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
+    return !fitsLog(own, log);
   } catch {
     // The run in a cluster tells what is wrong.
     return true;

@@ -88,15 +88,18 @@ function findDefaultConfig(isWanted: boolean): string | undefined {
   return undefined;
 }
 
-/** Imports a bundle. Throws UsageError if that fails, or if it does not export a config. */
-export async function runBundle({
-  file,
-  module,
-}: Pick<Bundle, 'file' | 'module'>): Promise<Config> {
+/**
+ * Imports a bundle. Throws UsageError if that fails, or if it does not export a config. Each name
+ * in `instance` gets its own copy of the module, with its own variables.
+ */
+export async function runBundle(
+  { file, module }: Pick<Bundle, 'file' | 'module'>,
+  instance?: string,
+): Promise<Config> {
   // The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
 
-  const config = configOf(await importDefault({ file, module }));
+  const config = configOf(await importDefault({ file, module }, instance));
   const problem = await validateConfig(config);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
   if ('programs' in (config as Config)) {

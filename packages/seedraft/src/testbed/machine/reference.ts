@@ -52,6 +52,12 @@ const CHECKED_TIMER_RUNS = 1_000;
  */
 const RETURNED_STATES = 5;
 
+/**
+ * What `state()` returned in the first run of this thread. An object that it shares would otherwise
+ * begin later runs as an earlier one left it, and be found by its consequences only.
+ */
+const initialStates = new WeakMap<Spec, object>();
+
 export class Reference {
   readonly spec: Spec;
   /** After a step that failed here, before any member took it: the machine as it left it. */
@@ -87,7 +93,8 @@ export class Reference {
     return this.guarded(() => {
       if (this.#machine === null) {
         this.#machine = new DefinedMachine(this.#withInvariants(copyOf));
-        this.#initial = copyOf(this.#machine.state);
+        this.#initial = initialStates.get(this.spec) ?? copyOf(this.#machine.state);
+        initialStates.set(this.spec, this.#initial);
         this.#assertInvariants(this.#initial, copyOf);
       }
       return this.#createInitial();

@@ -3,10 +3,11 @@
  * shrinks to fewer commands on fewer keys, and a runner that checks them against the model.
  */
 import * as fc from 'fast-check';
-import type { Operation } from 'seedraft/check';
+import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { OwnDraw } from 'seedraft/sim';
 import { type MachineConfig, machineSystemOf } from '../config/define.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
+import { SimulationFailure } from './failure-message.ts';
 import { runAlone, type Step } from './run-alone.ts';
 
 /**
@@ -76,11 +77,15 @@ export function runCommands(
     const time = own.view === undefined ? index : index * STEP_TIME;
     return { time, draw: new ListDraw(index, command.ask, command.draws) };
   });
-  return runAlone(own, steps, {
+  const history = runAlone(own, steps, {
     onOperation: (f, input) =>
       transcript.push(own.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`),
     onRestore: () => transcript.push('snapshot and restore'),
   });
+
+  const verdict = checkLinearizability(history, own.model);
+  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, own.model));
+  return history;
 }
 
 const UNITS = 0x1_0000;

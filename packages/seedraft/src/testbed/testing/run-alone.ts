@@ -1,8 +1,8 @@
 /**
- * Runs operations one after another on a single state machine, without a cluster, and checks them
- * against the model. Property tests (machine-commands.ts) and `fuzz` (campaign/solo.ts) use it.
+ * Runs operations one after another on a single state machine, without a cluster.
+ * Property tests (machine-commands.ts) and `fuzz` (campaign/solo.ts) use it.
  */
-import { canonical, checkLinearizability, explain, type Operation } from 'seedraft/check';
+import { canonical, type Operation } from 'seedraft/check';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import type { OwnClient, OwnDraw, OwnOperation, OwnSystem } from 'seedraft/sim';
@@ -24,16 +24,11 @@ interface Options {
   onRestore?(): void;
 }
 
-/** Returns the operations. Throws SimulationFailure, or what a class throws. */
+/** Returns the operations, for the model. Throws SimulationFailure, or what a class throws. */
 export function runAlone(own: OwnSystem, steps: Iterable<Step>, options: Options): Operation[] {
   try {
-    const history =
-      own.forRun === undefined
-        ? play(own, steps, options)
-        : withoutAmbient(() => play(own, steps, options), true);
-    const verdict = checkLinearizability(history, own.model);
-    if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, own.model));
-    return history;
+    if (own.forRun === undefined) return play(own, steps, options);
+    return withoutAmbient(() => play(own, steps, options), true);
   } catch (thrown) {
     throw thrown instanceof MachineFailure ? new SimulationFailure(thrown.sentence) : thrown;
   }
