@@ -7,6 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 import type { Reading } from './probe.ts';
 
 export const PROBE = new URL('./probe.js', import.meta.url).href;
@@ -53,7 +54,16 @@ export function fuzz({ build, args, project, isEnough }: Fuzz): Promise<Fuzzed> 
 
     const cache = path.join(folder, '.cache');
     const bin = path.join(build, 'packages/seedraft/bin/seedraft.js');
-    const words = ['--import', PROBE, bin, 'fuzz', ...args, '--workers', '1', '--json'];
+    const words = [
+      '--require',
+      fileURLToPath(PROBE),
+      bin,
+      'fuzz',
+      ...args,
+      '--workers',
+      '1',
+      '--json',
+    ];
     const child = spawn(process.execPath, words, {
       cwd: folder,
       env: { PATH: process.env.PATH, XDG_CACHE_HOME: cache, TMPDIR: cache },

@@ -9,16 +9,15 @@ import {
   splitUnit,
   UnitRunner,
 } from '../../../packages/seedraft/src/testbed/campaign/runner.ts';
+import { loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
 
-const TINY = 'name: tiny\nworkload: { for: 1s }\nliveness: false\n';
-const OTHER = 'name: other\nworkload: { for: 1s, rate: 10 }\nliveness: false\n';
-const work = {
-  scenarios: [
-    { file: 'tiny.yaml', text: TINY },
-    { file: 'other.yaml', text: OTHER },
-  ],
-  root: '',
-};
+const scenarios = [
+  { file: 'tiny.yaml', text: 'name: tiny\nworkload: { for: 1s }\nliveness: false\n' },
+  { file: 'other.yaml', text: 'name: other\nworkload: { for: 1s, rate: 10 }\nliveness: false\n' },
+];
+const work = { scenarios, parsed: scenarios.map(loadScenario), root: '' };
+
+const twice = (runner: UnitRunner) => runner.again(runner.run(2));
 
 describe('a unit', () => {
   test('is a scenario under a seed, by its number', () => {
@@ -35,21 +34,15 @@ describe('a unit', () => {
   test('gives the same result whichever units run with it', () => {
     const runner = new UnitRunner(work);
     const alone = new UnitRunner(work).run(4);
-    const amongOthers = runner.runAll(2, 6).find(({ unit }) => unit === 4);
+    const amongOthers = [2, 3, 4].map((unit) => runner.run(unit)).at(-1);
     expect(amongOthers).toEqual(alone);
-  });
-
-  test('is marked before and after each of its runs, also the second', () => {
-    const marks: number[] = [];
-    new UnitRunner(work).runAll(2, 4, (unit) => marks.push(unit));
-    expect(marks).toEqual([2, 2, 3, 3, 2, 2]);
   });
 
   test('whose run breaks is an error that names it', () => {
     const broken = new UnitRunner(work, () => {
       throw new Error('the simulator broke');
     });
-    const [result] = broken.runAll(5, 6);
+    const result = broken.run(5);
     expect(result).toMatchObject({ verdict: 'error', scenario: 'other.yaml', seed: '2' });
     expect(result?.sentence).toContain('the simulator broke');
   });
@@ -65,11 +58,7 @@ describe('running twice', () => {
   });
 
   test('reports that both runs agree', () => {
-    const results = new UnitRunner(work).runAll(2, 4);
-    expect(results.map(({ unit, twice, verdict }) => [unit, twice, verdict])).toEqual([
-      [3, false, 'pass'],
-      [2, true, 'pass'],
-    ]);
+    expect(twice(new UnitRunner(work))).toMatchObject({ unit: 2, twice: true, verdict: 'pass' });
   });
 
   test('detects state that leaks between runs, and the first event that differs', () => {
@@ -80,7 +69,7 @@ describe('running twice', () => {
       runs += 1;
       return run(runs % 2 === 1 ? plan : { ...plan, root: [1, 2, 3, 4] }, options);
     };
-    const result = new UnitRunner(work, leaky).runAll(2, 3)[0];
+    const result = twice(new UnitRunner(work, leaky));
     expect(result).toMatchObject({ verdict: 'nondeterminism', rule: 'determinism', twice: true });
     expect(result?.sentence).toMatch(/gave [0-9a-f]{16} and then, after other runs, [0-9a-f]{16}/);
     expect(result?.divergence?.sentence).toMatch(/event \d+/);
@@ -95,7 +84,7 @@ describe('running twice', () => {
       const found = { verdict: 'violation', rule: 'S20', sentence: 'n1 is not n2' } as const;
       return { ...run(plan, options), ...found, hash: `${runs}` };
     };
-    const result = new UnitRunner(work, broken).runAll(2, 3)[0];
+    const result = twice(new UnitRunner(work, broken));
     expect(result).toMatchObject({ verdict: 'violation', rule: 'S20', twice: true });
     expect(result?.sentence).toMatch(
       /^n1 is not n2\. Besides, the same plan gave 1 and then, after other runs, 2.*module-level counter/,
@@ -108,7 +97,7 @@ describe('running twice', () => {
       runs += 1;
       return run(runs === 1 ? { ...plan, root: [1, 2, 3, 4] } : plan, options);
     };
-    const result = new UnitRunner(work, once).runAll(2, 3)[0];
+    const result = twice(new UnitRunner(work, once));
     expect(result).toMatchObject({ verdict: 'nondeterminism', divergence: null });
     expect(result?.sentence).toContain('depends on what ran before');
   });

@@ -77,3 +77,10 @@ test('medians are defined for an even count and for no values', () => {
   expect(tallyOf([unitResult(0), unitResult(3)]).medianSimulatedSeconds).toBe(2.5);
   expect(new CampaignTally().medianOperations).toBe(0);
 });
+
+test('medians keep four digits, so that a tally does not grow with its runs', () => {
+  const runs = Array.from({ length: 2001 }, (_, n) => unitResult(n, { simulatedMicros: 5e6 + n }));
+  const tally = tallyOf(runs);
+  expect(new Set(tally.record().simulated)).toEqual(new Set([5e6, 5.001e6, 5.002e6]));
+  expect([tally.medianSimulatedSeconds, tally.medianOperations]).toEqual([5.001, 1000]);
+});

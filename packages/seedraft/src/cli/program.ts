@@ -1,5 +1,6 @@
 /** All commands of `seedraft`, in the groups of --help. */
 import { version } from '../support/installation.ts';
+import { preload } from '../support/preload.ts';
 import { commandLine } from '../support/shell.ts';
 import { terminalWidth } from '../testbed/reporters/layout.ts';
 import { CliCommand } from './command.ts';
@@ -124,6 +125,9 @@ export async function program(requested: string | undefined): Promise<CliCommand
     .exitOverride();
   if (requested === '--version' || requested === '-V') return root;
 
+  const isSimulating = SIMULATING.includes(requested ?? '');
+  if (isSimulating) preload(new URL(`./commands/${requested}.js`, import.meta.url));
+
   const loadsAll = requested === undefined || NEED_ALL_COMMANDS.includes(requested);
   const loaded = Object.hasOwn(COMMANDS, requested ?? '') ? requested : 'help';
   for (const [title, summaries] of Object.entries(GROUPS)) {
@@ -138,7 +142,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
   }
 
   // After the imports, since a changed flag makes Node compile its own modules anew.
-  if (SIMULATING.includes(requested ?? '')) {
+  if (isSimulating) {
     (await import('../support/simulator-flags.ts')).setSimulatorFlags();
   }
 

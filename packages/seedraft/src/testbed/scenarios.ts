@@ -14,7 +14,7 @@ import { commandLine, shownPath } from '../support/shell.ts';
 import type { ScenarioSource } from './campaign/task.ts';
 import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
 import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
-import { parseScenario } from './scenario-file.ts';
+import { parseScenario, type ScenarioFile } from './scenario-file.ts';
 
 const FILE = /\.(ya?ml|json)$/;
 const MAX_MEBIBYTES = 1;
@@ -152,9 +152,17 @@ function filesOf(name: string): string[] {
   }
 }
 
+const parsed = new WeakMap<ScenarioSource, ScenarioFile>();
+
+/** A campaign asks for each of its scenarios several times. */
+function parse(source: ScenarioSource): ScenarioFile {
+  if (!parsed.has(source)) parsed.set(source, parseScenario(source.text, source.members));
+  return parsed.get(source)!;
+}
+
 /** `file:line:column: path: message` for each problem; empty if the scenario is valid. */
 function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
-  const loaded = parseScenario(source.text, source.members);
+  const loaded = parse(source);
   if (loaded.ok) {
     const { kind } = loaded.scenario.workload;
     if (!isUsersSystem(kind) || hasConfig) return [];
@@ -177,7 +185,7 @@ function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
 
 /** Parses a result of `findScenarios`. Throws UsageError. */
 export function loadScenario(source: ScenarioSource): Scenario {
-  const loaded = parseScenario(source.text, source.members);
+  const loaded = parse(source);
   if (loaded.ok) return loaded.scenario;
   throw new UsageError(problemsOf(source, true).join('\n'));
 }

@@ -3,10 +3,15 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { OwnSystem } from 'seedraft/sim';
+import { sanitizeLine } from '../../support/escape.ts';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
-import { type DetailedFailure, detailFailures } from '../../testbed/campaign/failure-detail.ts';
+import {
+  DETAILED_FAILURES,
+  type DetailedFailure,
+  detailFailures,
+} from '../../testbed/campaign/failure-detail.ts';
 import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import { searchWithoutCluster } from '../../testbed/campaign/solo.ts';
@@ -38,7 +43,6 @@ import {
   type SteeringFlags,
 } from '../shared/steering-flags.ts';
 import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
-import { shrinkFolder } from './shrink.ts';
 
 interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
   readonly seeds?: string;
@@ -190,6 +194,7 @@ async function tryShrink(
   { flags, activeConfig }: Request,
 ): Promise<string | null> {
   try {
+    const { shrinkFolder } = await import('./shrink.ts');
     return await shrinkFolder(folder, activeConfig, flags);
   } catch (error) {
     warn(`${folder} could not be shrunk: ${error instanceof Error ? error.message : error}`);
@@ -226,25 +231,31 @@ function execute(
     if (!quiet) remark(firstLine(request));
     if (!quiet && request.suggestsMachine) remark(machineHint(activeConfig));
     try {
-      const began = performance.now();
       // A file of results has a line for each seed, and no place for another failure.
       const early = recorder === null ? await withoutCluster(request) : null;
       if (early !== null) return early;
       return await runCampaign({
         ...options,
-        forMilliseconds: options.forMilliseconds - (performance.now() - began),
+        // The limit is that of the whole command, from its start to its last run folder.
+        forMilliseconds: options.forMilliseconds - performance.now(),
+        savedFailures: DETAILED_FAILURES,
         ...(activeConfig.bundle && { config: activeConfig.bundle }),
         ...(guide && { guide }),
         ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
+        onFirstFailure: (result) => {
+          if (!quiet && runs > 1)
+            status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
+        },
         onBroken: (result) => {
           if (!quiet) remark(brokenText(result));
         },
         onLong: (unit, seconds) => {
           const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
-          status.print(slowRunLine(request, { unit, seed }, seconds));
+          // This line is the only sign of an endless loop, such as one in `apply`.
+          status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
         },
       });
     } finally {
@@ -277,15 +288,15 @@ async function withoutCluster(request: Request): Promise<CampaignResult | null> 
 const machineHint = ({ words }: ActiveConfig): string =>
   `tip: ${commandLine('fuzz', 'machine', ...words)} tests your machine faster than swarm`;
 
-/** Reports a slow run. This line is the only sign of an endless loop, such as one in `apply`. */
-function slowRunLine(
+/** Tells of a run while the campaign goes on, with the command that repeats it. */
+function runLine(
   request: Request,
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
-  seconds: number,
+  what: string,
 ): string {
   const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
   const line = commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
-  return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
+  return `${sanitizeLine(`${file}, seed ${seed} ${what}`)}: ${line}`;
 }
 
 function recorderFor({

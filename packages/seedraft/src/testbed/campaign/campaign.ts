@@ -1,23 +1,22 @@
 /**
  * A campaign runs every scenario with a range of seeds, on all workers. The result covers the
- * longest range of seeds without gaps. A seed is complete when all scenarios have run with it; its
- * results are then added up and dropped, so memory does not grow with the number of seeds.
+ * longest range of seeds without gaps, so it does not depend on the order of the runs.
  */
 import { availableParallelism } from 'node:os';
-import { Piscina } from 'piscina';
+import { type PlanOptions, scenarioToPlan } from 'seedraft/sim';
+import { planOptions } from '../config/define.ts';
+import { runBundle } from '../config/load.ts';
+import { loadScenario } from '../scenarios.ts';
+import { CampaignWorker } from './campaign-worker.ts';
 import type { Coverage } from './coverage.ts';
-import { failedUnit, seedOf } from './runner.ts';
-import { type SeedRange, seedsIn } from './seeds.ts';
-import { CampaignTally } from './tally.ts';
-import type {
-  CampaignTask,
-  CampaignWork,
-  ScenarioSource,
-  WatchedWork,
-  WorkerData,
-} from './task.ts';
+import { CampaignLedger } from './ledger.ts';
+import { costOf, UnitOrder } from './order.ts';
+import { isRunTwice, seedOf, splitUnit } from './runner.ts';
+import type { SeedRange } from './seeds.ts';
+import type { CampaignTally } from './tally.ts';
+import type { CampaignWork, ParsedWork, ScenarioSource } from './task.ts';
 import { isFailure, type MeasuredResult, type UnitResult } from './unit.ts';
-import { UnitWatch, type WatchedTask, type WatchOptions } from './watch.ts';
+import { UnitWatch, type WatchOptions } from './watch.ts';
 
 /** Options of `runCampaign`. */
 export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' | 'onLong'> {
@@ -30,11 +29,16 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   /** The seeds to run. */
   readonly seeds: SeedRange;
   /**
-   * Time limit for starting new runs, or Infinity. The first seed is always completed.
+   * Time limit, or Infinity. The first seed is always completed. Other runs that are under way at
+   * the limit are abandoned, unless one seems to hang.
    */
   readonly forMilliseconds: number;
-  /** @internal Ends the campaign as the time limit does, once this many runs have failed. */
+  /** @internal Ends the campaign once this many runs have failed, and the lowest is known. */
   readonly maxFailures?: number;
+  /** @internal The campaign leaves time for its caller to run this many failures again. */
+  readonly savedFailures?: number;
+  /** @internal Called when a run fails for the first time. */
+  readonly onFirstFailure?: (result: UnitResult) => void;
   /** Number of worker threads. */
   readonly workers: number;
   /** Ends the campaign at once; the result contains the seeds that are complete. */
@@ -43,7 +47,7 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
-  /** Called before the first seed if the programs of the config do not work even without faults. */
+  /** Called before any result if the programs of the config do not work even without faults. */
   readonly onBroken?: (result: UnitResult) => void;
   /** Chooses the seed of each unit. Default: the seed number. */
   readonly guide?: Guide;
@@ -79,11 +83,11 @@ export interface CampaignResult {
   readonly workers: number;
 }
 
-/**
- * Small, so that all workers stay busy until the end. Above one, so that a unit that runs twice has
- * other runs in between.
- */
-const UNITS_PER_TASK = 4;
+/** Short runs come first for at most this share of the time, so that long ones get their turn. */
+const OPENING_SHARE = 0.2;
+/** A failure is run again without a warm compiler, and with observers. */
+const SAVING_FACTOR = 2;
+const CLOCK_MILLISECONDS = 50;
 
 export const defaultWorkers = (): number => availableParallelism();
 
@@ -104,176 +108,227 @@ export const defaultWorkers = (): number => availableParallelism();
  * ```
  */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
-  const { scenarios, root, seeds, forMilliseconds, workers, signal, config, guide } = options;
-  const work: CampaignWork = { scenarios, root, ...(config && { config }) };
-  const began = performance.now();
-  const wallSeconds = (): number => (performance.now() - began) / 1000;
+  const planned = options.config ? planOptions(await runBundle(options.config)) : {};
+  return await new Campaign(options, planned).run();
+}
 
-  // Units [first, end) are to be run.
-  const first = seeds.first * scenarios.length;
-  const end = (seeds.last + 1) * scenarios.length;
-  const planned = seedsIn(seeds) * scenarios.length;
-  const unitsPerTask = Math.max(1, Math.min(UNITS_PER_TASK, Math.floor(planned / workers)));
-  const threads = Math.min(workers, Math.ceil(planned / unitsPerTask));
+class Campaign {
+  readonly #options: CampaignOptions;
+  readonly #planned: PlanOptions;
+  readonly #work: ParsedWork;
+  readonly #began = performance.now();
+  readonly #first: number;
+  readonly #threads: number;
+  readonly #ledger: CampaignLedger;
+  readonly #order: UnitOrder;
+  readonly #watch: UnitWatch;
 
-  const tally = new CampaignTally();
-  /** Units that have finished, but are not counted yet because an earlier one has not. */
-  const finished = new Map<number, UnitResult>();
-  /**
-   * Units that timed out. One of them ends the campaign: each blocks a worker for the whole time
-   * limit, and a state machine that hangs usually does so under every seed.
-   */
-  const unfinished: UnitResult[] = [];
-  const counts = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
-  /** The first unit not yet started, the first not finished, and the first not counted. */
-  let [next, contiguous, counted] = [first, first, first];
+  /** Units from here on are not needed. It falls when the campaign has a reason to end. */
+  #limit: number;
+  #isLate = false;
+  #savingMilliseconds = 0;
+  #withoutFaults: UnitResult | null = null;
+  #stop = (): void => {};
 
-  let withoutFaults: UnitResult | undefined;
-
-  const isOver = (): boolean => {
-    // The campaign needs at least one complete seed.
-    const hasOne = next - first >= scenarios.length;
-    const isLate = wallSeconds() * 1000 >= forMilliseconds;
-    const hasEnough = counts.failed >= (options.maxFailures ?? Infinity);
-    // More seeds tell nothing about a service that does not work at all.
-    const isFutile =
-      withoutFaults?.verdict === 'inconclusive' &&
-      tally.units > 0 &&
-      tally.inconclusive === tally.units;
-    return signal.aborted || (hasOne && (isLate || hasEnough)) || isFutile || unfinished.length > 0;
-  };
-
-  const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);
-  const pool = new Piscina<WatchedWork, MeasuredResult[]>({
-    filename: new URL('./worker.js', import.meta.url).href,
-    minThreads: threads,
-    maxThreads: threads,
-    workerData: { campaign: work, measures: guide?.take !== undefined } satisfies WorkerData,
-  });
-  const watch = new UnitWatch({ ...options, isOver });
-
-  /** Returns the size of the next task, which shrinks as the time limit approaches. */
-  const fittingUnits = (): number => {
-    if (counts.units === 0) return unitsPerTask;
-    const secondsEach = (wallSeconds() * threads) / counts.units;
-    const secondsLeft = forMilliseconds / 1000 - wallSeconds();
-    return Math.max(1, Math.min(unitsPerTask, Math.floor(secondsLeft / secondsEach)));
-  };
-
-  /**
-   * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit
-   * to find the culprit.
-   */
-  const runTask = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
-    if (signal.aborted) return [];
-    const units = Array.from({ length: task.to - task.from }, (_, index) => task.from + index);
-    const seeds = units.map(seedFor);
-
-    const watched = watch.begin(task);
-    try {
-      const { pulse } = watched;
-      return await pool.run({ ...task, pulse, seeds }, { signal: watched.signal });
-    } catch (error) {
-      if (signal.aborted) return [];
-      if (watched.overdue !== null) return await abortOverdue(watched, watched.overdue);
-      if (units.length > 1) return await runOneByOne(units);
-      const died = { unit: task.from, seed: seeds[0]! };
-      return [failedUnit(work, died, `its worker died: ${String(error)}`)];
-    } finally {
-      watch.end(watched);
-    }
-  };
-
-  /**
-   * Records a unit that timed out. The finished units of its task are run again, because their
-   * results were lost with the worker.
-   */
-  const abortOverdue = (
-    { ended, seconds }: WatchedTask,
-    unit: number,
-  ): Promise<readonly UnitResult[]> => {
-    const message = `it had not ended after ${seconds} s of real time, and was aborted`;
-    unfinished.push(failedUnit(work, { unit, seed: seedFor(unit) }, message, 'unfinished'));
-    counts.failed += 1;
-    return runOneByOne(ended);
-  };
-
-  /** A run that hangs or kills its worker gives no result: the first seed will report that. */
-  const runWithoutFaults = async (): Promise<UnitResult | undefined> => {
-    if (config === undefined || signal.aborted) return undefined;
-    const task = { from: first, to: first + 1 };
-    const watched = watch.begin(task);
-    const asked = {
-      ...task,
-      pulse: watched.pulse,
-      seeds: [seedOf(work, first)],
-      isWithoutFaults: true,
+  constructor(options: CampaignOptions, planned: PlanOptions) {
+    const { scenarios, root, config, seeds, workers, forMilliseconds, onSeed } = options;
+    this.#options = options;
+    this.#planned = planned;
+    this.#work = {
+      scenarios,
+      parsed: scenarios.map(loadScenario),
+      root,
+      ...(config && { config: { file: config.file, module: config.module } }),
     };
-    const [result] = await pool.run(asked, { signal: watched.signal }).catch(() => []);
-    watch.end(watched);
-    return result;
-  };
 
-  const runOneByOne = async (units: readonly number[]): Promise<readonly UnitResult[]> => {
-    const results: UnitResult[] = [];
-    for (const unit of units) results.push(...(await runTask({ from: unit, to: unit + 1 })));
-    return results;
-  };
+    this.#first = seeds.first * scenarios.length;
+    this.#limit = (seeds.last + 1) * scenarios.length;
+    this.#threads = Math.max(0, Math.min(workers, this.#limit - this.#first));
+    this.#ledger = new CampaignLedger(this.#first, scenarios.length, onSeed);
 
-  const finish = ({ coverage, ...result }: MeasuredResult): void => {
-    guide?.take?.(result, coverage);
-    finished.set(result.unit, result);
-    counts.units += 1;
-    counts.events += result.events;
-    counts.simulatedMicros += result.simulatedMicros;
-    if (isFailure(result)) counts.failed += 1;
-  };
-
-  /** Counts the seeds that are now complete. */
-  const count = (): void => {
-    while (finished.has(contiguous)) contiguous += 1;
-    while (contiguous - counted >= scenarios.length) {
-      const results = scenarios.map((_, index) => finished.get(counted + index)!);
-      for (const result of results) {
-        tally.take(result);
-        finished.delete(result.unit);
-      }
-      options.onSeed?.(counted / scenarios.length, results);
-      counted += scenarios.length;
-    }
-  };
-
-  /** Keeps one worker busy. */
-  const workerLoop = async (): Promise<void> => {
-    while (next < end && !isOver()) {
-      const from = next;
-      next = Math.min(end, from + fittingUnits());
-      for (const result of await runTask({ from, to: next })) finish(result);
-      count();
-      options.onProgress({ ...counts, wallSeconds: wallSeconds() });
-    }
-  };
-
-  const interrupt = (): void => watch.interrupt();
-  signal.addEventListener('abort', interrupt);
-  try {
-    withoutFaults = await runWithoutFaults();
-    if (withoutFaults && withoutFaults.verdict !== 'pass') options.onBroken?.(withoutFaults);
-    await Promise.all(Array.from({ length: threads }, workerLoop));
-  } finally {
-    signal.removeEventListener('abort', interrupt);
-    watch.close();
-    await pool.destroy();
+    // A guide has an order of its own, and under a time limit a unit that waits holds up the count.
+    const endsTogether = options.guide === undefined && forMilliseconds === Infinity;
+    this.#order = new UnitOrder({
+      first: this.#first,
+      scenarios: scenarios.length,
+      workers: endsTogether ? this.#threads : 1,
+      costOf: (unit) => this.#costOf(unit),
+    });
+    if (options.guide !== undefined) this.#order.endOpening();
+    this.#watch = new UnitWatch({ ...options, isOver: () => this.#isLate });
   }
 
-  const failed = [...finished.values()].filter(isFailure);
-  return {
-    tally,
-    seeds: { first: seeds.first, last: counted / scenarios.length - 1 },
-    beyond: [...failed, ...unfinished].sort((a, b) => a.unit - b.unit),
-    ...(withoutFaults && { withoutFaults }),
-    interrupted: signal.aborted,
-    wallSeconds: wallSeconds(),
-    workers: threads,
-  };
+  async run(): Promise<CampaignResult> {
+    const { signal, guide, seeds, scenarios } = this.#options;
+    const data = { campaign: this.#work, measures: guide?.take !== undefined };
+    const workers = Array.from(
+      { length: this.#threads },
+      () => new CampaignWorker(data, this.#watch),
+    );
+    const stopped = new Promise<void>((resolve) => {
+      this.#stop = resolve;
+    });
+    const review = (): void => this.#review();
+    const clock = setInterval(review, CLOCK_MILLISECONDS);
+    signal.addEventListener('abort', review);
+
+    try {
+      review();
+      const probed = this.#runWithoutFaults(workers[0]);
+      const loops = workers.map(async (worker, index) => {
+        if (index === 0) await probed;
+        await this.#keepBusy(worker, probed);
+      });
+      await Promise.race([stopped, Promise.all(loops)]);
+    } finally {
+      signal.removeEventListener('abort', review);
+      clearInterval(clock);
+      this.#watch.close();
+      await Promise.all(workers.map((worker) => worker.close()));
+    }
+
+    const { tally, counted, beyond } = this.#ledger;
+    return {
+      tally,
+      seeds: { first: seeds.first, last: counted / scenarios.length - 1 },
+      beyond,
+      ...(this.#withoutFaults && { withoutFaults: this.#withoutFaults }),
+      interrupted: signal.aborted,
+      wallSeconds: this.#milliseconds / 1000,
+      workers: this.#threads,
+    };
+  }
+
+  get #milliseconds(): number {
+    return performance.now() - this.#began;
+  }
+
+  get #isOpeningOver(): boolean {
+    return this.#milliseconds >= OPENING_SHARE * this.#options.forMilliseconds;
+  }
+
+  #costOf(unit: number): number {
+    const scenario = this.#work.parsed[splitUnit(this.#work, unit).scenario]!;
+    try {
+      return costOf(scenarioToPlan(scenario, seedOf(this.#work, unit), this.#planned));
+    } catch {
+      // Its worker will report this.
+      return 0;
+    }
+  }
+
+  /** A run that hangs or kills its worker gives no result: the first seed will report that. */
+  async #runWithoutFaults(worker: CampaignWorker | undefined): Promise<void> {
+    if (this.#planned.programs === undefined) return;
+    const unit = this.#first;
+    const result = await worker?.run({
+      unit,
+      seed: seedOf(this.#work, unit),
+      isWithoutFaults: true,
+    });
+    if (!result || result.verdict === 'error' || result.verdict === 'unfinished') return;
+
+    this.#withoutFaults = result;
+    if (result.verdict === 'pass') return;
+    this.#order.endOpening();
+    this.#options.onBroken?.(result);
+  }
+
+  /**
+   * A unit that runs twice does so on the same worker, with another run in between if there is one.
+   */
+  async #keepBusy(worker: CampaignWorker, probed: Promise<void>): Promise<void> {
+    let waiting: MeasuredResult | null = null;
+    for (;;) {
+      const unit = this.#order.take(this.#limit);
+      const result = unit === undefined ? null : await this.#runUnit(worker, unit, probed);
+      const isDueTwice = result !== null && this.#isDueTwice(result);
+      if (result !== null && !isDueTwice) this.#finish(result);
+
+      if (waiting !== null) await this.#runAgain(worker, waiting);
+      if (result === null) return;
+      waiting = isDueTwice ? result : null;
+
+      // A short campaign has no time for a run in between, since it must complete its first seed.
+      if (waiting !== null && this.#isOpeningOver && this.#ledger.tally.units === 0) {
+        await this.#runAgain(worker, waiting);
+        waiting = null;
+      }
+    }
+  }
+
+  async #runUnit(
+    worker: CampaignWorker,
+    unit: number,
+    probed: Promise<void>,
+  ): Promise<MeasuredResult | null> {
+    const { guide, savedFailures = 0 } = this.#options;
+    const result = await worker.run({
+      unit,
+      seed: guide?.seedOf(unit) ?? seedOf(this.#work, unit),
+    });
+    await probed;
+    if (result === null || !isFailure(result)) return result;
+
+    if (this.#ledger.totals.failed < savedFailures) {
+      this.#savingMilliseconds += SAVING_FACTOR * worker.milliseconds;
+    }
+    this.#fail(result);
+    return result;
+  }
+
+  #isDueTwice({ unit, verdict }: UnitResult): boolean {
+    const { seed, scenario } = splitUnit(this.#work, unit);
+    const canDiffer = !['error', 'nondeterminism', 'unfinished'].includes(verdict);
+    return canDiffer && isRunTwice(seed, scenario);
+  }
+
+  async #runAgain(worker: CampaignWorker, { coverage, ...first }: MeasuredResult): Promise<void> {
+    const result = await worker.run({ unit: first.unit, seed: first.seed, first });
+    if (result === null) return;
+    if (isFailure(result)) this.#fail(result);
+    this.#finish({ ...result, ...(coverage && { coverage }) });
+  }
+
+  #fail({ coverage: _, ...result }: MeasuredResult): void {
+    if (this.#ledger.totals.failed === 0) this.#options.onFirstFailure?.(result);
+    this.#ledger.fail(result);
+    this.#order.endOpening();
+  }
+
+  #finish({ coverage, ...result }: MeasuredResult): void {
+    const { guide, onProgress } = this.#options;
+    guide?.take?.(result, coverage);
+    this.#ledger.finish(result);
+    onProgress({ ...this.#ledger.totals, wallSeconds: this.#milliseconds / 1000 });
+    this.#review();
+  }
+
+  /**
+   * Lowers the limit if there is a reason to end, and stops once all units below it have finished.
+   */
+  #review(): void {
+    const { forMilliseconds, maxFailures = Infinity, scenarios, signal } = this.#options;
+    const { totals, tally, firstFailed, unfinished, contiguous } = this.#ledger;
+    const endOfSeed = (unit: number): number => unit - (unit % scenarios.length) + scenarios.length;
+    const lower = (limit: number): void => {
+      this.#limit = Math.min(this.#limit, limit);
+    };
+
+    if (this.#isOpeningOver) this.#order.endOpening();
+    this.#isLate = this.#milliseconds + this.#savingMilliseconds >= forMilliseconds;
+    if (this.#isLate) lower(unfinished === null ? endOfSeed(this.#first) : this.#first);
+
+    // The units before a failure still run, so that the first one reported is always the same.
+    if (totals.failed >= maxFailures) lower(endOfSeed(firstFailed));
+    // A state machine that hangs usually does so under many seeds, and each would block a worker.
+    if (unfinished !== null) lower(unfinished.unit);
+    // More seeds tell nothing about a service that does not work at all.
+    const isBroken = this.#withoutFaults?.verdict === 'inconclusive';
+    if (isBroken && tally.units > 0 && tally.inconclusive === tally.units) lower(this.#first);
+    if (signal.aborted) lower(this.#first);
+
+    const awaitsSuspect = totals.failed === 0 && !signal.aborted && this.#watch.hasSuspect;
+    if (contiguous >= this.#limit && !awaitsSuspect) this.#stop();
+  }
 }

@@ -43,7 +43,7 @@ export function listFailure(
 }
 
 /** Number of failures that get a run folder and a list of events. The others are only listed. */
-const DETAILED_FAILURES = 10;
+export const DETAILED_FAILURES = 10;
 
 /** Reruns and saves the first failure of each kind, and then the earliest of the others. */
 export function detailFailures(

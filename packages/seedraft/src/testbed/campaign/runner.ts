@@ -15,10 +15,9 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 import { NO_SUCCESS } from '#simulator';
-import { parseScenario } from '../scenario-file.ts';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
-import type { CampaignWork, ScenarioSource } from './task.ts';
+import type { CampaignWork, ParsedWork } from './task.ts';
 import {
   type MeasuredResult,
   notReproduced,
@@ -44,18 +43,17 @@ const SHORT_RUN = 3_000_000;
 type Execute = (plan: Plan, options?: RunOptions) => RunResult;
 
 export class UnitRunner {
-  readonly #work: CampaignWork;
+  readonly #work: ParsedWork;
   readonly #execute: Execute;
   readonly #options: PlanOptions;
   readonly #meter: CoverageMeter | null;
-  readonly #parsed = new Map<ScenarioSource, Scenario>();
 
   /**
    * `execute` is the simulator, bound to the user's system if there is one. `options` describe that
    * system to the planner.
    */
   constructor(
-    work: CampaignWork,
+    work: ParsedWork,
     execute: Execute = run,
     options: PlanOptions = {},
     meter: CoverageMeter | null = null,
@@ -64,31 +62,6 @@ export class UnitRunner {
     this.#execute = execute;
     this.#options = options;
     this.#meter = meter;
-  }
-
-  /**
-   * Runs units [from, to). Those that run twice go first, and again after all others. `mark` is
-   * called before and after each run. `seeds` overrides the seed of each unit.
-   */
-  runAll(
-    from: number,
-    to: number,
-    mark: (unit: number) => void = () => {},
-    seeds: readonly string[] = [],
-  ): MeasuredResult[] {
-    const marked = (unit: number, action: () => UnitResult): UnitResult => {
-      mark(unit);
-      const result = action();
-      mark(unit);
-      return result;
-    };
-    const run = (unit: number): UnitResult =>
-      marked(unit, () => this.run(unit, seeds[unit - from]));
-
-    const units = Array.from({ length: to - from }, (_, index) => from + index);
-    const twice = units.filter((unit) => this.#isDueTwice(unit)).map(run);
-    const once = units.filter((unit) => !this.#isDueTwice(unit)).map(run);
-    return [...once, ...twice.map((first) => marked(first.unit, () => this.again(first)))];
   }
 
   run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
@@ -103,13 +76,12 @@ export class UnitRunner {
   }
 
   /**
-   * Runs the programs under the workload of a unit, but without faults. Returns no result for other
-   * systems, and for a scenario that expects a violation.
+   * Runs the programs under the workload of a unit, but without faults. Returns null for a scenario
+   * that expects a violation.
    */
-  withoutFaults(unit: number, seed: string): UnitResult[] {
-    if (this.#options.programs === undefined) return [];
-    const scenario = this.#scenarioOf(this.#sourceOf(unit));
-    if (scenario.expect !== 'pass') return [];
+  withoutFaults(unit: number, seed: string): UnitResult | null {
+    const scenario = this.#scenarioOf(unit);
+    if (scenario.expect !== 'pass') return null;
 
     const calm = { ...scenario, swarm: [], faults: [], network: {}, disk: {}, clocks: {} };
     const plan = scenarioToPlan({ ...calm, liveness: false }, seed, this.#options);
@@ -117,12 +89,11 @@ export class UnitRunner {
     // A service may need longer to start.
     const result = short.reason === NO_SUCCESS ? this.#execute({ ...plan, liveness: true }) : short;
     this.#meter?.reset();
-    return [unitResultOf(unit, plan, result)];
+    return unitResultOf(unit, plan, result);
   }
 
   /** Runs a unit for the second time, and compares the results. */
   again(first: UnitResult): UnitResult {
-    if (first.verdict === 'error' || first.verdict === 'nondeterminism') return first;
     const second = this.run(first.unit, first.seed);
     if (second.hash === first.hash && second.verdict === first.verdict) {
       return { ...first, twice: true };
@@ -131,33 +102,17 @@ export class UnitRunner {
     const plan = this.#planOf(first.unit, first.seed);
     const runner = (options: RunOptions): RunResult => this.#execute(plan, options);
     const divergence = firstDivergence(runner, runner);
+    this.#meter?.reset();
     const difference = differenceOf(first, second, divergence);
     return { ...notReproduced(first, second, difference), twice: true, divergence };
   }
 
-  #isDueTwice(unit: number): boolean {
-    const { seed, scenario } = splitUnit(this.#work, unit);
-    return isRunTwice(seed, scenario);
-  }
-
   #planOf(unit: number, seed: string): Plan {
-    return scenarioToPlan(this.#scenarioOf(this.#sourceOf(unit)), seed, this.#options);
+    return scenarioToPlan(this.#scenarioOf(unit), seed, this.#options);
   }
 
-  #sourceOf(unit: number): ScenarioSource {
-    return this.#work.scenarios[splitUnit(this.#work, unit).scenario]!;
-  }
-
-  #scenarioOf(source: ScenarioSource): Scenario {
-    const known = this.#parsed.get(source);
-    if (known !== undefined) return known;
-
-    const loaded = parseScenario(source.text, source.members);
-    if (!loaded.ok) throw new Error(`${source.file} was valid when the campaign began`);
-    this.#parsed.set(source, loaded.scenario);
-    // Do not credit the first run with the coverage of loading code and scenarios.
-    this.#meter?.reset();
-    return loaded.scenario;
+  #scenarioOf(unit: number): Scenario {
+    return this.#work.parsed[splitUnit(this.#work, unit).scenario]!;
   }
 }
 

@@ -21,7 +21,7 @@ import { runAlone, type Step } from '../testing/run-alone.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { seedOf, UnitRunner } from './runner.ts';
 import { CampaignTally } from './tally.ts';
-import type { CampaignWork } from './task.ts';
+import type { ParsedWork } from './task.ts';
 import { isFailure, type UnitResult } from './unit.ts';
 
 /**
@@ -51,7 +51,12 @@ export async function searchWithoutCluster(
   if (position < 0) return null;
 
   const unit = first * scenarios.length + position;
-  const failure = firstFailure({ scenarios, root }, unit, loaded[position]!, await load());
+  const failure = firstFailure(
+    { scenarios, root, parsed: loaded },
+    unit,
+    loaded[position]!,
+    await load(),
+  );
   if (failure === null) return null;
   return {
     tally: new CampaignTally(),
@@ -64,7 +69,7 @@ export async function searchWithoutCluster(
 }
 
 function firstFailure(
-  work: CampaignWork,
+  work: ParsedWork,
   unit: number,
   scenario: Scenario,
   own: OwnSystem,

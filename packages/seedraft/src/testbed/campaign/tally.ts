@@ -39,7 +39,7 @@ export interface TallyRecord
   readonly scenarios: Readonly<Record<string, Readonly<ScenarioCounts>>>;
   readonly failures: readonly UnitResult[];
   readonly undecided: readonly Undecided[];
-  /** One value per unit, in any order, since medians cannot be added up. */
+  /** One rounded value per unit, in any order, since medians cannot be added up. */
   readonly simulated: readonly number[];
   readonly operations: readonly number[];
   /** Only for programs. */
@@ -55,11 +55,37 @@ function add(into: Counts, from: Readonly<Counts>): void {
   for (const key of Object.keys(from)) into[key] = (into[key] ?? 0) + from[key]!;
 }
 
-function median(values: readonly number[]): number {
-  const sorted = Float64Array.from(values).sort();
-  const middle = sorted.length >> 1;
-  if (sorted.length === 0) return 0;
-  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
+/** Counts values by their first four digits, so that its size does not grow with their number. */
+class Histogram {
+  readonly #counts = new Map<number, number>();
+  #size = 0;
+
+  add(value: number): void {
+    const rounded = Number(value.toPrecision(4));
+    this.#counts.set(rounded, (this.#counts.get(rounded) ?? 0) + 1);
+    this.#size += 1;
+  }
+
+  get median(): number {
+    return (this.#at((this.#size - 1) / 2) + this.#at(this.#size / 2)) / 2;
+  }
+
+  values(): number[] {
+    return this.#sorted().flatMap(([value, count]) => Array<number>(count).fill(value));
+  }
+
+  #sorted(): [value: number, count: number][] {
+    return [...this.#counts].sort(([one], [other]) => one - other);
+  }
+
+  #at(rank: number): number {
+    let passed = 0;
+    for (const [value, count] of this.#sorted()) {
+      passed += count;
+      if (passed > rank) return value;
+    }
+    return 0;
+  }
 }
 
 const byUnit = (a: { unit: number }, b: { unit: number }): number => a.unit - b.unit;
@@ -83,8 +109,8 @@ export class CampaignTally {
   failures: UnitResult[] = [];
   undecided: Undecided[] = [];
   #hash = 0n;
-  readonly #simulated: number[] = [];
-  readonly #operations: number[] = [];
+  readonly #simulated = new Histogram();
+  readonly #operations = new Histogram();
   readonly #outcomes = new OutcomeSums();
   readonly #limits = new Set<string>();
   readonly #sharedChanges = new Set<string>();
@@ -102,8 +128,10 @@ export class CampaignTally {
       add(this.scenarios[name], counts);
     }
 
-    if (other.failures.length > 0) {
-      this.failures = [...this.failures, ...other.failures].sort(byUnit);
+    // They mostly come in order, and a sort for each would take quadratic time.
+    for (const failure of other.failures) {
+      const before = this.failures.findLastIndex(({ unit }) => unit <= failure.unit);
+      this.failures.splice(before + 1, 0, failure);
     }
     if (other.undecided.length > 0) {
       this.undecided = [...this.undecided, ...other.undecided]
@@ -111,8 +139,8 @@ export class CampaignTally {
         .slice(0, UNDECIDED_KEPT);
     }
 
-    for (const value of other.simulated) this.#simulated.push(value);
-    for (const value of other.operations) this.#operations.push(value);
+    for (const value of other.simulated) this.#simulated.add(value);
+    for (const value of other.operations) this.#operations.add(value);
     for (const one of other.outcomes ?? []) this.#outcomes.add(one);
     for (const one of other.limits ?? []) this.#limits.add(one);
     for (const one of other.sharedChanges ?? []) this.#sharedChanges.add(one);
@@ -128,11 +156,11 @@ export class CampaignTally {
   }
 
   get medianSimulatedSeconds(): number {
-    return median(this.#simulated) / 1e6;
+    return this.#simulated.median / 1e6;
   }
 
   get medianOperations(): number {
-    return median(this.#operations);
+    return this.#operations.median;
   }
 
   /** How the operations of programs ended, by name. Empty for other systems. */
@@ -152,9 +180,10 @@ export class CampaignTally {
     const { hash, outcomes } = this;
     return {
       ...this,
+      failures: [...this.failures],
       hash,
-      simulated: [...this.#simulated],
-      operations: [...this.#operations],
+      simulated: this.#simulated.values(),
+      operations: this.#operations.values(),
       ...(outcomes.length > 0 && { outcomes }),
       ...this.caveats,
     };

@@ -1,5 +1,7 @@
 /** The data that workers receive: the campaign once, then one task after another. */
+import type { Scenario } from 'seedraft/sim';
 import type { Bundle } from '../../support/bundle.ts';
+import type { UnitResult } from './unit.ts';
 
 export interface ScenarioSource {
   /** A path, or the name of a shipped scenario, as `seedraft run` accepts it. */
@@ -19,25 +21,21 @@ export interface CampaignWork {
   readonly config?: Pick<Bundle, 'file' | 'module'>;
 }
 
+export interface ParsedWork extends CampaignWork {
+  /** The scenarios once more, so that workers need no parser. */
+  readonly parsed: readonly Scenario[];
+}
+
 export interface WorkerData {
-  readonly campaign: CampaignWork;
+  readonly campaign: ParsedWork;
   /** Whether results come with their coverage. */
   readonly measures: boolean;
 }
 
-/**
- * The units [from, to). A unit has the same number in every campaign with the same scenarios.
- */
-export interface CampaignTask {
-  readonly from: number;
-  readonly to: number;
-}
-
-/** A task with the shared memory in which its worker records its progress (watch.ts). */
-export interface WatchedWork extends CampaignTask {
-  readonly pulse: Int32Array;
-  /** The seed of each unit. */
-  readonly seeds: readonly string[];
+/** One run. A unit has the same number in every campaign with the same scenarios. */
+export interface CampaignTask extends Pick<UnitResult, 'unit' | 'seed'> {
+  /** Set for the second run of a unit, which is compared with this. */
+  readonly first?: UnitResult;
   /** Runs the unit without its faults instead, if it is about programs. */
   readonly isWithoutFaults?: boolean;
 }

@@ -1,14 +1,14 @@
 /**
- * Monitors the units that workers run: reports long ones, and ends the worker of one that exceeds
- * its time limit. A worker in an endless loop cannot answer, so each records in shared memory when
- * a run begins and ends. Only time during which this process was running counts, so that a sleeping
- * machine causes no false reports.
+ * Monitors the runs of workers: reports long ones, and ends the worker of one that exceeds its time
+ * limit. Only time during which this process was running counts, so that a sleeping machine causes
+ * no false reports.
  */
-import type { CampaignTask } from './task.ts';
 
-/** Seconds after which a unit is reported as slow: normally, and once the campaign is ending. */
+/** Seconds after which a run is reported as slow: normally, and once the campaign is ending. */
 const SLOW_SECONDS = 60;
 const SLOW_SECONDS_AT_END = 5;
+/** A run that takes so many times as long as any other may never end. */
+const SUSPECT_FACTOR = 10;
 
 export interface WatchOptions {
   /** Time limit of a unit, or Infinity. */
@@ -19,10 +19,25 @@ export interface WatchOptions {
   readonly isOver: () => boolean;
 }
 
+export class WatchedRun {
+  readonly unit: number;
+  /** Aborted when the run exceeds its time limit. */
+  readonly overdue = new AbortController();
+  readonly began = performance.now();
+  /** Whole seconds that it has taken at least. The first tick may come at once. */
+  seconds = -1;
+  isReported = false;
+
+  constructor(unit: number) {
+    this.unit = unit;
+  }
+}
+
 export class UnitWatch {
   readonly #options: WatchOptions;
-  readonly #watched = new Set<WatchedTask>();
+  readonly #watched = new Set<WatchedRun>();
   readonly #timer: NodeJS.Timeout;
+  #longestSeconds = 0;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -30,102 +45,47 @@ export class UnitWatch {
     this.#timer.unref();
   }
 
-  begin(task: CampaignTask): WatchedTask {
-    const watched = new WatchedTask(task);
+  begin(unit: number): WatchedRun {
+    const watched = new WatchedRun(unit);
     this.#watched.add(watched);
     return watched;
   }
 
-  end(watched: WatchedTask): void {
+  /** Returns the duration of the run, in ms. */
+  end(watched: WatchedRun): number {
+    const milliseconds = performance.now() - watched.began;
     this.#watched.delete(watched);
+    this.#longestSeconds = Math.max(this.#longestSeconds, milliseconds / 1000);
+    return milliseconds;
   }
 
-  /** Ends all busy workers, and reports the long runs among them. */
-  interrupt(): void {
-    for (const watched of this.#watched) {
-      if (watched.seconds >= SLOW_SECONDS_AT_END) this.#reportSlow(watched);
-      watched.abort();
-    }
+  /** Whether a run seems to hang. To abandon it would hide that. */
+  get hasSuspect(): boolean {
+    const limit = Math.max(SLOW_SECONDS_AT_END, SUSPECT_FACTOR * this.#longestSeconds);
+    return [...this.#watched].some(({ seconds }) => seconds >= limit);
   }
 
+  /** Reports the long runs among those that are abandoned. */
   close(): void {
     clearInterval(this.#timer);
+    for (const watched of this.#watched) {
+      if (watched.seconds >= SLOW_SECONDS_AT_END) this.#reportSlow(watched);
+    }
   }
 
   #tick(): void {
     const { unitMilliseconds, isOver } = this.#options;
+    const slow = isOver() ? SLOW_SECONDS_AT_END : SLOW_SECONDS;
     for (const watched of this.#watched) {
-      watched.tick();
-      if (watched.seconds >= (isOver() ? SLOW_SECONDS_AT_END : SLOW_SECONDS))
-        this.#reportSlow(watched);
-      if (watched.seconds * 1000 >= unitMilliseconds) watched.giveUp();
+      watched.seconds += 1;
+      if (watched.seconds >= slow) this.#reportSlow(watched);
+      if (watched.seconds * 1000 >= unitMilliseconds) watched.overdue.abort();
     }
   }
 
-  #reportSlow(watched: WatchedTask): void {
-    const { running, seconds } = watched;
-    if (running === null || watched.isReported) return;
+  #reportSlow(watched: WatchedRun): void {
+    if (watched.isReported) return;
     watched.isReported = true;
-    this.#options.onLong(running, seconds);
-  }
-}
-
-/**
- * Returns the function with which a worker marks progress: a counter per unit, odd while it runs.
- */
-export function progressMarker(pulse: Int32Array, { from }: CampaignTask): (unit: number) => void {
-  return (unit) => void Atomics.add(pulse, unit - from, 1);
-}
-
-export class WatchedTask {
-  readonly pulse: Int32Array;
-  /** Duration of the current run, in seconds. */
-  seconds = 0;
-  isReported = false;
-  /** The unit that exceeded its time limit. */
-  overdue: number | null = null;
-  readonly #task: CampaignTask;
-  readonly #abort = new AbortController();
-  #marks = 0;
-
-  constructor(task: CampaignTask) {
-    this.#task = task;
-    const units = task.to - task.from;
-    this.pulse = new Int32Array(new SharedArrayBuffer(units * Int32Array.BYTES_PER_ELEMENT));
-  }
-
-  /** Aborted when the worker must end. */
-  get signal(): AbortSignal {
-    return this.#abort.signal;
-  }
-
-  /** The running unit, or null between two runs. */
-  get running(): number | null {
-    const index = this.pulse.findIndex((marks) => marks % 2 === 1);
-    return index < 0 ? null : this.#task.from + index;
-  }
-
-  /** Units that have finished a run and are not running. */
-  get ended(): number[] {
-    return [...this.pulse].flatMap((marks, index) =>
-      marks > 0 && marks % 2 === 0 ? [this.#task.from + index] : [],
-    );
-  }
-
-  tick(): void {
-    const marks = this.pulse.reduce((sum, one) => sum + one, 0);
-    const isSame = marks === this.#marks && this.running !== null;
-    this.seconds = isSame ? this.seconds + 1 : 0;
-    if (!isSame) this.isReported = false;
-    this.#marks = marks;
-  }
-
-  giveUp(): void {
-    this.overdue = this.running;
-    if (this.overdue !== null) this.abort();
-  }
-
-  abort(): void {
-    this.#abort.abort();
+    this.#options.onLong(watched.unit, watched.seconds);
   }
 }

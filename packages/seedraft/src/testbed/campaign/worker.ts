@@ -3,31 +3,36 @@
  * names makes tight loops many times slower. The work is in runner.ts.
  */
 import { workerData } from 'node:worker_threads';
-import { CoverageMeter } from './coverage.ts';
-import type { WatchedWork, WorkerData } from './task.ts';
+import { preload } from '../../support/preload.ts';
+import type { CampaignTask, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';
-import { progressMarker } from './watch.ts';
 
 const { campaign, measures } = workerData as WorkerData;
-const meter = measures ? new CoverageMeter() : null;
 // The meter counts only in code that is loaded after it.
+const meter = measures ? new (await import('./coverage.ts')).CoverageMeter() : null;
+preload(new URL('./runner.js', import.meta.url));
 const { run } = await import('seedraft/sim');
-const { ownOf, planOptions } = await import('../config/define.ts');
-const { runBundle } = await import('../config/load.ts');
 const { UnitRunner } = await import('./runner.ts');
 
-const config = campaign.config === undefined ? null : await runBundle(campaign.config);
-const own = ownOf(config);
+async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
+  const { ownOf, planOptions } = await import('../config/define.ts');
+  const config = await (await import('../config/load.ts')).runBundle(bundle);
+  return { own: ownOf(config), planned: planOptions(config) };
+}
+
+const { own, planned } = campaign.config ? await loadSystem(campaign.config) : {};
 const runner = new UnitRunner(
   campaign,
   (plan, options) => run(plan, { ...options, ...own }),
-  planOptions(config),
+  planned,
   meter,
 );
+// Do not credit the first run with the coverage of loading code.
+meter?.reset();
 
-export default function work(task: WatchedWork): MeasuredResult[] {
-  const mark = progressMarker(task.pulse, task);
-  if (!task.isWithoutFaults) return runner.runAll(task.from, task.to, mark, task.seeds);
-  mark(task.from);
-  return runner.withoutFaults(task.from, task.seeds[0]!);
+/** Answers null with null, which shows that the code has been loaded. */
+export default function work(task: CampaignTask | null): MeasuredResult | null {
+  if (task === null) return null;
+  if (task.isWithoutFaults) return runner.withoutFaults(task.unit, task.seed);
+  return task.first === undefined ? runner.run(task.unit, task.seed) : runner.again(task.first);
 }

@@ -6,7 +6,7 @@ import { type MessagePort, Worker, workerData } from 'node:worker_threads';
 import { notify, type Work } from './work.ts';
 
 const { errorPort, ...given } = workerData as Work & Record<'port' | 'errorPort', MessagePort>;
-const thread = new Worker(new URL('./thread.js', import.meta.url), {
+const thread = new Worker(new URL('./start.js', import.meta.url), {
   workerData: given,
   transferList: [given.port],
 });

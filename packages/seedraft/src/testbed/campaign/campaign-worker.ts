@@ -1,0 +1,59 @@
+/** One worker thread of a campaign, as the main thread sees it. It has one task at a time. */
+import { Piscina } from 'piscina';
+import { failedUnit } from './runner.ts';
+import type { CampaignTask, WorkerData } from './task.ts';
+import type { MeasuredResult } from './unit.ts';
+import type { UnitWatch, WatchedRun } from './watch.ts';
+
+export class CampaignWorker {
+  /** A pool of one, which replaces its thread if that dies or is aborted. */
+  readonly #pool: Piscina<CampaignTask | null, MeasuredResult | null>;
+  readonly #data: WorkerData;
+  readonly #watch: UnitWatch;
+  #isLoaded = false;
+  #isClosed = false;
+  /** The duration of the last task. */
+  milliseconds = 0;
+
+  constructor(data: WorkerData, watch: UnitWatch) {
+    const filename = new URL('./worker.js', import.meta.url).href;
+    this.#pool = new Piscina({ filename, minThreads: 1, maxThreads: 1, workerData: data });
+    this.#data = data;
+    this.#watch = watch;
+  }
+
+  /**
+   * A run that hangs or kills its thread becomes a failed unit. Returns null if the task has no
+   * result, or once the worker is closed.
+   */
+  async run(task: CampaignTask): Promise<MeasuredResult | null> {
+    let watched: WatchedRun | undefined;
+    try {
+      // The time to load code is not that of a run.
+      if (!this.#isLoaded && !this.#isClosed) await this.#pool.run(null);
+      if (this.#isClosed) return null;
+      this.#isLoaded = true;
+
+      watched = this.#watch.begin(task.unit);
+      return await this.#pool.run(task, { signal: watched.overdue.signal });
+    } catch (error) {
+      if (this.#isClosed) return null;
+      this.#isLoaded = false;
+
+      const { campaign } = this.#data;
+      if (!watched?.overdue.signal.aborted) {
+        return failedUnit(campaign, task, `its worker died: ${String(error)}`);
+      }
+      const message = `it had not ended after ${watched.seconds} s of real time, and was aborted`;
+      return failedUnit(campaign, task, message, 'unfinished');
+    } finally {
+      this.milliseconds = watched === undefined ? 0 : this.#watch.end(watched);
+    }
+  }
+
+  /** Ends the thread, and abandons its run. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#pool.destroy();
+  }
+}
