@@ -4,9 +4,10 @@ import { createRequire } from 'node:module';
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
-import type { Message } from 'esbuild';
+import type { Message, TransformOptions } from 'esbuild';
 import { outside } from '../kernel/context.ts';
-import { IMPORT, type ModuleSyntax, rewriteModule, rewriteScript } from './module-syntax.ts';
+import { cachedCode } from './code-cache.ts';
+import { IMPORT, type ModuleSyntax, mayImport, rewriteModule, rewriteScript } from './module-syntax.ts';
 import { notSimulated } from './refusal.ts';
 import type { Resolver } from './resolver.ts';
 import { registerScript } from './stack-traces.ts';
@@ -102,18 +103,20 @@ function transpileFile(
 
   // tsc turns these into `require` unless the file is a module.
   if (format === 'cjs') delete compilerOptions.verbatimModuleSyntax;
+  const settings: TransformOptions = {
+    loader,
+    format,
+    platform: 'node',
+    target: 'node20',
+    sourcemap: 'external',
+    sourcesContent: false,
+    tsconfigRaw: { compilerOptions },
+  };
   try {
-    const { code, map } = outside(() =>
-      esbuild().transformSync(source, {
-        loader,
-        format,
-        platform: 'node',
-        target: 'node20',
-        sourcemap: 'external',
-        sourcesContent: false,
-        tsconfigRaw: { compilerOptions },
-      }),
-    );
+    const { code, map } = cachedCode(['transpiled', JSON.stringify(settings), source], () => {
+      const { code, map } = esbuild().transformSync(source, settings);
+      return { code: { code, map } };
+    });
     // Code that was written as a module stays strict.
     const isStrict = format === 'cjs' && /^\s*(import|export)\s/m.test(source);
     return [isStrict ? `'use strict';${code}` : code, map];
@@ -152,7 +155,10 @@ function syntaxError(
 }
 
 export function compileScript(file: string, source: string, map: string | null): CompiledScript {
-  const code = rewriteScript(source).replace(/^#!/, '//');
+  const rewritten = mayImport(source)
+    ? cachedCode(['script', source], () => ({ code: rewriteScript(source) }))
+    : source;
+  const code = rewritten.replace(/^#!/, '//');
   try {
     const run = compileFunction(code, PARAMETERS, { filename: file }) as CompiledScript['run'];
     registerScript(file, map);
@@ -168,7 +174,7 @@ export function compileScript(file: string, source: string, map: string | null):
 function compileModule(file: string, source: string, map: string | null): CompiledModule {
   const filename = urlOf(file);
   try {
-    const { body, ...syntax } = rewriteModule(source);
+    const { body, ...syntax } = cachedCode(['module', source], () => ({ code: rewriteModule(source) }));
     const run = compileFunction(body, [IMPORT], { filename, lineOffset: -1 });
     registerScript(filename, map);
     return { ...syntax, format: 'module', run: run as CompiledModule['run'] };

@@ -278,9 +278,13 @@ export function rewriteModule(source: string): ModuleSyntax {
 /** Matches `import(` unless its line is a comment, as with types in JSDoc. */
 const DYNAMIC_IMPORT = /^(?![ \t]*(?:\*|\/\/|\/\*\*[^\n]*\*\/[ \t]*$))[^\n]*?\bimport\s*\(/m;
 
+/** False if `rewriteScript`, which is slow, would change nothing. */
+export const mayImport = (source: string): boolean =>
+  source.includes('import') && DYNAMIC_IMPORT.test(source);
+
 /** Rewrites `import()` in a script. V8 reports syntax errors later. */
 export function rewriteScript(source: string): string {
-  if (!source.includes('import') || !DYNAMIC_IMPORT.test(source)) return source;
+  if (!mayImport(source)) return source;
   const edits = new Edits(source);
   try {
     const program = parse(source, {

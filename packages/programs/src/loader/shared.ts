@@ -3,9 +3,11 @@
  * code stays fast only while it sees the same classes. They keep no state between calls, and use
  * the globals and Node modules of whichever machine is running.
  */
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';
-import { outside, running } from '../kernel/context.ts';
+import { running } from '../kernel/context.ts';
+import { cachedCode } from './code-cache.ts';
 import { esbuild } from './compiler.ts';
 import { Program } from './program.ts';
 
@@ -83,8 +85,9 @@ export function isOwnModule(specifier: string): boolean {
 }
 
 function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly string[]): string {
-  const { outputFiles } = outside(() =>
-    esbuild().buildSync({
+  return cachedCode(['bundle', HERE, String(stdin.contents), ...external], () => {
+    const { outputFiles, metafile } = esbuild().buildSync({
+      metafile: true,
       stdin,
       absWorkingDir: HERE,
       bundle: true,
@@ -99,9 +102,10 @@ function bundleOwn(stdin: NonNullable<BuildOptions['stdin']>, external: readonly
       logLevel: 'silent',
       sourcemap: 'inline',
       sourcesContent: false,
-    }),
-  );
-  return outputFiles[0]!.text;
+    });
+    const inputs = Object.keys(metafile.inputs).filter((input) => input !== '<stdin>');
+    return { code: outputFiles[0]!.text, files: inputs.map((input) => resolve(HERE, input)) };
+  });
 }
 
 /** Loads a module of the running seedraft, from `file`, for a project's program. */

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { env } from 'node:process';
 import { ServerError } from '../frames.ts';
 import type { ServerKind } from '../kinds/kind.ts';
-import { keyOf } from './cache.ts';
+import { keyOf } from '../../loader/cache-folder.ts';
 
 export interface Installation {
   readonly executable: string;

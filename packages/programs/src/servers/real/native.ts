@@ -5,7 +5,8 @@ import path from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { ServerError } from '../frames.ts';
-import { cached, keyOf } from './cache.ts';
+import { keyOf } from '../../loader/cache-folder.ts';
+import { cached } from './cache.ts';
 
 const SOURCES = fileURLToPath(new URL('../../../native', import.meta.url));
 
