@@ -35,7 +35,12 @@ const entries = () => readdirSync(folder).map((name) => path.join(folder, name))
 
 test('code is made once for each key', () => {
   const code = { exports: new Map([['a', 1]]) };
-  expect([get(code), get('new'), get('b', ['a', '']), get('c', ['', 'a'])]).toEqual([code, code, 'b', 'c']);
+  expect([get(code), get('new'), get('b', ['a', '']), get('c', ['', 'a'])]).toEqual([
+    code,
+    code,
+    'b',
+    'c',
+  ]);
 });
 
 test('a script from the cache is the same as a compiled one', () => {
@@ -65,7 +70,10 @@ test('code is stale once one of its files changes, even with the same size and t
 test.each<[string, (file: string) => void]>([
   ['empty', (file) => truncateSync(file)],
   ['truncated', (file) => truncateSync(file, 40)],
-  ['edited', (file) => writeFileSync(file, readFileSync(file, 'latin1').replace('old', 'odd'), 'latin1')],
+  [
+    'edited',
+    (file) => writeFileSync(file, readFileSync(file, 'latin1').replace('old', 'odd'), 'latin1'),
+  ],
   ['writable by others', (file) => chmodSync(file, 0o666)],
   [
     "another key's",

@@ -91,7 +91,10 @@ function fileOf(key: readonly string[]): string | null {
   if (!isPrivate(statSync(folder))) return null;
 
   tools ??= toolsOf();
-  return path.join(folder, digestOf(tools, ...key.flatMap((part) => [`:${part.length}:`, part])).toString('hex'));
+  return path.join(
+    folder,
+    digestOf(tools, ...key.flatMap((part) => [`:${part.length}:`, part])).toString('hex'),
+  );
 }
 
 /** A file begins with a digest of its name and its contents. */

@@ -7,7 +7,13 @@ import { compileFunction } from 'node:vm';
 import type { Message, TransformOptions } from 'esbuild';
 import { outside } from '../kernel/context.ts';
 import { cachedCode } from './code-cache.ts';
-import { IMPORT, type ModuleSyntax, mayImport, rewriteModule, rewriteScript } from './module-syntax.ts';
+import {
+  IMPORT,
+  type ModuleSyntax,
+  mayImport,
+  rewriteModule,
+  rewriteScript,
+} from './module-syntax.ts';
 import { notSimulated } from './refusal.ts';
 import type { Resolver } from './resolver.ts';
 import { registerScript } from './stack-traces.ts';
@@ -174,7 +180,9 @@ export function compileScript(file: string, source: string, map: string | null):
 function compileModule(file: string, source: string, map: string | null): CompiledModule {
   const filename = urlOf(file);
   try {
-    const { body, ...syntax } = cachedCode(['module', source], () => ({ code: rewriteModule(source) }));
+    const { body, ...syntax } = cachedCode(['module', source], () => ({
+      code: rewriteModule(source),
+    }));
     const run = compileFunction(body, [IMPORT], { filename, lineOffset: -1 });
     registerScript(filename, map);
     return { ...syntax, format: 'module', run: run as CompiledModule['run'] };

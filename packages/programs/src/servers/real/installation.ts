@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { env } from 'node:process';
+import { keyOf } from '../../loader/cache-folder.ts';
 import { ServerError } from '../frames.ts';
 import type { ServerKind } from '../kinds/kind.ts';
-import { keyOf } from '../../loader/cache-folder.ts';
 
 export interface Installation {
   readonly executable: string;

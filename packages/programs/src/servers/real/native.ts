@@ -4,8 +4,8 @@ import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
-import { ServerError } from '../frames.ts';
 import { keyOf } from '../../loader/cache-folder.ts';
+import { ServerError } from '../frames.ts';
 import { cached } from './cache.ts';
 
 const SOURCES = fileURLToPath(new URL('../../../native', import.meta.url));

@@ -87,6 +87,8 @@ export interface CampaignResult {
 const OPENING_SHARE = 0.2;
 /** A failure is run again without a warm compiler, and with observers. */
 const SAVING_FACTOR = 2;
+/** Inconclusive runs that confirm that a service does not work. */
+const FUTILE_RUNS = 4;
 const CLOCK_MILLISECONDS = 50;
 
 export const defaultWorkers = (): number => availableParallelism();
@@ -325,7 +327,8 @@ class Campaign {
     if (unfinished !== null) lower(unfinished.unit);
     // More seeds tell nothing about a service that does not work at all.
     const isBroken = this.#withoutFaults?.verdict === 'inconclusive';
-    if (isBroken && tally.units > 0 && tally.inconclusive === tally.units) lower(this.#first);
+    if (isBroken && tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units)
+      lower(this.#first);
     if (signal.aborted) lower(this.#first);
 
     const awaitsSuspect = totals.failed === 0 && !signal.aborted && this.#watch.hasSuspect;
