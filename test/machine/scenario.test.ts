@@ -92,7 +92,7 @@ test('a run restarts, installs snapshots, repeats commands, and takes few snapsh
   const result = simulate(
     counting(() => new Counting()),
     'machine',
-    1,
+    2,
   );
   expect(result).toMatchObject({
     verdict: 'pass',
@@ -102,6 +102,30 @@ test('a run restarts, installs snapshots, repeats commands, and takes few snapsh
   expect(result.sometimes['a duplicate was answered from the session table']).toBeGreaterThan(0);
   expect(result.events).toBeLessThan(8 * result.operations.acknowledged);
   expect(snapshots).toBeLessThan(result.operations.acknowledged / 4);
+});
+
+test('it finds a snapshot that reads the state only when its chunks are asked for', () => {
+  class Late extends Counter {
+    *snapshot() {
+      yield 'x'.repeat(300);
+      yield [this.total, this.hidden];
+    }
+    restore([, chunk]) {
+      super.restore([chunk]);
+    }
+  }
+  const config = counting(() => new Late());
+  const seed = [1, 2, 3, 4, 5, 6].find((one) => simulate(config, 'machine', one).rule === 'S19');
+  expect(seed).toBeDefined();
+});
+
+test('a run that is ten times as long has no more snapshots, and about as many faults', () => {
+  const [short, long] = ['20s', '200s'].map((length) => {
+    const scenario = defineScenario({ name: 'long', swarm: 'machine', workload: { for: length } });
+    return scenarioToPlan(scenario, '1', { own: true });
+  });
+  expect(long.snapshot.everyEntries).toBeGreaterThan(9 * short.snapshot.everyEntries);
+  expect(long.faults.length).toBeLessThan(2 * short.faults.length);
 });
 
 test('it also runs the key-value store, and protocols', () => {

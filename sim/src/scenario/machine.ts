@@ -83,14 +83,17 @@ const numbered = (faults: readonly Fault[], firstId: number): FaultPlan[] =>
 function drawSettings(draw: Draw, given: Scenario, unit: number, duration: number): Drawn {
   const clients = given.workload.clients ?? draw.pick('clients', [8, 16, 24, 32, 32]);
   const rate = given.workload.rate ?? Math.ceil((clients * 1_000_000) / (ROUND * unit));
+  // With small chunks, commands are applied while a snapshot is being read.
+  const snapshotChunkBytes = draw.pick('chunk bytes', [64, 256, 65_536, 65_536]);
   // A snapshot costs as much as the state is large, so a longer run gets no more of them.
+  const snapshots = snapshotChunkBytes < 65_536 ? 10 : draw.pick('snapshots', [12, 24, 48]);
   const operations = (rate * duration) / 1_000_000;
-  const everyEntries = Math.ceil(operations / draw.pick('snapshots', [12, 24, 48])) || 1;
+  const everyEntries = Math.ceil(operations / snapshots) || 1;
 
   return {
     cluster: {
       voters: 3,
-      raft: timeouts(unit / MILLISECOND),
+      raft: { ...timeouts(unit / MILLISECOND), snapshotChunkBytes },
       snapshot: { everyEntries, keep: draw.pick('keep', [0, 5, 20]) },
       turn: 8 * unit,
     },
@@ -187,10 +190,12 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
 
 function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
   const units: Units = (fewest, most) => draw.between('length', fewest, most) * unit;
+  // A restart costs as much as the state is large, so a longer run has longer pauses between them.
+  const stretch = Math.max(1, Math.floor(duration / (RUN * unit)));
   const faults = [election(0)];
   const episodes = draw.shuffle('episodes', EPISODES);
   for (let n = 0; ; n += 1) {
-    const at = endOf(faults) + units(...CALM);
+    const at = endOf(faults) + stretch * units(...CALM);
     const episode = episodes[n % episodes.length]!(at, units, draw);
     if (endOf(episode) + CALM[0] * unit > duration) return faults;
     faults.push(...episode);

@@ -247,6 +247,21 @@ export function workloadEdits(plan: Plan): Edit[] {
   ];
 }
 
+/** Edits that lower the load of a busy cluster, and keep its snapshots as frequent. */
+export function loadEdits(): Edit[] {
+  return [8, 4, 2, 2].map((by) =>
+    edit('the load', ({ workload, snapshot, ...rest }) => {
+      if (workload.clients < by) return null;
+      const part = (whole: number): number => Math.ceil(whole / by);
+      return {
+        ...rest,
+        workload: { ...workload, clients: part(workload.clients), rate: part(workload.rate) },
+        snapshot: { ...snapshot, everyEntries: part(snapshot.everyEntries) },
+      };
+    }),
+  );
+}
+
 // --- timing
 
 /** Moves faults earlier and makes them shorter. */

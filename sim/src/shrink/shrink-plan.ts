@@ -19,6 +19,7 @@ import {
   cutAt,
   type Edit,
   knobEdits,
+  loadEdits,
   memberEdits,
   modeEdits,
   seedEdits,
@@ -162,6 +163,8 @@ export function shrinkPlan(
   const soonerSeeds = (): boolean => otherSeeds(SEEDS, FEW_EVENTS) && cut();
 
   cut();
+  // Such a plan has many operations, which make every later candidate slow.
+  if (plan.checks !== undefined && all(loadEdits())) cut();
   soonerSeeds();
   for (let again = true; again && !isSpent; ) {
     again = all(classEdits(best));

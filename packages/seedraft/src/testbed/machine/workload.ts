@@ -157,13 +157,12 @@ function dropsKeys(input: unknown, parsed: unknown): boolean {
   );
 }
 
-function operationOf(spec: Spec, f: string, input: unknown, mode?: ReadMode): OwnOperation {
-  const request = encodeRequest(f, input);
-  const common = {
-    f,
-    input: inputToJson(spec, f, input),
-    output: (answer: unknown) => outputToJson(decodeAnswer(answer)),
-  };
-  if (spec.commands.has(f)) return { ...common, command: request };
-  return mode === undefined ? { ...common, query: request } : { ...common, query: request, mode };
+const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer));
+
+function operationOf(spec: Spec, f: string, given: unknown, mode?: ReadMode): OwnOperation {
+  const request = encodeRequest(f, given);
+  const input = inputToJson(spec, f, given);
+  if (spec.commands.has(f)) return { f, input, output: outputOf, command: request };
+  const query = { f, input, output: outputOf, query: request };
+  return mode === undefined ? query : { ...query, mode };
 }
