@@ -92,7 +92,7 @@ test('a run restarts, installs snapshots, repeats commands, and takes few snapsh
   const result = simulate(
     counting(() => new Counting()),
     'machine',
-    2,
+    5,
   );
   expect(result).toMatchObject({
     verdict: 'pass',
