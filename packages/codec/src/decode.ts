@@ -172,15 +172,16 @@ function enterContainer(count: number, bytesEach: number): void {
 /** Maximum length of the tuples in our messages. */
 const MAX_TUPLE = 16;
 
+/**
+ * Arrays are copies of these, for two reasons. Tuples get their exact length, where V8 would give a
+ * growing array room for 17. And all get the same kind of elements, so that their readers stay
+ * monomorphic, and one large number does not make doubles of the indexes and terms beside it.
+ */
+const NULLS: readonly null[] = Array.from({ length: MAX_TUPLE }).flatMap(() => null);
+
 function readArray(count: number): unknown[] {
   enterContainer(count, 1);
-  // Tuples get their exact length: V8 would give an array that grows by elements room for 17.
-  // Longer arrays grow.
-  const array: unknown[] = count <= MAX_TUPLE ? new Array(count) : [];
-  // V8 stores an array that holds only numbers as doubles once one of them is large, and every
-  // number read from it (indexes, terms) is then a double wherever it is stored. A non-number
-  // element prevents that.
-  if (count > 0) array[0] = null;
+  const array: unknown[] = NULLS.slice(0, count);
   for (let i = 0; i < count; i += 1) array[i] = read();
   depth -= 1;
   return array;

@@ -11,7 +11,7 @@
  */
 import { allocate, copyInto, MAX_POOLED } from './bytes.ts';
 import { CodecError, type Refused, refusalOf } from './error.ts';
-import { isWellFormed, utf8Encode, utf8Length } from './text.ts';
+import { isWellFormed, unitAt, utf8Encode, utf8Length } from './text.ts';
 
 /**
  * Deepest nesting, for encoding and decoding: far above any message, far below the stack limit of
@@ -225,7 +225,7 @@ function writeText(text: string): void {
     const slab = target;
     let i = 0;
     for (; i < length; i += 1) {
-      const unit = text.charCodeAt(i);
+      const unit = unitAt(text, i);
       if (unit > 0x7f) break;
       slab[at + i] = unit;
     }
@@ -274,7 +274,8 @@ function writeRecord(record: Record<string, unknown>): void {
   }
   const keys = sortKeys(Object.keys(record));
   writeHead(5, keys.length);
-  for (const key of keys) {
+  for (let i = 0; i < keys.length; i += 1) {
+    const key = keys[i]!;
     writeText(key);
     write(record[key]);
   }

@@ -8,6 +8,7 @@
  * fold is a bijection, so a change of one word changes both lanes. The length of each part is
  * folded in at its end, so that the boundaries between parts matter.
  */
+import { unitAt } from './text.ts';
 import { MIN_WASM_BYTES, wasm } from './wasm.ts';
 
 export interface Digest {
@@ -69,8 +70,8 @@ export class Hash64 {
   text(text: string): this {
     const length = text.length;
     let i = 0;
-    for (; i + 1 < length; i += 2) this.word(text.charCodeAt(i) | (text.charCodeAt(i + 1) << 16));
-    if (i < length) this.word(text.charCodeAt(i));
+    for (; i + 1 < length; i += 2) this.word(unitAt(text, i) | (unitAt(text, i + 1) << 16));
+    if (i < length) this.word(unitAt(text, i));
     return this.word(length);
   }
 

@@ -9,6 +9,14 @@ declare const TextDecoder: new (
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
 
+const { charCodeAt } = String.prototype;
+
+/**
+ * `text.charCodeAt(at)` for loops that see texts of every origin. V8 has more kinds of strings than
+ * an inline cache holds, and would look the method up again for each character.
+ */
+export const unitAt = (text: string, at: number): number => charCodeAt.call(text, at);
+
 const encoder = new TextEncoder();
 // ignoreBOM keeps a leading U+FEFF, which would otherwise be lost.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -41,7 +49,7 @@ export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): str
   const known = cache[slot]!;
   if (known.length === length) {
     let i = 0;
-    while (i < length && known.charCodeAt(i) === bytes[from + i]) i += 1;
+    while (i < length && unitAt(known, i) === bytes[from + i]) i += 1;
     if (i === length) return known;
   }
 
@@ -85,7 +93,7 @@ export function isWellFormed(text: string): boolean {
   // Short texts are nearly always ASCII, and a loop is then faster than a regular expression.
   if (text.length <= 32) {
     let i = 0;
-    while (i < text.length && text.charCodeAt(i) < 0xd800) i += 1;
+    while (i < text.length && unitAt(text, i) < 0xd800) i += 1;
     if (i === text.length) return true;
   }
   return !LONE_SURROGATE.test(text);
@@ -95,7 +103,7 @@ export function isWellFormed(text: string): boolean {
 export function utf8Length(text: string): number {
   let length = text.length;
   for (let i = 0; i < text.length; i += 1) {
-    const unit = text.charCodeAt(i);
+    const unit = unitAt(text, i);
     if (unit < 0x80) continue;
     if (unit < 0x800) length += 1;
     else {

@@ -83,7 +83,8 @@ export function firstConfiguration(members: readonly Member[]): Configuration {
 }
 
 export function memberOf(configuration: Configuration, id: MemberId): Member | undefined {
-  for (const member of configuration.members) if (member.id === id) return member;
+  const { members } = configuration;
+  for (let i = 0; i < members.length; i += 1) if (members[i]!.id === id) return members[i];
   return undefined;
 }
 

@@ -78,7 +78,9 @@ function renewed(earlier: PeerMessage, later: PeerMessage): PeerMessage {
   if (earlier.type !== 'AppendEntriesReply' || later.type !== 'AppendEntriesReply') return later;
   if (earlier.term !== later.term || !later.success) return later;
   const matchIndex = Math.max(earlier.matchIndex, later.matchIndex);
-  return { ...later, matchIndex, round: Math.max(earlier.round, later.round) };
+  const round = Math.max(earlier.round, later.round);
+  if (matchIndex === later.matchIndex && round === later.round) return later;
+  return { ...later, matchIndex, round };
 }
 
 /** Sends a message that was held. */

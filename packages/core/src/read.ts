@@ -180,7 +180,8 @@ function readThroughLeader(raft: RaftState, id: number): void {
   }
   raft.forwardTerm = raft.currentTerm;
   raft.forwardLeader = raft.leader;
-  raft.readRequest = raft.nextRequest;
+  const request = raft.nextRequest;
+  raft.readRequest = request;
   raft.nextRequest += 1;
   raft.forwardedReads.push({ id, request: raft.readRequest, expiresAt });
   askForReadIndex(raft);
@@ -220,9 +221,14 @@ export function handleReadIndexReply(raft: RaftState, rpc: ReadIndexReply): void
 }
 
 function sendWaitingReads(raft: RaftState): void {
-  raft.readRequest = raft.nextRequest;
+  const request = raft.nextRequest;
+  raft.readRequest = request;
   raft.nextRequest += 1;
-  raft.forwardedReads = raft.forwardedReads.map((read) => ({ ...read, request: raft.readRequest }));
+  raft.forwardedReads = raft.forwardedReads.map(({ id, expiresAt }) => ({
+    id,
+    request,
+    expiresAt,
+  }));
   askForReadIndex(raft);
 }
 

@@ -31,7 +31,7 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
   { lostUntil, matchIndex }: Progress,
   message: M,
 ): M {
-  return lostUntil > matchIndex ? { ...message, repairUntil: lostUntil } : message;
+  return lostUntil > matchIndex ? { repairUntil: lostUntil, ...message } : message;
 }
 
 // --- follower

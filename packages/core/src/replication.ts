@@ -162,7 +162,7 @@ function sendAppendEntries(
     leaderCommit: raft.commitIndex,
     round: raft.round,
   };
-  send(raft, withLoss(progress, stored ? { ...message, stored } : message));
+  send(raft, withLoss(progress, stored ? { stored, ...message } : message));
 }
 
 /**

@@ -194,6 +194,6 @@ function execute(command: Exclude<KvCommand, KvTransact>, env: writes.CommandEnv
     case 'bloomMerge':
       return sketches.mergeFilters(command, env);
     default:
-      return answer(command, { ...env, time: env.context.time });
+      return answer(command, { keys: env.keys, answers: env.answers, time: env.context.time });
   }
 }

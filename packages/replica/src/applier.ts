@@ -29,7 +29,7 @@ export class Applier {
 
   /** Applies newly committed entries, or leaves them in the backlog. */
   commit(entries: readonly Entry[]): void {
-    const mustWait = !this.#backlog.isEmpty || !this.#isReady;
+    const mustWait = !this.#backlog.isEmpty || !this.#isReady();
     this.#backlog.add(entries);
     this.#snapshots.committed();
     if (!mustWait) this.#apply(entries);
@@ -52,7 +52,7 @@ export class Applier {
   onRestored(): void {
     this.#clients.onRestored();
     this.onStateChanged();
-    if (this.#isReady) this.#apply(this.#backlog);
+    if (this.#isReady()) this.#apply(this.#backlog);
   }
 
   onEntriesRead(from: Index, entries: readonly Entry[]): void {
@@ -99,7 +99,7 @@ export class Applier {
    * Whether entries can be applied: no snapshot is pending, and no rows must be read or written
    * first.
    */
-  get #isReady(): boolean {
+  #isReady(): boolean {
     const { disk, isFull } = this.#member.state;
     return this.#snapshots.isReady && (disk === null || !(isFull || disk.rows.isHeld));
   }

@@ -353,10 +353,14 @@ function readRequest(value: readonly unknown[]): RequestFrame['request'] {
       return { type, timeout: field.identity(t[2], 'timeout') };
     case 'CloseSession':
       return { type, sessionId: field.identity(t[2], 'sessionId') };
-    case 'Command':
-      return { type, ...readSession(t), command: t[5] };
-    case 'Batch':
-      return { type, ...readSession(t), commands: field.list(t[5], 'commands') };
+    case 'Command': {
+      const { sessionId, sequence, firstIncomplete } = readSession(t);
+      return { type, sessionId, sequence, firstIncomplete, command: t[5] };
+    }
+    case 'Batch': {
+      const { sessionId, sequence, firstIncomplete } = readSession(t);
+      return { type, sessionId, sequence, firstIncomplete, commands: field.list(t[5], 'commands') };
+    }
     case 'Query':
       return { type, mode: field.choice(t[2], READ_MODES, 'read mode'), query: t[3] };
     case 'ChangeMembership': {

@@ -10,7 +10,10 @@ class BadField extends Error {}
 
 /** Stops reading the message, with a reason. */
 export function refuse(reason: string): never {
-  throw new BadField(reason);
+  // The constructor would capture a stack, which costs more than decoding ten messages.
+  const error = Object.create(BadField.prototype) as BadField;
+  error.message = reason;
+  throw error;
 }
 
 /**
@@ -41,15 +44,22 @@ function readDecoded<M>(
   read: (value: unknown) => M,
 ): { readonly ok: true; readonly message: M } | FrameError {
   if (!decoded.ok) return frameError('BAD_PAYLOAD', `${decoded.code}: ${decoded.reason}`);
-  return readValue(() => read(decoded.value));
+  return tryRead(read, decoded.value);
 }
 
 /** Reads a value that is already decoded, or returns an error. */
 export function readValue<M>(
   read: () => M,
 ): { readonly ok: true; readonly message: M } | FrameError {
+  return tryRead(read, undefined);
+}
+
+function tryRead<M>(
+  read: (value: unknown) => M,
+  value: unknown,
+): { readonly ok: true; readonly message: M } | FrameError {
   try {
-    return { ok: true, message: read() };
+    return { ok: true, message: read(value) };
   } catch (thrown) {
     if (thrown instanceof BadField) return frameError('BAD_MESSAGE', thrown.message);
     throw thrown;

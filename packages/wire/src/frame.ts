@@ -15,7 +15,7 @@
  * All integers are big-endian. The length is checked against the limit before memory is allocated,
  * and the payload is used only after its checksum was verified. No input makes this code throw.
  */
-import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
+import { allocate, copyBytes, copyInto, crc32c } from 'seedraft/codec';
 import { foreignProtocol } from './foreign.ts';
 import { type FrameError, frameError } from './validation.ts';
 
@@ -140,22 +140,24 @@ export class FrameDecoder {
     const frames: Frame[] = [];
     if (this.#error !== null) return { frames, error: this.#error, flaw: this.#error };
 
-    let bytes = chunk;
-    if (this.#length > 0) bytes = this.#append(chunk);
+    const length = this.#length + chunk.length;
+    const bytes = this.#length > 0 ? this.#append(chunk) : chunk;
     let from = 0;
-    while (from < bytes.length) {
-      this.#error = validateHeader(bytes, from, bytes.length, this.#maxPayload);
-      if (this.#error?.code === 'TRUNCATED') this.#error = null;
-      if (this.#error !== null || bytes.length - from < HEADER_BYTES) break;
+    while (from < length) {
+      const error = validateHeader(bytes, from, length, this.#maxPayload);
+      if (error !== null) {
+        if (error.code !== 'TRUNCATED') this.#error = error;
+        break;
+      }
       const end = from + HEADER_BYTES + readUint32(bytes, from + 4);
-      if (end > bytes.length) break;
+      if (end > length) break;
       this.#error = verifyChecksum(bytes, from, end);
       if (this.#error !== null) break;
       frames.push(openFrame(bytes, from, end));
       from = end;
     }
 
-    this.#keep(bytes, from);
+    this.#keep(bytes, from, length);
     return { frames, error: this.#error, flaw: this.#error };
   }
 
@@ -163,21 +165,21 @@ export class FrameDecoder {
     const length = this.#length + chunk.length;
     if (length > this.#buffer.length) {
       // Doubles the size, so that a large frame in many chunks is not copied once per chunk.
-      const larger = allocateOffHeap(Math.max(length, 2 * this.#buffer.length));
+      const larger = allocate(Math.max(length, 2 * this.#buffer.length));
       copyInto(larger, 0, this.#buffer, 0, this.#length);
       this.#buffer = larger;
     }
-    this.#buffer.set(chunk, this.#length);
+    copyInto(this.#buffer, this.#length, chunk, 0, chunk.length);
     this.#length = length;
-    return this.#buffer.subarray(0, length);
+    return this.#buffer;
   }
 
-  #keep(bytes: Uint8Array, from: number): void {
-    if (this.#error !== null || from === bytes.length) {
+  #keep(bytes: Uint8Array, from: number, end: number): void {
+    if (this.#error !== null || from === end) {
       this.#buffer = EMPTY;
       this.#length = 0;
     } else if (from > 0 || this.#length === 0) {
-      this.#buffer = copyBytes(bytes, from, bytes.length);
+      this.#buffer = copyBytes(bytes, from, end);
       this.#length = this.#buffer.length;
     }
   }

@@ -247,9 +247,9 @@ const readPeerV1 = (value: unknown): MemberMessage => readTuple(value, LENGTHS_V
 
 function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const all = field.list(value, 'message');
-  const [first] = all;
-  const type = field.choice(field.identity(first, 'message type') - 1, PEER_TYPES, 'message type');
-  const length = lengths[NUMBER[type] - 1];
+  const number = field.identity(all[0], 'message type');
+  const type = field.choice(number - 1, PEER_TYPES, 'message type');
+  const length = lengths[number - 1];
   if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
 
   const mayBeLonger = type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'About';
@@ -391,7 +391,7 @@ function withRepair<M extends AppendEntries | InstallSnapshot>(
 ): M {
   return t.length === 9
     ? message
-    : { ...message, repairUntil: field.identity(t[9], 'repairUntil') };
+    : { repairUntil: field.identity(t[9], 'repairUntil'), ...message };
 }
 
 function readEntries(

@@ -19,6 +19,7 @@ export class AddressBook {
   #addresses: string[];
   #position: number;
   #hint: string | null = null;
+  #reported: readonly string[] = [];
   readonly #failedAt = new Map<string, number>();
   /** Members that reject this client, with the reason. */
   readonly #rejections = new Map<string, Rejection>();
@@ -43,13 +44,20 @@ export class AddressBook {
    * listens on any free port may report, is skipped.
    */
   learn(reported: readonly string[]): void {
-    const dialable = reported.filter((address) => parseAddress(address) !== null);
-    const known = new Set([...this.#given, ...dialable]);
-    this.#addresses = [...known];
-    this.#position %= this.#addresses.length;
+    // Every connection reports the same list.
+    const before = this.#reported;
+    const isNew = before.length !== reported.length || reported.some((one, n) => one !== before[n]);
+    if (isNew) this.#replace(reported);
     for (const address of this.#failedAt.keys()) {
-      if (!known.has(address)) this.#failedAt.delete(address);
+      if (!this.#addresses.includes(address)) this.#failedAt.delete(address);
     }
+  }
+
+  #replace(reported: readonly string[]): void {
+    this.#reported = reported;
+    const dialable = reported.filter((address) => parseAddress(address) !== null);
+    this.#addresses = [...new Set([...this.#given, ...dialable])];
+    this.#position %= this.#addresses.length;
   }
 
   /** Takes the leader's address as reported by a member. Returns false if it is ignored for now. */

@@ -20,7 +20,9 @@ export class Fifo<T> {
     if (item === undefined) return undefined;
     this.#head += 1;
     if (this.#head === this.#items.length) {
-      this.#items.length = 0;
+      // Setting the length calls into V8's runtime, and most queues hold one item.
+      if (this.#head === 1) this.#items.pop();
+      else this.#items.length = 0;
       this.#head = 0;
     } else if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head);

@@ -58,11 +58,12 @@ export class Outbox {
   deadline(at: number): number {
     const { dueAt } = this.#sessions;
     let first = dueAt > at ? dueAt : Infinity;
-    if (this.#hasLocals || this.#hasWork(at)) first = Math.min(first, this.#links.blockedUntil(at));
-    return this.#hasLocals ? Math.min(first, this.#links.fitAt(at)) : first;
+    if (this.#hasLocals() || this.#hasWork(at))
+      first = Math.min(first, this.#links.blockedUntil(at));
+    return this.#hasLocals() ? Math.min(first, this.#links.fitAt(at)) : first;
   }
 
-  get #hasLocals(): boolean {
+  #hasLocals(): boolean {
     return this.#locals.length > 0;
   }
 
@@ -149,7 +150,7 @@ export class Outbox {
 
   pump(at: number): void {
     for (const connection of this.#links.all) this.#pumpPinned(at, connection);
-    if (this.#hasLocals) this.#pumpLocals(at);
+    if (this.#hasLocals()) this.#pumpLocals(at);
     if (this.#hasWork(at)) this.#pumpLeader(at);
   }
 
@@ -182,7 +183,7 @@ export class Outbox {
   }
 
   #pumpLocals(at: number): void {
-    while (this.#hasLocals) {
+    while (this.#hasLocals()) {
       const connection = this.#links.anyReady(at);
       if (connection === null) {
         this.#links.steer(at);

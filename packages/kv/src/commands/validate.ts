@@ -144,13 +144,14 @@ function options(
     if (given === null || typeof given !== 'object' || Array.isArray(given)) {
       return 'options are an object';
     }
-    for (const [name, value] of Object.entries(given)) {
+    const values = given as Readonly<Record<string, unknown>>;
+    for (const name of Object.keys(values)) {
       const check = fields.get(name);
       if (check === undefined) return `the option ${name} is not known`;
-      const error = check(value);
+      const error = check(values[name]);
       if (error !== null) return `${name}: ${error}`;
     }
-    return validateAll(given as Readonly<Record<string, unknown>>);
+    return validateAll(values);
   };
 }
 

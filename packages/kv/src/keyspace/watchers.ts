@@ -126,22 +126,26 @@ class ChangeViews {
   }
 
   get brief(): KvChange {
-    this.#brief ??= this.#build();
+    this.#brief ??= this.#build(false);
     return this.#brief;
   }
 
   get withPrevious(): KvChange {
-    this.#withPrevious ??= { ...this.brief, previous: itemOrNull(this.#change.previous) };
+    this.#withPrevious ??= this.#build(true);
     return this.#withPrevious;
   }
 
-  #build(): KvChange {
-    const { kind, namespace, key, item, wanted, ring } = this.#change;
-    const change = { kind, namespace, key, item: itemOrNull(item) };
-    if (ring !== undefined) return { ...change, ring };
-    return wanted === undefined ? change : { ...change, wanted };
+  #build(hasPrevious: boolean): KvChange {
+    const { kind, namespace, key, item, previous, wanted, ring } = this.#change;
+    const change: Writable<KvChange> = { kind, namespace, key, item: itemOrNull(item) };
+    if (ring !== undefined) change.ring = ring;
+    else if (wanted !== undefined) change.wanted = wanted;
+    if (hasPrevious) change.previous = itemOrNull(previous);
+    return change;
   }
 }
+
+type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 function itemOrNull(entry: Entry | undefined): KvItem | null {
   return entry === undefined ? null : itemOf(entry);

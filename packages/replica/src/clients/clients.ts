@@ -414,8 +414,9 @@ export class Clients {
     }
 
     const isInvalid = reply.type === 'Refused' && reply.code === 'INVALID_CHANGE';
-    const why = isInvalid ? whyInvalid(raft.configuration, changes!) : {};
-    this.#answer(requestId, { ...reply, ...why });
+    if (isInvalid)
+      this.#answer(requestId, { ...reply, ...whyInvalid(raft.configuration, changes!) });
+    else this.#answer(requestId, reply);
   }
 
   #onReadReply(id: number, result: ReadOutcome): void {

@@ -41,7 +41,7 @@ export interface Answer {
 
 /** The number of kept outcomes at which pruning starts. */
 const MIN_PRUNED = 256;
-const NONE: readonly Answer[] = Object.freeze([]);
+const NONE: readonly Answer[] = [];
 
 export class Proposals {
   /** Proposals in the core, by proposal id. */

@@ -18,7 +18,7 @@ export interface OpenRead {
   readIndex: Index;
 }
 
-const NONE: readonly OpenRead[] = Object.freeze([]);
+const NONE: readonly OpenRead[] = [];
 
 export class Reads {
   /** Reads that wait for the core, by their id in the core. */

@@ -58,7 +58,7 @@ export class Timestamps {
     const { rpc, at } = input;
     if (rpc.type !== 'ForwardProposal' || crc32c(rpc.data) !== rpc.checksum) return input;
     const data = restamp(rpc.data, this.#member.state.time.stamp(at));
-    return { ...input, rpc: { ...rpc, data, checksum: crc32c(data) } };
+    return { type: 'Receive', at, rpc: { ...rpc, data, checksum: crc32c(data) } };
   }
 
   /** Follows the leader's time when the log has taken entries or a snapshot from it. */

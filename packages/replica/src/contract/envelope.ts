@@ -5,7 +5,10 @@
  * computed before the core receives the bytes, and verified before they are changed or applied.
  */
 import {
+  allocate,
   CodecError,
+  copyBytes,
+  copyInto,
   crc32c,
   decode,
   decodeOrThrow,
@@ -137,18 +140,20 @@ function endOfTime(data: Uint8Array): number {
 
 /** Reads the time alone, from an entry that is not verified yet; 0 if there is none. */
 export function timestampOf(data: Uint8Array): number {
-  const decoded = decode(data.subarray(TIME_AT, endOfTime(data)));
+  const end = endOfTime(data);
+  if (end > data.length) return 0;
+  const decoded = decode(copyBytes(data, TIME_AT, end));
   return decoded.ok && typeof decoded.value === 'number' ? decoded.value : 0;
 }
 
 /** A copy of an encoded envelope with another time. */
 export function restamp(data: Uint8Array, time: number): Uint8Array {
   const stamp = encode(time);
-  const rest = data.subarray(endOfTime(data));
-  const copy = new Uint8Array(TIME_AT + stamp.length + rest.length);
-  copy.set(data.subarray(0, TIME_AT));
-  copy.set(stamp, TIME_AT);
-  copy.set(rest, TIME_AT + stamp.length);
+  const rest = Math.min(endOfTime(data), data.length);
+  const copy = allocate(TIME_AT + stamp.length + data.length - rest);
+  copyInto(copy, 0, data, 0, Math.min(TIME_AT, data.length));
+  copyInto(copy, TIME_AT, stamp, 0, stamp.length);
+  copyInto(copy, TIME_AT + stamp.length, data, rest, data.length);
   return copy;
 }
 

@@ -4,7 +4,7 @@
  * the chunks of the state machine. Pieces are produced one by one, so that a large state is written
  * in small steps. The chunks for store and network are cut independently of the pieces.
  */
-import { crc32c, decodeOrThrow, encodeAfter } from 'seedraft/codec';
+import { allocateOffHeap, crc32c, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 
 export const HEADER = 1;
 export const SESSIONS = 2;
@@ -124,7 +124,7 @@ export class SnapshotWriter {
     if (this.#isWaiting) return undefined;
     if (this.#bufferedBytes === 0) return null;
 
-    const chunk = new Uint8Array(Math.min(this.#chunkBytes, this.#bufferedBytes));
+    const chunk = allocateOffHeap(Math.min(this.#chunkBytes, this.#bufferedBytes));
     let filled = 0;
     let used = 0;
     while (filled < chunk.length) {

@@ -38,16 +38,16 @@ export class IndexJump {
 
   /** While this is true, nothing else may be proposed. */
   get isPending(): boolean {
-    return this.#isInLog || this.#inFlight !== 0 || this.#isWanted || this.#member.isAheadOfLog;
+    return this.#isInLog || this.#inFlight !== 0 || this.#isWanted() || this.#member.isAheadOfLog;
   }
 
-  get #isWanted(): boolean {
+  #isWanted(): boolean {
     return this.#planned !== null && this.#member.state.index < this.#planned.from + MIN_JUMP;
   }
 
   /** When the leader should propose the jump, on its local clock; Infinity if it should not. */
   get dueAt(): number {
-    if (!this.#isWanted || this.#inFlight !== 0) return Infinity;
+    if (!this.#isWanted() || this.#inFlight !== 0) return Infinity;
     const { state, raft } = this.#member;
     return state.index === raft.log.lastIndex ? this.#notBefore : Infinity;
   }

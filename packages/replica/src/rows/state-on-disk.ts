@@ -167,9 +167,14 @@ export class StateOnDisk {
     if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
     if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
     this.#complete(sessions);
-    const saved = { ...describe(), dropped: this.rows.dropped };
+    const { snapshot, clusterTime, level, digest } = describe();
     this.#dueAt = Infinity;
-    this.#writing = { ...this.rows.take(), saved };
+    this.#issueBatch({ snapshot, clusterTime, level, digest, dropped: this.rows.dropped });
+  }
+
+  #issueBatch(saved: SavedState | null): void {
+    const { deletes, puts } = this.rows.take();
+    this.#writing = { deletes, puts, saved };
     this.#issue();
   }
 
@@ -206,8 +211,7 @@ export class StateOnDisk {
     if (this.rows.bytes < batchBytes) return !this.#isClearing;
     // Slower disks get larger batches.
     if (this.isWriting) return !this.#isClearing && this.rows.bytes < FILLED_BATCHES * batchBytes;
-    this.#writing = { ...this.rows.take(), saved: null };
-    this.#issue();
+    this.#issueBatch(null);
     return true;
   }
 

@@ -123,7 +123,7 @@ export class OwnSnapshots {
 
   /** The first entry that can be read from disk, or 0 if none can. */
   get storedFrom(): Index {
-    return this.#isStoring && !this.#isUnreadable ? this.#firstStored : 0;
+    return this.#isStoring() && !this.#isUnreadable ? this.#firstStored : 0;
   }
 
   noteUnreadable(): void {
@@ -327,13 +327,13 @@ export class OwnSnapshots {
     const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
     // A snapshot that replaces the log is installed instead of sealed.
     if (this.#replacesLog(stored)) return;
-    if (this.#isStoring) {
+    if (this.#isStoring()) {
       taking.storedFrom = this.#firstToStore(taking.index);
       this.#store.sealSnapshot(stored, compactTo, taking.storedFrom);
     } else this.#store.sealSnapshot(stored, compactTo);
   }
 
-  get #isStoring(): boolean {
+  #isStoring(): boolean {
     return (this.#policy.storedBytes ?? 0) > 0 && this.#store.readEntries !== undefined;
   }
 

@@ -162,7 +162,7 @@ export class Snapshots {
   takeIfDue(): void {
     if (!this.isReady) return;
     const { state, isAheadOfLog } = this.#member;
-    if (this.#canUnload && !isAheadOfLog) this.#unloadApplied();
+    if (this.#canUnload() && !isAheadOfLog) this.#unloadApplied();
     if (this.isTaking) return;
 
     if (this.#jump.isPending) {
@@ -175,7 +175,7 @@ export class Snapshots {
     // The log is compacted to rows without writing the state.
     const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded =
-      this.#awaitedByFollowers.size > 0 || this.#leftoverRows !== null || this.#isReplacedByRows;
+      this.#awaitedByFollowers.size > 0 || this.#leftoverRows !== null || this.#isReplacedByRows();
     if ((hasNewEntries && isDue) || isNeeded) this.take();
   }
 
@@ -194,7 +194,7 @@ export class Snapshots {
    * Whether the store still has the base snapshot's bytes although the rows hold the state. A start
    * would verify those bytes, which takes long for gigabytes.
    */
-  get #isReplacedByRows(): boolean {
+  #isReplacedByRows(): boolean {
     const { base } = this;
     const { disk, isComplete } = this.#member.state;
     if (disk === null || !isComplete || base === null) return false;
@@ -207,14 +207,14 @@ export class Snapshots {
    */
   want(reason: 'bytes' | 'lagging follower'): void {
     const { isLeader, raft, state, isAheadOfLog } = this.#member;
-    if (reason !== 'bytes' || !this.#canUnload || isAheadOfLog) this.#wanted = true;
+    if (reason !== 'bytes' || !this.#canUnload() || isAheadOfLog) this.#wanted = true;
     // A follower reads entries that wait for the state back from the disk. A leader refuses new
     // commands instead (LOG_LIMIT), since clients wait for it.
     else this.#unload(isLeader ? state.index : raft.deliveredIndex);
     this.takeIfDue();
   }
 
-  get #canUnload(): boolean {
+  #canUnload(): boolean {
     return this.#own.storedFrom > 0 && this.base !== null;
   }
 

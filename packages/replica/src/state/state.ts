@@ -286,10 +286,10 @@ export class ReplicatedState {
   get metadata(): SnapshotMetadata {
     if (this.#filled !== null) return receivedRows(this.#filled);
     const { index, term, configuration, configurationIndex } = this;
-    const at = { lastIncludedIndex: index, lastIncludedTerm: term };
     return {
       id: `${index}-${term}${OWN_ROWS}`,
-      ...at,
+      lastIncludedIndex: index,
+      lastIncludedTerm: term,
       configuration,
       configurationIndex,
       size: 0,

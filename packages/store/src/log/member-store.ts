@@ -196,14 +196,14 @@ export class MemberStore implements Store {
 
   dropSnapshot(id: string): void {
     this.#dropped.push(id);
-    if (this.#inFlight === null && this.#hasEnoughGarbage) this.#writeNext();
+    if (this.#inFlight === null && this.#hasEnoughGarbage()) this.#writeNext();
   }
 
   /**
    * Whether the pending deletions are worth a sync of their own. Otherwise they wait for the next
    * write.
    */
-  get #hasEnoughGarbage(): boolean {
+  #hasEnoughGarbage(): boolean {
     if (this.#forgetting !== null && (this.#pendingBase !== null || this.#garbage.size > 0)) {
       return true;
     }
@@ -225,7 +225,7 @@ export class MemberStore implements Store {
     if (snapshot !== null && !isWithoutBytes(snapshot)) {
       this.#pendingBase = this.#chain.baseFor(snapshot.lastIncludedIndex);
     }
-    if (this.#inFlight === null && this.#hasEnoughGarbage) this.#writeNext();
+    if (this.#inFlight === null && this.#hasEnoughGarbage()) this.#writeNext();
   }
 
   #noteDeleted(deletes: readonly string[]): void {
@@ -278,7 +278,7 @@ export class MemberStore implements Store {
     if (seq !== null) this.#events.durable(seq);
     this.#awaitingMarker.push(pending);
     // Starts the next sync before the write of the tail marker, since the disk is the bottleneck.
-    if (this.#queue.length > 0 || this.#hasEnoughGarbage) this.#writeNext();
+    if (this.#queue.length > 0 || this.#hasEnoughGarbage()) this.#writeNext();
     this.#advance();
   }
 
