@@ -6,8 +6,9 @@ import { fc, test as property } from '@fast-check/vitest';
 import { encodePeer, readPeerFrame } from 'seedraft/wire';
 import { describe, expect } from 'vitest';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
-import { isSame, roundTrip } from '../../sim/src/engine/frames.ts';
+import { roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
+import { isSame } from '../../sim/src/properties/equality.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
 
 describe('between members', () => {

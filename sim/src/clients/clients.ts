@@ -191,7 +191,7 @@ export class Clients extends Invocations implements ClientHandlers {
     if (driver.watches > 0 && watching.chance(WATCH_ENDS)) driver.endWatch();
     if (driver.watches > 0 && !watching.chance(WATCH_ADDED)) return;
     const { ask, onSettled } = this.#watches.begin(index, watching);
-    driver.watch(ask, this.#timeout, onSettled);
+    driver.watch(ask, this.#timeout(), onSettled);
   }
 
   /** Checks the watches of all clients against the changes of each entry. */
@@ -243,13 +243,13 @@ export class Clients extends Invocations implements ClientHandlers {
   }
 
   /** The time in ms after which an ordinary client gives up. */
-  get #timeout(): number {
+  #timeout(): number {
     const { timeout, retries } = this.#world.plan.workload;
     return Math.ceil((timeout * (retries + 1)) / 1000);
   }
 
   #ask(client: Client, operation: Invocation): void {
-    const within = client.core === null ? this.#timeout : Infinity;
+    const within = client.core === null ? this.#timeout() : Infinity;
     const ask = this.subject.askFor(operation.intent);
     client.driver.ask(operation, ask, within, (outcome) => this.#settled(client, outcome));
   }

@@ -134,11 +134,21 @@ export class MemberConnections {
     }
     const { id, epoch, raft } = this.#member;
     const credits = CREDITS[(id + epoch) % CREDITS.length]!;
-    Object.assign(hello.connection!, { epoch, credits });
+    const connection = hello.connection!;
+    connection.epoch = epoch;
+    connection.credits = credits;
     this.#hellos.push(hello);
     const { leader } = raft!;
-    const about = { clusterId: CLUSTER, id, leader, leaderAddress: addressOf(leader) };
-    return { type: 'welcome', version: WIRE_VERSION, ...about, credits };
+    const leaderAddress = addressOf(leader);
+    return {
+      type: 'welcome',
+      version: WIRE_VERSION,
+      clusterId: CLUSTER,
+      id,
+      leader,
+      leaderAddress,
+      credits,
+    };
   }
 
   #status(): ClientReply {

@@ -61,7 +61,6 @@ const BACKOFF = { initial: 10, max: 100 };
 const MALFORMED_SHARE = 50_000;
 /** Share (ppm) of turns in which a call is aborted, in clients that do that. */
 const ABORT_SHARE = 10_000;
-const NEW = { epoch: -1, isBroken: false, credits: 0, open: 0, probedAt: -Infinity } as const;
 
 export interface DriverOptions {
   /** The members whose addresses the client is given. */
@@ -95,6 +94,7 @@ export class ClientDriver implements Port {
   readonly #world: Engine<Process>;
   readonly #client: number;
   readonly #options: DriverOptions;
+  readonly #hasBytes: boolean;
   readonly #limitRules: ClientLimitRules;
   readonly #progressRules: ClientProgressRules;
   readonly #choice: Stream;
@@ -122,6 +122,7 @@ export class ClientDriver implements Port {
     this.#world = world;
     this.#client = client;
     this.#options = options;
+    this.#hasBytes = world.plan.bytes;
     this.#choice = world.randomness.stream('client.choice', client);
 
     const chance = world.randomness.stream('client.engine', client);
@@ -131,8 +132,8 @@ export class ClientDriver implements Port {
       maxCommands: draw.pick('commands in a batch', [1, 2, 64, 64]),
       maxBytes: draw.pick('bytes of a batch', [100, 65_536]),
     };
-    this.#limitRules = new ClientLimitRules(client, { ...options, window, batching });
-    this.#progressRules = new ClientProgressRules(client, { ...options, backoff: BACKOFF });
+    this.#limitRules = new ClientLimitRules(client, { window, batching, ...options });
+    this.#progressRules = new ClientProgressRules(client, { backoff: BACKOFF, ...options });
 
     const sendsMalformed = draw.chance('careless', 250_000);
     this.#malformedDraws = sendsMalformed
@@ -167,7 +168,7 @@ export class ClientDriver implements Port {
     return this.#options.isForeign;
   }
 
-  get #now(): number {
+  #now(): number {
     return Math.floor(this.#world.now / 1000);
   }
 
@@ -179,7 +180,7 @@ export class ClientDriver implements Port {
     onSettled: (outcome: Outcome) => void,
   ): void {
     this.#isAsking = true;
-    const call = new Call(ask, this.#now + within, (outcome) => {
+    const call = new Call(ask, this.#now() + within, (outcome) => {
       this.#asked.delete(asked);
       if (!outcome.ok) {
         this.#abandoned.set(call.unit, [...(this.#abandoned.get(call.unit) ?? []), asked]);
@@ -191,7 +192,7 @@ export class ClientDriver implements Port {
     const asked: Asked = { call, operation, attempts: 0 };
     this.#asked.add(asked);
     if (this.#connections.size === 0) this.#limitRules.onSearch(this.#world.now);
-    this.#engine.ask(this.#now, call);
+    this.#engine.ask(this.#now(), call);
   }
 
   /** Number of open watches. */
@@ -201,12 +202,12 @@ export class ClientDriver implements Port {
 
   /** Starts a watch, whose first event must arrive within `within` ms. */
   watch(ask: Ask, within: number, onSettled: (outcome: Outcome) => void): void {
-    const call = new Call(ask, this.#now + within, (outcome) => {
+    const call = new Call(ask, this.#now() + within, (outcome) => {
       this.#watches.delete(call);
       onSettled(outcome);
     });
     this.#watches.add(call);
-    this.#engine.ask(this.#now, call);
+    this.#engine.ask(this.#now(), call);
   }
 
   /** Ends the oldest watch. */
@@ -284,9 +285,8 @@ export class ClientDriver implements Port {
   }
 
   #receive(id: number, frame: ClientFrame): void {
-    const { bytes } = this.#world.plan;
-    this.#progressRules.onFrame(this.#now, id, frame);
-    this.#engine.received(this.#now, id, bytes ? throughCodec(frame) : frame);
+    this.#progressRules.onFrame(this.#now(), id, frame);
+    this.#engine.received(this.#now(), id, this.#hasBytes ? throughCodec(frame) : frame);
   }
 
   lost({ id }: Connection): void {
@@ -296,12 +296,12 @@ export class ClientDriver implements Port {
   #onClosed(id: number, reason: string): void {
     this.#connections.delete(id);
     this.#progressRules.onLost(id);
-    this.#engine.closed(this.#now, id, reason);
+    this.#engine.closed(this.#now(), id, reason);
   }
 
   /** Runs one turn of the engine, and sets the timer for the next. */
   turn(): void {
-    const at = this.#now;
+    const at = this.#now();
     // Clients are closed when the network is healed, and a frame may then overtake an earlier one.
     const progressRules = this.#isClosing ? null : this.#progressRules;
     progressRules?.onTurnStart(at);
@@ -353,13 +353,22 @@ export class ClientDriver implements Port {
 
   dial(id: number, address: string): void {
     const member = memberAt(address);
-    this.#connections.set(id, { id, member, ...NEW });
-    this.#progressRules.onDial(this.#now, id, member);
+    const connection = {
+      id,
+      member,
+      epoch: -1,
+      isBroken: false,
+      credits: 0,
+      open: 0,
+      probedAt: -Infinity,
+    };
+    this.#connections.set(id, connection);
+    this.#progressRules.onDial(this.#now(), id, member);
     this.#dialed.push(id);
   }
 
   send(id: number, frame: ClientFrame): number | Unsendable {
-    if (!this.#world.plan.bytes) {
+    if (!this.#hasBytes) {
       this.#deliver(id, frame);
       return 0;
     }
@@ -371,7 +380,7 @@ export class ClientDriver implements Port {
 
   #deliver(id: number, frame: ClientFrame): void {
     const connection = this.#connections.get(id)!;
-    this.#progressRules.onSend(this.#now, id, frame);
+    this.#progressRules.onSend(this.#now(), id, frame);
     if (frame.type === 'hello' || frame.type === 'cancel') this.#submit(connection, 0, frame, null);
     else if (frame.type === 'request') {
       const { requestId, request } = frame;
@@ -453,7 +462,16 @@ export class ClientDriver implements Port {
     const operation = asked?.operation ?? null;
     const attempt = asked?.attempts ?? 0;
     const isDuplicated = operation !== null && operation.sessionId > 0 && this.#isDuplicated();
-    const submission = { client, operation, attempt, request, connection, requestId, isDuplicated };
+    const submission = {
+      client,
+      operation,
+      attempt,
+      request,
+      connection,
+      requestId,
+      isDuplicated,
+      isMalformed: false,
+    };
     if (request.type === 'Watch') this.#starting.add(submission);
     network.sendRequest(client, connection.member, submission);
     this.#sendMalformed(connection, submission);
@@ -483,7 +501,7 @@ export class ClientDriver implements Port {
 function withoutOthers(reply: Submitted['reply'], { request }: Submission): Submitted['reply'] {
   if (reply.type === 'welcome') return { ...reply, leader: 0, leaderAddress: '' };
   if (reply.type === 'cluster') return { ...reply, leader: 0, leaderAddress: '', addresses: [] };
-  if (reply.type === 'Refused') return { ...reply, leader: 0 };
+  if (reply.type === 'Refused') return reply.leader === 0 ? reply : { ...reply, leader: 0 };
   if (reply.type !== 'Ok' || request.type !== 'Status') return reply;
   return { ...reply, value: { configuration: { members: [] } } satisfies Status };
 }

@@ -131,7 +131,7 @@ export class ByteDisk implements Disk, Engine {
   // --- calls of the store
 
   persist(write: Persist): void {
-    this.#running.persist(this.#corruptsNextEntry ? this.#corrupted(write) : write);
+    this.#running().persist(this.#corruptsNextEntry ? this.#corrupted(write) : write);
   }
 
   #corrupted(write: Persist): Persist {
@@ -146,25 +146,25 @@ export class ByteDisk implements Disk, Engine {
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
     this.#efficiencyRules.onSnapshotWrite(id);
-    this.#running.writeSnapshot(id, offset, bytes);
+    this.#running().writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: number, storedFrom?: number): void {
     this.#efficiencyRules.onSeal(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
-    this.#running.sealSnapshot(metadata, compactTo, storedFrom);
+    this.#running().sealSnapshot(metadata, compactTo, storedFrom);
   }
 
   readSnapshot(id: string, offset: number, length: number): void {
-    this.#running.readSnapshot(id, offset, length);
+    this.#running().readSnapshot(id, offset, length);
   }
 
   readEntries(from: number, maxEntries: number, maxBytes: number): void {
-    this.#running.readEntries(from, maxEntries, maxBytes);
+    this.#running().readEntries(from, maxEntries, maxBytes);
   }
 
   dropSnapshot(id: string): void {
     this.#efficiencyRules.onDrop(id);
-    this.#running.dropSnapshot(id);
+    this.#running().dropSnapshot(id);
     this.#checkAtRest();
   }
 
@@ -173,10 +173,10 @@ export class ByteDisk implements Disk, Engine {
   }
 
   writeBootstrap(configuration: Configuration): void {
-    this.#running.writeBootstrap(configuration);
+    this.#running().writeBootstrap(configuration);
   }
 
-  get #running(): MemberStore {
+  #running(): MemberStore {
     if (this.#store === null) throw new Error('a disk is used only between recover and crash');
     return this.#store;
   }
@@ -353,26 +353,26 @@ export class ByteDisk implements Disk, Engine {
   write(token: number, batch: Batch): void {
     const failure = this.#faults.takeWriteFailure();
     this.#hasWriteFailed = failure !== null;
-    if (failure === null) this.#live.append(batch);
-    else if (failure === 'EIO') this.#live.appendPartly(batch);
+    if (failure === null) this.#live().append(batch);
+    else if (failure === 'EIO') this.#live().appendPartly(batch);
 
     const delay = this.#faults.writeDelay();
     if (failure !== null) {
-      this.#later(delay, () => this.#running.writeFailed(token, failure));
+      this.#later(delay, () => this.#running().writeFailed(token, failure));
       return;
     }
 
     this.#later(delay + this.#faults.fsyncDelay(), () => {
       if (this.#faults.takeFsyncFailure()) {
         this.#hasWriteFailed = true;
-        this.#live.failSyncLog();
-        this.#running.writeFailed(token, 'FSYNC_FAILED');
+        this.#live().failSyncLog();
+        this.#running().writeFailed(token, 'FSYNC_FAILED');
       } else {
-        this.#live.syncLog();
+        this.#live().syncLog();
         // The log file may be new.
         this.files.syncNames();
         this.#efficiencyRules.onWritten(batch);
-        this.#running.written(token);
+        this.#running().written(token);
         this.#efficiencyRules.checkLog();
         this.#checkAtRest();
         this.#work();
@@ -384,7 +384,7 @@ export class ByteDisk implements Disk, Engine {
     this.#writeSlot(slot, bytes);
     if (!sync) {
       this.#flushSoon();
-      this.#running.witnessWritten(token);
+      this.#running().witnessWritten(token);
       return;
     }
 
@@ -396,10 +396,10 @@ export class ByteDisk implements Disk, Engine {
       if (this.#faults.takeFsyncFailure()) {
         this.#hasWriteFailed = true;
         this.files.failFsync(TAIL_MARKER_FILE);
-        this.#running.witnessFailed(token, 'FSYNC_FAILED');
+        this.#running().witnessFailed(token, 'FSYNC_FAILED');
       } else {
         this.files.fsync(TAIL_MARKER_FILE);
-        this.#running.witnessWritten(token);
+        this.#running().witnessWritten(token);
       }
     });
   }
@@ -410,30 +410,30 @@ export class ByteDisk implements Disk, Engine {
 
   read(token: number, key: string): void {
     this.#later(this.#faults.readDelay(), () => {
-      const value = this.#live.read(key);
-      if (value === 'EIO') this.#running.readFailed(token, 'EIO');
-      else this.#running.valueRead(token, value);
+      const value = this.#live().read(key);
+      if (value === 'EIO') this.#running().readFailed(token, 'EIO');
+      else this.#running().valueRead(token, value);
     });
   }
 
   /** Only checks the request, since the simulated LevelDB compacts on its own schedule. */
   reclaim(first: string, last: string): void {
-    const [kept] = this.#live.keys(first, last);
+    const [kept] = this.#live().keys(first, last);
     this.#efficiencyRules.onReclaim(first, last, kept);
   }
 
-  get #live(): SimulatedLevel {
+  #live(): SimulatedLevel {
     if (this.#level === null) throw new Error('a database is used only while it is open');
     return this.#level;
   }
 
   /** Runs LevelDB's background steps one by one; each takes a write and a sync. */
   #work(): void {
-    if (this.#isWorking || !this.#live.hasWork) return;
+    if (this.#isWorking || !this.#live().hasWork) return;
     this.#isWorking = true;
     this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       this.#isWorking = false;
-      if (!this.#faults.isFull) this.#live.work();
+      if (!this.#faults.isFull) this.#live().work();
       this.#work();
     });
   }
@@ -444,7 +444,7 @@ export class ByteDisk implements Disk, Engine {
     this.#host.after(TAIL_MARKER_DELAY, () => {
       this.#isFlushing = false;
       this.#isAskedToSync = true;
-      if (!this.#running.flush()) this.#flushSoon();
+      if (!this.#running().flush()) this.#flushSoon();
       this.#isAskedToSync = false;
     });
   }

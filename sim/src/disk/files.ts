@@ -8,7 +8,7 @@
  * synced file whose name is not durable are lost. A crash keeps, drops or tears unsynced bytes, and
  * keeps a prefix of the journal. Bytes that were never written are zeros.
  */
-import { copyInto } from 'seedraft/codec';
+import { allocate, copyInto } from 'seedraft/codec';
 import type { Directory } from 'seedraft/store';
 import { type Draw, type Fate, Inode, SECTOR_BYTES, withCapacity } from './inode.ts';
 
@@ -28,7 +28,7 @@ class PastSector {
   inode: Inode;
   sector = 0;
   length = 0;
-  readonly #bytes = new Uint8Array(SECTOR_BYTES);
+  readonly #bytes = allocate(SECTOR_BYTES);
 
   constructor(inode: Inode) {
     this.inode = inode;
@@ -136,7 +136,7 @@ export class SimulatedFiles implements Directory {
       // The size is metadata, and is right even if the bytes were misdirected.
       inode.platter = withCapacity(inode.platter, inode.cacheSize);
       inode.platterSize = inode.cacheSize;
-      inode.dirty.length = 0;
+      inode.dirty = [];
     }
   }
 

@@ -1,5 +1,5 @@
 /** The bytes of one simulated file, in the cache and on the platter (see files.ts). */
-import { copyInto } from 'seedraft/codec';
+import { allocate, copyInto } from 'seedraft/codec';
 
 export const SECTOR_BYTES = 512;
 
@@ -13,9 +13,9 @@ interface Extent {
 }
 
 export class Inode {
-  cache = new Uint8Array(1024);
+  cache = allocate(256);
   cacheSize = 0;
-  platter = new Uint8Array(1024);
+  platter = allocate(256);
   platterSize = 0;
   /** Ordered by their start; they may overlap. */
   dirty: Extent[] = [];
@@ -46,7 +46,8 @@ export class Inode {
     }
     let at = this.dirty.length;
     while (at > 0 && this.dirty[at - 1]!.from > from) at -= 1;
-    this.dirty.splice(at, 0, { from, to });
+    if (at === this.dirty.length) this.dirty.push({ from, to });
+    else this.dirty.splice(at, 0, { from, to });
   }
 
   /** Writes one dirty sector to the platter; the file grows if needed. */
@@ -158,9 +159,9 @@ export class Inode {
   }
 }
 
-export function withCapacity(bytes: Uint8Array, size: number): Uint8Array<ArrayBuffer> {
-  if (size <= bytes.length) return bytes as Uint8Array<ArrayBuffer>;
-  const larger = new Uint8Array(Math.max(size, bytes.length * 2));
+export function withCapacity(bytes: Uint8Array, size: number): Uint8Array {
+  if (size <= bytes.length) return bytes;
+  const larger = allocate(Math.max(size, bytes.length * 2));
   larger.set(bytes);
   return larger;
 }

@@ -107,6 +107,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   /** The maximum of events in one call of `advance`. */
   protected readonly eventsPerStep: number = EVENTS_PER_STEP;
+  readonly #limits: Plan['limits'];
   readonly #digestRange: EngineOptions['digests'];
   readonly #queue = new EventQueue();
   #watchers: (() => boolean)[] = [];
@@ -117,6 +118,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
   constructor({ plan, wire, keepChoices, digests }: EngineOptions) {
     this.plan = plan;
+    this.#limits = plan.limits;
     this.#digestRange = digests;
     this.timeLimit = plan.limits.maxSimulatedTime;
     this.randomness = new Randomness(plan.root);
@@ -294,7 +296,8 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
 
     const completions = this.#completions;
     this.#completions = [];
-    for (const { kind, ordinal, item } of completions) {
+    for (let n = 0; n < completions.length; n += 1) {
+      const { kind, ordinal, item } = completions[n]!;
       // The first input may have caused a crash.
       if (member.epoch !== epoch || !member.isRunning) return;
       member.input(kind, member.id, ordinal, item);
@@ -320,7 +323,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   executed(kind: number, a: number, b: number, ordinal: number): void {
     if (this.choices.add(kind, this.now, a, b, ordinal)) this.#checkpoint();
     if (this.#digestRange !== undefined) this.#noteDigest(this.#digestRange);
-    const { maxEvents, livelock } = this.plan.limits;
+    const { maxEvents, livelock } = this.#limits;
     if (this.now !== this.#instant) {
       this.#instant = this.now;
       this.#atInstant = 0;

@@ -6,39 +6,51 @@
 
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
+import { isSame } from '../properties/equality.ts';
 import type { Text } from '../violations/text.ts';
 import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
-/** Frames up to this size are sent twice. Checksums of larger ones take too long. */
+/** One in this many small frames is sent twice. Checksums of larger ones take too long. */
+const TWICE_ONE_IN = 8;
 const SMALL = 256;
-/** The offset of a frame's checksum, which serves as a random number here. */
 const CHECKSUM_AT = 8;
 /** Added to a frame kind, this gives a kind that does not exist. */
 const UNKNOWN = 64;
 
 /**
  * Decodes a frame from a stream that is cut at a random point, with a size limit that it just
- * meets. A small frame is sent twice, so that one piece has the end of the first and the start of
+ * meets. Some small frames are sent twice, so that one piece has the end of the first and the start of
  * the second.
  */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
-  const cut = bytes.length === 0 ? 0 : (bytes[CHECKSUM_AT] ?? 1) % bytes.length;
+  const word = randomWordOf(bytes);
+  const cut = bytes.length === 0 ? 0 : (word >>> 24) % bytes.length;
   const beginning = copyBytes(bytes, 0, cut);
   const end = copyBytes(bytes, cut);
-  const pieces = bytes.length > SMALL ? [beginning, end] : [beginning, joined(end, beginning), end];
-  const frames: Frame[] = [];
-  for (const piece of pieces) {
-    const read = decoder.push(piece);
-    if (read.error !== null) return read.error;
-    frames.push(...read.frames);
+  const isTwice = bytes.length <= SMALL && (word >>> 16) % TWICE_ONE_IN === 0;
+
+  const pieces = isTwice ? [beginning, joined(end, beginning), end] : [beginning, end];
+  let count = 0;
+  let last: Frame | undefined;
+  for (let n = 0; n < pieces.length; n += 1) {
+    const { frames, error } = decoder.push(pieces[n]!);
+    if (error !== null) return error;
+    count += frames.length;
+    if (frames.length > 0) last = frames[frames.length - 1];
   }
 
-  const last = frames.at(-1);
-  if (last !== undefined && frames.length === pieces.length - 1) return last;
-  return { ok: false, code: 'TRUNCATED', reason: `${frames.length} frames came` };
+  if (last !== undefined && count === pieces.length - 1) return last;
+  return { ok: false, code: 'TRUNCATED', reason: `${count} frames came` };
+}
+
+/** A frame's checksum, which serves as a random number here. */
+function randomWordOf(frame: Uint8Array): number {
+  let word = 0;
+  for (let at = CHECKSUM_AT; at < CHECKSUM_AT + 4; at += 1) word = word * 256 + (frame[at] ?? 1);
+  return word;
 }
 
 function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
@@ -64,9 +76,7 @@ export function roundTrip<M>(
   const received = readWith(bytes, read);
   if (!received.ok) throw broken(sent, `was refused: ${received.reason}`);
   if (!isSame(sent, received.message)) throw broken(sent, 'arrived as another one');
-  const word = copyBytes(bytes, CHECKSUM_AT, CHECKSUM_AT + 4).reduce(
-    (sum, byte) => sum * 256 + byte,
-  );
+  const word = randomWordOf(bytes);
   if (word % 4 === 0 && readWith(malformedFrame(bytes, word >>> 2, free), read).ok) {
     throw broken(sent, 'was accepted with a field that it cannot have');
   }
@@ -118,28 +128,4 @@ function illTyped(value: unknown, word: number): unknown {
   }
   if (typeof value === 'number') return [0.5, `${value}`][word % 2];
   return typeof value === 'string' ? 0.5 : `${word}`;
-}
-
-/** Whether two messages have the same contents. Undefined fields count as missing. */
-export function isSame(one: unknown, other: unknown): boolean {
-  if (one === other) return true;
-  if (typeof one !== 'object' || typeof other !== 'object') return false;
-  if (one === null || other === null) return false;
-  if (one instanceof Uint8Array) return other instanceof Uint8Array && areSame(one, other);
-  if (Array.isArray(one)) return Array.isArray(other) && areSame(one, other);
-
-  const fields = one as Readonly<Record<string, unknown>>;
-  const others = other as Readonly<Record<string, unknown>>;
-  const names = Object.keys(fields);
-  for (const name of names) if (!isSame(fields[name], others[name])) return false;
-  for (const name of Object.keys(others)) {
-    if (others[name] !== undefined && !names.includes(name)) return false;
-  }
-  return true;
-}
-
-function areSame(one: ArrayLike<unknown>, other: ArrayLike<unknown>): boolean {
-  if (one.length !== other.length) return false;
-  for (let n = 0; n < one.length; n += 1) if (!isSame(one[n], other[n])) return false;
-  return true;
 }

@@ -92,11 +92,11 @@ export class Link {
   readonly isClient: boolean;
   healed = false;
   blocks = 0;
-  readonly blockedTypes: Int32Array;
+  readonly blockedTypes: number[];
   clogs = 0;
   readonly held: Flight[] = [];
   readonly flights: Flight[] = [];
-  readonly ordinals: Int32Array;
+  readonly ordinals: number[];
   /** The latest arrival so far: without reordering, no message overtakes it. */
   lastArrival: Micros = 0;
   readonly delays: Delays;
@@ -117,28 +117,31 @@ export class Link {
     randomness: Randomness,
     types: number,
   ) {
-    this.blockedTypes = new Int32Array(types);
-    this.ordinals = new Int32Array(types);
+    this.blockedTypes = new Array<number>(types).fill(0);
+    this.ordinals = new Array<number>(types).fill(0);
     this.from = from;
     this.to = to;
     this.knobs = knobs;
     this.isClient = from >= CLIENT_BASE || to >= CLIENT_BASE;
 
-    const stream = (purpose: string): Stream => randomness.own(`network.${purpose}`, from, to);
-    const delays = (prefix: string): Delays => ({
-      latency: stream(`${prefix}latency`),
-      reorder: stream(`${prefix}reorder`),
-      reorderBy: stream(`${prefix}reorder-by`),
-    });
-    this.delays = delays('');
-    this.copyDelays = delays('copy-');
-    this.drop = stream('drop');
-    this.duplicate = stream('duplicate');
-    this.corrupt = stream('corrupt');
-    this.truncate = stream('truncate');
-    this.damage = stream('damage');
-    this.evict = stream('evict');
-    this.factor = asymmetry(knobs.asymmetry, stream('asymmetry'));
+    const stream = (purpose: string): Stream => randomness.own(purpose, from, to);
+    this.delays = {
+      latency: stream('network.latency'),
+      reorder: stream('network.reorder'),
+      reorderBy: stream('network.reorder-by'),
+    };
+    this.copyDelays = {
+      latency: stream('network.copy-latency'),
+      reorder: stream('network.copy-reorder'),
+      reorderBy: stream('network.copy-reorder-by'),
+    };
+    this.drop = stream('network.drop');
+    this.duplicate = stream('network.duplicate');
+    this.corrupt = stream('network.corrupt');
+    this.truncate = stream('network.truncate');
+    this.damage = stream('network.damage');
+    this.evict = stream('network.evict');
+    this.factor = asymmetry(knobs.asymmetry, stream('network.asymmetry'));
   }
 
   blocked(type: number): boolean {

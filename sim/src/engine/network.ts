@@ -511,8 +511,11 @@ function wronglyDecoded(flight: Flight, type: string, decoded: Decoded): Violati
   );
 }
 
+/** A small integer, which a Map finds sooner than a large one. */
 function clientKey(from: number, to: number): number {
-  return from * 0x200000 + to;
+  const isRequest = from >= CLIENT_BASE;
+  const pair = ((isRequest ? from : to) - CLIENT_BASE) * CLIENT_BASE + (isRequest ? to : from);
+  return 2 * pair + (isRequest ? 1 : 0);
 }
 
 /**

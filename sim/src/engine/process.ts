@@ -13,7 +13,7 @@ import type { Clock, Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import type { Flight } from './link.ts';
 import type { Network } from './network.ts';
-import { isRequest, stepsOfTurn, type Waiting } from './turn.ts';
+import { isRequest, requestsFrom, sortForTurn, type Waiting } from './turn.ts';
 
 /**
  * The functions of the simulated world that a process needs: a world with time (engine.ts), or one
@@ -169,15 +169,15 @@ export abstract class Process {
     const { epoch } = this;
     const inbox = this.#inbox;
     const isFree = this.pauses === 0 && this.busyUntil <= world.now;
-    const steps = isFree ? stepsOfTurn(inbox) : [];
+    const count = isFree ? inbox.length : 0;
+    if (count > 1) sortForTurn(inbox as Waiting[]);
     let done = 0;
-    for (const inputs of steps) {
-      if (this.pauses > 0) break;
-      inbox.fill(null, done, done + inputs.length);
-      done += inputs.length;
+    while (done < count && this.pauses === 0) {
+      const { kind, a, ordinal, item } = inbox[done]!;
+      const requests = isRequest(kind) ? requestsFrom(inbox as Waiting[], done, count) : null;
+      for (let left = requests?.length ?? 1; left > 0; left -= 1) inbox[done++] = null;
       if (done === inbox.length) this.#inbox = [];
-      const { kind, a, ordinal, item } = inputs[0]!;
-      if (isRequest(kind)) this.#performTogether(inputs);
+      if (requests !== null) this.#performTogether(requests);
       else if (kind !== EventKind.Tick) this.#perform(kind, a, ordinal, item);
       if (this.epoch !== epoch) return;
     }

@@ -28,19 +28,18 @@ function rankOf(kind: number): number {
   return isMessage ? 1 : 0;
 }
 
-/**
- * Sorts inputs into a turn's order, in place, and groups those that are handled together: all
- * requests, and every other input alone.
- */
-export function stepsOfTurn(inputs: (Waiting | null)[]): (readonly Waiting[])[] {
-  const sorted = inputs as Waiting[];
-  sorted.sort((left, right) => rankOf(left.kind) - rankOf(right.kind));
-  const steps: Waiting[][] = [];
-  for (const input of sorted) {
-    const last = steps.at(-1);
-    if (isRequest(input.kind) && last !== undefined && isRequest(last[0]!.kind)) {
-      last.push(input);
-    } else steps.push([input]);
+/** Sorts inputs into a turn's order, in place. Most are in order already. */
+export function sortForTurn(inputs: Waiting[]): void {
+  for (let n = 1; n < inputs.length; n += 1) {
+    if (rankOf(inputs[n - 1]!.kind) <= rankOf(inputs[n]!.kind)) continue;
+    inputs.sort((left, right) => rankOf(left.kind) - rankOf(right.kind));
+    return;
   }
-  return steps;
+}
+
+/** The requests that begin at `from` in sorted inputs, and are handled together. */
+export function requestsFrom(inputs: readonly Waiting[], from: number, limit: number): Waiting[] {
+  let to = from;
+  while (to < limit && isRequest(inputs[to]!.kind)) to += 1;
+  return inputs.slice(from, to);
 }

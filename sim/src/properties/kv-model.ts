@@ -168,7 +168,7 @@ export class KvModel {
     if (isOther(cell, 'value') && (!options?.anyType || options.previous)) return WRONG_TYPE;
     const expires = options?.keepTtl ? (cell?.expires ?? null) : deadline(time, options?.ttl);
     const previous = options?.previous && cell ? item(cell) : null;
-    this.#set({ ...keyRef, type: 'value', value, revision: index, expires }, 'put');
+    this.#set(cellAt(keyRef, 'value', value, index, expires), 'put');
     return { status: 'stored', revision: index, previous };
   }
 
@@ -188,7 +188,7 @@ export class KvModel {
     if (isOther(cell, 'value')) return WRONG_TYPE;
 
     const expires = deadline(time, options?.ttl);
-    this.#set({ ...keyRef, type: 'value', value, revision: index, expires }, 'cas');
+    this.#set(cellAt(keyRef, 'value', value, index, expires), 'cas');
     return { status: 'stored', revision: index, previous: null };
   }
 
@@ -199,7 +199,10 @@ export class KvModel {
       return counted(count);
     }
     if (command[0] === 'deleteMany') {
-      return counted(command[2].filter((key) => this.#remove({ ...keyRef, key }, 'delete')).length);
+      return counted(
+        command[2].filter((key) => this.#remove({ namespace: keyRef.namespace, key }, 'delete'))
+          .length,
+      );
     }
     if (!cell) return MISSING;
     if (command[3]?.valueOnly && cell.type !== 'value') return WRONG_TYPE;
@@ -233,10 +236,10 @@ export class KvModel {
       expires = time + command[3];
       const from = cell.expires ?? Infinity;
       const may = { unset: cell.expires === null, set: cell.expires !== null };
-      const moves = { ...may, later: expires > from, earlier: expires < from };
+      const moves = { later: expires > from, earlier: expires < from, ...may };
       if (command[4] !== undefined && !moves[command[4]]) return conflict(cell);
     } else if (cell.expires === null) return { status: 'lives', expires, revision: cell.revision };
-    this.#set({ ...cell, revision: index, expires }, 'deadline');
+    this.#set(cellAt(cell, cell.type, cell.value, index, expires), 'deadline');
     return { status: 'lives', expires, revision: index };
   }
 
@@ -260,7 +263,7 @@ export class KvModel {
 
   #sketch(type: KvType, sources: readonly string[], context: Context): KvResult {
     const { keyRef, cell, actual } = context;
-    const all = [cell, ...sources.map((key) => this.#at({ ...keyRef, key }))];
+    const all = [cell, ...sources.map((key) => this.#at({ namespace: keyRef.namespace, key }))];
     if (all.some((one) => isOther(one, type))) return WRONG_TYPE;
     if (actual.status === 'refused' || actual.status === 'missing') return actual;
     const isChanged =
@@ -278,11 +281,13 @@ export class KvModel {
         if (!cell) return MISSING;
         return cell.type === 'value' ? { status: 'found', item: item(cell) } : WRONG_TYPE;
       case 'getMany': {
-        const cells = query[2].map((key) => this.#at({ ...keyRef, key }));
+        const cells = query[2].map((key) => this.#at({ namespace: keyRef.namespace, key }));
         return { status: 'items', items: cells.map((c) => (c?.type === 'value' ? item(c) : null)) };
       }
       case 'exists':
-        return counted(query[2].filter((key) => this.#at({ ...keyRef, key })).length);
+        return counted(
+          query[2].filter((key) => this.#at({ namespace: keyRef.namespace, key })).length,
+        );
       case 'count':
         return counted(this.#in(keyRef).length);
       case 'describe':
@@ -301,7 +306,9 @@ export class KvModel {
           revision: cell.revision,
         };
       case 'hllCount':
-        return query[2].some((key) => isOther(this.#at({ ...keyRef, key }), 'hyperloglog'))
+        return query[2].some((key) =>
+          isOther(this.#at({ namespace: keyRef.namespace, key }), 'hyperloglog'),
+        )
           ? WRONG_TYPE
           : actual;
       default:
@@ -343,7 +350,7 @@ export class KvModel {
 
   /** Replaces a value and keeps its expiry. */
   #replace({ keyRef, cell, index }: Context, type: KvType, value: KvValue): void {
-    const next = { ...keyRef, type, value, revision: index, expires: cell?.expires ?? null };
+    const next = cellAt(keyRef, type, value, index, cell?.expires ?? null);
     this.#set(next, type === 'ring' ? 'ring' : 'put');
   }
 
@@ -362,6 +369,16 @@ export class KvModel {
     this.changes.push({ kind, namespace, key, item: null, previous: item(old) });
     return true;
   }
+}
+
+function cellAt(
+  { namespace, key }: KeyRef,
+  type: KvType,
+  value: KvValue,
+  revision: number,
+  expires: number | null,
+): Cell {
+  return { namespace, key, type, value, revision, expires };
 }
 
 function nameOf({ namespace, key }: KeyRef): string {

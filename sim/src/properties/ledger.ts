@@ -16,11 +16,13 @@ import type {
   Index,
   MemberId,
   Persist,
+  RaftConfig,
   Term,
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import { leasesHold } from '../plan/drift.ts';
 import type { ClientOperation, Digest, MemberView, WorldView } from '../plan/observer.ts';
+import { clocksKeepBound } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Text } from '../violations/text.ts';
 import { join, msg, ref } from '../violations/text.ts';
@@ -95,8 +97,16 @@ export class Ledger {
   /** Index at which each session expired, as first reported. */
   readonly expired = new Map<number, Index>();
 
+  /** Facts of the plan that rules need at many events. Plans have too many shapes for that. */
+  readonly config: RaftConfig;
+  readonly clocksKeepBound: boolean;
+  readonly #hasBytes: boolean;
+
   constructor(world: WorldView) {
     this.world = world;
+    this.config = world.plan.raft;
+    this.clocksKeepBound = clocksKeepBound(world.plan);
+    this.#hasBytes = world.plan.bytes;
   }
 
   get now(): Micros {
@@ -234,6 +244,7 @@ export class Ledger {
     shadow.vote = core.hardState.votedFor;
     shadow.commit = shadow.view.raft?.commitIndex ?? core.snapshot?.lastIncludedIndex ?? 0;
     shadow.applied = core.applied;
+    shadow.electionDeadline = -Infinity;
     shadow.repairUntil = Math.max(core.repairUntil, shadow.forgotten);
     this.#loadClaimed(shadow, recovered);
     if (this.committedConfigurations.length === 0 && core.configuration.members.length > 0) {
@@ -324,7 +335,7 @@ export class Ledger {
       each(persist);
       this.#makeDurable(shadow, persist);
       // Damage is possible only in runs with real bytes.
-      if (this.world.plan.bytes) shadow.unheard.push(persist);
+      if (this.#hasBytes) shadow.unheard.push(persist);
     }
     dropFirst(pending, count);
   }

@@ -3,6 +3,7 @@
  * configuration needs a majority of both halves (section 6 of the paper).
  */
 import type { Configuration, MemberId } from 'seedraft/core';
+import { isSame } from './equality.ts';
 
 export type Holds = (id: MemberId) => boolean;
 
@@ -84,7 +85,7 @@ export function isSameConfiguration(
   one: Configuration | null,
   other: Configuration | null,
 ): boolean {
-  return one === other || JSON.stringify(one) === JSON.stringify(other);
+  return isSame(one, other);
 }
 
 /** Whether both configurations have the same voters in both halves. */

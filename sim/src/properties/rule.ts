@@ -54,6 +54,17 @@ export interface Step {
   readonly commit: Index;
 }
 
+/** The type of a step's input, an effect that it has, or that the member leads before or after it. */
+export type StepTrait =
+  | Extract<
+      Message['type'],
+      'Receive' | 'Tick' | 'Applied' | 'Propose' | 'Read' | 'Compact' | 'PersistFailed'
+    >
+  | 'persist'
+  | 'replies'
+  | 'events'
+  | 'leader';
+
 export interface Hooks {
   onBoot?(shadow: MemberShadow, recovered: RecoveredMember): void;
   onCrash?(shadow: MemberShadow): void;
@@ -80,7 +91,8 @@ export interface Hooks {
    */
   readonly receives?: readonly PeerMessage['type'][];
   onReceive?(step: Step, message: PeerMessage): void;
-  /** Called for every step, so it must be very cheap when nothing has changed. */
+  /** `onStep` is called for steps with one of these traits. Default: for all, so it must be cheap. */
+  readonly steps?: readonly StepTrait[];
   onStep?(step: Step): void;
   /** A write became durable; `shadow.durable` does not contain it yet. */
   onDurable?(shadow: MemberShadow, persist: Persist): void;

@@ -32,9 +32,10 @@ import { Ledger } from './ledger.ts';
 import type { Hooks, Rule, Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 import { Sometimes } from './sometimes.ts';
+import { maskOf, traitsOf } from './step-traits.ts';
 
 type MutableStep = { -readonly [K in keyof Step]: Step[K] };
-type HookName = Exclude<keyof Hooks, 'sends' | 'receives'>;
+type HookName = Exclude<keyof Hooks, 'sends' | 'receives' | 'steps'>;
 /**
  * One hook of all rules that have it, already bound: looking up a method on one of twenty classes
  * costs more than most calls.
@@ -71,6 +72,8 @@ export class Rulebook implements Observer {
   readonly #on: ByHook;
   readonly #sends: readonly Calls<'onSend'>[];
   readonly #receives: readonly Calls<'onReceive'>[];
+  /** The traits that each of `#on.onStep` asks for. */
+  readonly #stepMasks: readonly number[];
   readonly #notifyDurable: (persist: Persist) => void;
   #durableShadow: MemberShadow | null = null;
   #step: MutableStep | null = null;
@@ -85,6 +88,7 @@ export class Rulebook implements Observer {
 
     const all: readonly Hooks[] = [...this.#rules, this.#sometimes];
     this.#on = byHook(all);
+    this.#stepMasks = all.filter((rule) => rule.onStep).map(({ steps }) => maskOf(steps));
     this.#sends = MESSAGE_TYPES.map((type) => {
       const interested = all.filter(({ sends }) => sends?.includes(type));
       return calls(interested, 'onSend');
@@ -158,8 +162,11 @@ export class Rulebook implements Observer {
     const { messages } = effects;
     for (let i = 0; i < messages.length; i += 1) this.#dispatchSend(step, messages[i]!);
 
-    const always = this.#on.onStep;
-    for (let i = 0; i < always.length; i += 1) always[i]!(step);
+    const hooks = this.#on.onStep;
+    const masks = this.#stepMasks;
+    const traits = traitsOf(step);
+    for (let i = 0; i < masks.length; i += 1) if ((masks[i]! & traits) !== 0) hooks[i]!(step);
+    shadow.electionDeadline = step.raft.electionDeadline;
     shadow.role = step.role;
     shadow.term = step.term;
     shadow.vote = step.vote;
@@ -181,7 +188,8 @@ export class Rulebook implements Observer {
   onApply(member: MemberView, entry: Entry, result: unknown, digest: Digest): void {
     const shadow = this.ledger.shadow(member);
     if (shadow.hasAmnesia) return;
-    for (const onApply of this.#on.onApply) onApply(shadow, entry, result, digest);
+    const hooks = this.#on.onApply;
+    for (let i = 0; i < hooks.length; i += 1) hooks[i]!(shadow, entry, result, digest);
     shadow.applied = entry.index;
     this.ledger.digest(shadow, entry.index, digest);
   }

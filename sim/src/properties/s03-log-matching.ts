@@ -12,6 +12,7 @@
 import type { Entry, Persist, Term } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import { msg, ref } from '../violations/text.ts';
+import { hasSameBytes } from './equality.ts';
 import type { Recorded } from './ledger.ts';
 import { isSameConfiguration } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -78,9 +79,5 @@ export function isSame(one: Entry, other: Entry): boolean {
   if (one.configuration !== null || other.configuration !== null) {
     return isSameConfiguration(one.configuration, other.configuration);
   }
-  const { data } = one;
-  if (data === other.data) return true;
-  if (data.length !== other.data.length) return false;
-  for (let i = 0; i < data.length; i += 1) if (data[i] !== other.data[i]) return false;
-  return true;
+  return one.data === other.data || hasSameBytes(one.data, other.data);
 }

@@ -79,15 +79,14 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
   #checkDurable(step: Step, to: number, index: Index): void {
     const { shadow } = step;
     const { durable, claimed } = shadow;
-    const leaderName = ref.member(to);
     if (shadow.repairUntil > index) {
       throw this.violation(
-        msg`${shadow} acknowledges up to ${ref.index(index)} to ${leaderName} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
+        msg`${shadow} acknowledges up to ${ref.index(index)} to ${ref.member(to)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );
     }
     if (index > durable.lastIndex || !agree(durable.termAt(index), claimed.termAt(index))) {
       throw this.violation(
-        msg`${shadow} acknowledges ${ref.index(index)} to ${leaderName}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
+        msg`${shadow} acknowledges ${ref.index(index)} to ${ref.member(to)}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
       );
     }
 
@@ -98,7 +97,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     }
 
     throw this.violation(
-      msg`${shadow} acknowledges ${ref.entry(index, durable.termAt(index))} to ${leaderName}, whose log has ${leader.claimed.termAt(index) < 0 ? 'nothing' : msg`term ${ref.term(leader.claimed.termAt(index))}`} there`,
+      msg`${shadow} acknowledges ${ref.entry(index, durable.termAt(index))} to ${ref.member(to)}, whose log has ${leader.claimed.termAt(index) < 0 ? 'nothing' : msg`term ${ref.term(leader.claimed.termAt(index))}`} there`,
     );
   }
 }

@@ -80,10 +80,9 @@ export class UpToDateLog extends Rule implements Hooks {
       step.vote === from && step.term === term && (shadow.vote !== from || shadow.term !== term);
     if (!decided) return;
 
-    const candidate = ref.member(from);
     if (shadow.repairUntil > shadow.durable.lastIndex) {
       throw this.violation(
-        msg`${shadow} votes for ${candidate} in term ${ref.term(term)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
+        msg`${shadow} votes for ${ref.member(from)} in term ${ref.term(term)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );
     }
     this.failIf(votesForOlderLog(message, shadow.claimed));

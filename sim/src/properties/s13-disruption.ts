@@ -18,7 +18,6 @@ import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
-import type { MemberShadow } from './shadow.ts';
 
 /** When a leader last had contact with each member, in ms of its own clock. */
 interface Contacts {
@@ -41,6 +40,7 @@ export class NoDisruption extends Rule implements Hooks {
       'PreVotes and messages of older leaders received, and quorum checks by leaders that had not heard from everybody',
     catches: ['M14', 'M28', 'CHECK-QUORUM-OFF', 'STALE-LEADER'],
   };
+  readonly steps = ['Tick'] as const;
   readonly receives = [
     'PreVote',
     'AppendEntries',
@@ -55,8 +55,6 @@ export class NoDisruption extends Rule implements Hooks {
   readonly #pause: number;
   readonly #checkQuorum: boolean;
   readonly #contacts: (Contacts | undefined)[] = [];
-  /** Election deadline of each member after its last step in this boot. */
-  readonly #deadlines: (number | undefined)[] = [];
 
   constructor(ledger: Ledger) {
     super(ledger);
@@ -64,10 +62,6 @@ export class NoDisruption extends Rule implements Hooks {
     this.#checkQuorum = checkQuorum;
     this.#bound = 2 * longestTimeout(ledger.world.plan) + heartbeatInterval;
     this.#pause = Math.max(1, heartbeatInterval);
-  }
-
-  onBoot({ id }: MemberShadow): void {
-    this.#deadlines[id] = undefined;
   }
 
   onReceive(step: Step, message: PeerMessage): void {
@@ -109,17 +103,16 @@ export class NoDisruption extends Rule implements Hooks {
   #onStaleLeader(step: Step, message: PeerMessage): void {
     if (step.role === 'leader') return;
     this.checks += 1;
-    const before = this.#deadlines[step.shadow.id];
+    const before = step.shadow.electionDeadline;
     const deadline = step.raft.electionDeadline;
     // Work that was due before, such as a forwarded request, may be done in any step.
-    if (before === undefined || before <= step.message.at || deadline <= before) return;
+    if (before <= step.message.at || deadline <= before) return;
     throw this.violation(
       msg`${step.shadow}, in term ${ref.term(step.term)}, postpones its election timer from ${before} to ${deadline} ms of its clock because of ${message.type} of ${ref.member(message.from)} in term ${ref.term(message.term)}`,
     );
   }
 
   onStep(step: Step): void {
-    this.#deadlines[step.shadow.id] = step.raft.electionDeadline;
     if (step.role !== 'leader' || step.message.type !== 'Tick' || !this.#checkQuorum) return;
     const { at } = step.message;
     const contacts = this.#contactsOf(step);

@@ -25,6 +25,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     antecedent: 'configuration entries appended by a leader that change who votes',
     catches: ['M19', 'M20', 'M21', 'HALF-FORGOTTEN'],
   };
+  readonly steps = ['persist'] as const;
 
   onPersist(step: Step, persist: Persist): void {
     if (step.role !== 'leader') return;

@@ -48,6 +48,7 @@ export class LinearizableReads extends Rule implements Hooks {
       'ROUND-OF-OLD-TERM',
     ],
   };
+  readonly steps = ['leader'] as const;
   readonly sends = ['AppendEntries', 'AppendEntriesReply', 'ReadIndexReply', 'TimeoutNow'] as const;
   readonly receives = [
     'AppendEntries',
@@ -126,7 +127,7 @@ export class LinearizableReads extends Rule implements Hooks {
   }
 
   onStep(step: Step): void {
-    if (step.role === 'leader' || step.shadow.role === 'leader') this.#onLeader(step);
+    this.#onLeader(step);
     this.#hasNewAnswer = false;
     this.#rounds.endStep();
   }
@@ -149,7 +150,8 @@ export class LinearizableReads extends Rule implements Hooks {
       );
     }
 
-    for (const { type, id, result } of effects.replies) {
+    for (let n = 0; n < effects.replies.length; n += 1) {
+      const { type, id, result } = effects.replies[n]!;
       if (type !== 'ReadReply') continue;
       this.#ended.push(`${id}`);
       if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#checkRounds(step, `${id}`);

@@ -10,8 +10,8 @@
  */
 
 import type { Entry, Index, MemberId } from 'seedraft/core';
-import { clocksKeepBound } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
+import { isEqual } from './equality.ts';
 import { put, type SessionOutcome } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -79,12 +79,11 @@ export class ExactlyOnce extends Rule implements Hooks {
    * except by drift and rounding.
    */
   #checkTime(shadow: MemberShadow): void {
-    const { now, world } = this.ledger;
-    const { plan } = world;
-    if (!clocksKeepBound(plan)) return;
+    const { now, config, clocksKeepBound } = this.ledger;
+    if (!clocksKeepBound) return;
     const shown = shadow.view.replica?.clusterTime ?? 0;
     const elapsed = now / 1000;
-    if (shown <= elapsed * (1 + plan.raft.clockDriftBound) + ROUNDING) return;
+    if (shown <= elapsed * (1 + config.clockDriftBound) + ROUNDING) return;
     throw this.violation(
       msg`${shadow} has a cluster time of ${shown} ms, but only ${Math.round(elapsed)} ms have passed since the cluster began: keys and sessions expire too early`,
     );
@@ -137,24 +136,4 @@ export class ExactlyOnce extends Rule implements Hooks {
       msg`${shadow} let session ${sessionId} expire at index ${ref.index(index)}, but elsewhere it expired at index ${ref.index(known)}`,
     );
   }
-}
-
-/** Deep equality of plain values. */
-export function isEqual(one: unknown, other: unknown): boolean {
-  if (Object.is(one, other)) return true;
-  if (typeof one !== 'object' || typeof other !== 'object') return false;
-  if (one === null || other === null || Array.isArray(one) !== Array.isArray(other)) return false;
-  if (Array.isArray(one)) return areEqual(one, other as unknown[]);
-  const a = one as Record<string, unknown>;
-  const b = other as Record<string, unknown>;
-  const keys = Object.keys(a);
-  if (keys.length !== Object.keys(b).length) return false;
-  for (const key of keys) if (!Object.hasOwn(b, key) || !isEqual(a[key], b[key])) return false;
-  return true;
-}
-
-function areEqual(one: readonly unknown[], other: readonly unknown[]): boolean {
-  if (one.length !== other.length) return false;
-  for (let i = 0; i < one.length; i += 1) if (!isEqual(one[i], other[i])) return false;
-  return true;
 }

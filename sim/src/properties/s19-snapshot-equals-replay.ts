@@ -11,7 +11,7 @@
 import type { Persist, SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import type { Digest } from '../plan/observer.ts';
-import { msg, ref } from '../violations/text.ts';
+import { msg, ref, type Text } from '../violations/text.ts';
 import { isSameConfiguration, sameVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -61,10 +61,11 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     const { lastIncludedIndex, configurationIndex, configuration } = snapshot;
     const inForce = this.ledger.configurationAt(lastIncludedIndex);
     if (inForce === undefined) return;
-    const has = msg`${shadow} has a snapshot up to ${ref.index(lastIncludedIndex)} with the configuration`;
+    const has = (): Text =>
+      msg`${shadow} has a snapshot up to ${ref.index(lastIncludedIndex)} with the configuration`;
     if (inForce.index !== configurationIndex) {
       throw this.violation(
-        msg`${has} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
+        msg`${has()} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
       );
     }
 
@@ -72,7 +73,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;
     throw this.violation(
-      msg`${has} ${ref.configuration(configuration)}, but the one in force there, of index ${ref.index(inForce.index)}, is ${ref.configuration(inForce.configuration)}`,
+      msg`${has()} ${ref.configuration(configuration)}, but the one in force there, of index ${ref.index(inForce.index)}, is ${ref.configuration(inForce.configuration)}`,
     );
   }
 

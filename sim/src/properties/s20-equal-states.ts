@@ -13,9 +13,9 @@ import type { Entry, Index } from 'seedraft/core';
 import type { KvChange } from 'seedraft/kv';
 import type { Digest } from '../plan/observer.ts';
 import { msg, ref } from '../violations/text.ts';
+import { isEqual } from './equality.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
-import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
 
 /** The namespaces that clients of the key-value store write to. */

@@ -58,6 +58,7 @@ export class Bounds extends Rule implements Hooks {
       'SNAPSHOT-GIVEN-UP',
     ],
   };
+  readonly steps = ['Receive', 'Compact', 'persist', 'events'] as const;
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntriesReply'] as const;
   /** The in-flight windows, by leader and then by follower. */
@@ -81,7 +82,7 @@ export class Bounds extends Rule implements Hooks {
 
   onPersist(step: Step, persist: Persist): void {
     if (step.message.type !== 'Propose' || step.role !== 'leader') return;
-    const { maxLogBytes, maxEntryBytes } = this.ledger.world.plan.raft;
+    const { maxLogBytes, maxEntryBytes } = this.ledger.config;
     const { log } = step.raft;
     const first = persist.entries[0];
     if (first === undefined) return;
@@ -136,7 +137,7 @@ export class Bounds extends Rule implements Hooks {
     if (events.length > 0 && events.some(({ type }) => type === 'SnapshotNeeded'))
       grown = -Infinity;
     this.#grown[shadow.id] = grown;
-    const { maxLogBytes } = this.ledger.world.plan.raft;
+    const { maxLogBytes } = this.ledger.config;
     if (grown <= maxLogBytes) return;
 
     throw violated(
@@ -154,7 +155,7 @@ export class Bounds extends Rule implements Hooks {
       const window = this.#window(step.shadow.id, message.to, message.term);
       window.ends.length = 0;
       window.snapshot = message.snapshot.lastIncludedIndex;
-      const { snapshotChunkBytes } = this.ledger.world.plan.raft;
+      const { snapshotChunkBytes } = this.ledger.config;
       if (message.length <= snapshotChunkBytes) return;
       this.#fail(
         step,
@@ -218,7 +219,7 @@ export class Bounds extends Rule implements Hooks {
 
   #onAppend(step: Step, message: AppendEntries): void {
     this.checks += 1;
-    const { maxAppendEntries, maxAppendBytes, maxInflightMessages } = this.ledger.world.plan.raft;
+    const { maxAppendEntries, maxAppendBytes, maxInflightMessages } = this.ledger.config;
     const { entries } = message;
     if (entries.length > maxAppendEntries && entries.length > 1) {
       this.#fail(step, message, msg`${entries.length} entries, above ${maxAppendEntries}`);

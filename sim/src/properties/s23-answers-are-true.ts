@@ -54,6 +54,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'UPDATE-PRIORITY',
     ],
   };
+  readonly steps = ['Read', 'Tick', 'replies'] as const;
   readonly sends = ['ForwardProposalReply', 'TimeoutNowReply'] as const;
   /** Forwarded requests, by sender and id. */
   readonly #appended = new Set<string>();

@@ -14,7 +14,7 @@
 
 import type { Entry, Raft, Reply } from 'seedraft/core';
 import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from 'seedraft/replica';
-import { clocksKeepBound, longestTimeout } from '../plan/settings.ts';
+import { longestTimeout } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -49,6 +49,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     antecedent: 'entries that leaders wrote only because something expired',
     catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART'],
   };
+  readonly steps = ['Propose', 'Tick'] as const;
   readonly #sessions = new Map<number, Lifetime>();
   #applied = 0;
   readonly #idlePeriods: (IdlePeriod | undefined)[] = [];
@@ -78,7 +79,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     if (entry.kind !== 'command' || replica === null) return;
     const { kind, sessionId, body } = decodeEnvelope(entry);
     const time = replica.clusterTime;
-    if (clocksKeepBound(this.ledger.world.plan)) {
+    if (this.ledger.clocksKeepBound) {
       this.#checkIdleTime(entry, time);
       this.#checkPace(entry, time);
     }
@@ -129,7 +130,7 @@ export class ExpiredSessions extends Rule implements Hooks {
   #checkIdleTime({ index }: Entry, time: number): void {
     const last = this.#last;
     this.#last = { index, time, silence: 0 };
-    const { clockDriftBound } = this.ledger.world.plan.raft;
+    const { clockDriftBound } = this.ledger.config;
     const passed = (last.silence * (1 - clockDriftBound)) / (1 + clockDriftBound);
     if (time - last.time >= passed - LOST_AT_CHANGE - this.#timeout) return;
     throw this.violation(
@@ -140,7 +141,7 @@ export class ExpiredSessions extends Rule implements Hooks {
   #checkPace({ index, term }: Entry, time: number): void {
     const appendedAt = this.ledger.find(index, term)?.at ?? 0;
     if (appendedAt <= (this.#caughtUpAt.get(term) ?? Infinity)) return;
-    const slowest = 1 - this.ledger.world.plan.raft.clockDriftBound;
+    const slowest = 1 - this.ledger.config.clockDriftBound;
     const ahead = time - (slowest * appendedAt) / 1000;
     const pace = this.#pace;
     if (term !== pace.term || ahead >= pace.ahead) this.#pace = { term, index, ahead };

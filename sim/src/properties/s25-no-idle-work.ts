@@ -54,7 +54,7 @@ export class NoIdleWork extends Rule implements Hooks {
   }
 
   onReceive({ shadow, effects }: Step, message: PeerMessage): void {
-    if (message.type !== 'AppendEntries') return;
+    if (message.type !== 'AppendEntries' || effects.messages.length === 0) return;
     const last = message.prevLogIndex + message.entries.length;
     for (const reply of effects.messages) {
       if (reply.type !== 'AppendEntriesReply' || !reply.success || reply.matchIndex >= last)

@@ -60,7 +60,7 @@ export class FairElections extends Rule implements Hooks {
   onBoot({ id, view }: MemberShadow, { core }: RecoveredMember): void {
     const now = view.clock();
     this.#electors[id] = {
-      config: view.settings ?? this.ledger.world.plan.raft,
+      config: view.settings ?? this.ledger.config,
       boundUntil: now + (core.promised ?? 0),
       now,
       lastContactAt: -Infinity,

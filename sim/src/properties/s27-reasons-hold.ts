@@ -27,6 +27,7 @@ export class ReasonsHold extends Rule implements Hooks {
     antecedent: 'requests that a member refused',
     catches: ['FULL-TOO-SOON', 'OPEN-LEAK'],
   };
+  readonly steps = ['persist', 'replies', 'events'] as const;
   /** By leader: the uncommitted bytes at its high-water report, or null if it is not above it. */
   readonly #highWater: (number | null)[] = [];
 
@@ -68,7 +69,7 @@ export class ReasonsHold extends Rule implements Hooks {
 
   #holds(step: Step, { type, id }: Reply, code: Refused['code']): boolean {
     const { shadow, raft, member, message } = step;
-    const { maxUncommittedBytes, maxLogBytes } = this.ledger.world.plan.raft;
+    const { maxUncommittedBytes, maxLogBytes } = this.ledger.config;
     switch (code) {
       case 'NOT_LEADER':
         return step.role !== 'leader' && (type === 'ReadReply' || raft.leader !== 0);
@@ -91,7 +92,14 @@ export class ReasonsHold extends Rule implements Hooks {
       case 'LOG_LIMIT': {
         if (message.type !== 'Propose') return false;
         const { data } = message.proposals.find((proposal) => proposal.id === id)!;
-        const size = entrySize({ ...EMPTY, data });
+        const size = entrySize({
+          index: 0,
+          term: 0,
+          kind: 'command',
+          data,
+          checksum: 0,
+          configuration: null,
+        });
         if (code === 'LOG_LIMIT') return bytesAfter(raft, 0) + size > maxLogBytes;
         const waiting = bytesAfter(raft, shadow.commit);
         return waiting > 0 && waiting + size > maxUncommittedBytes;
@@ -125,8 +133,6 @@ export class ReasonsHold extends Rule implements Hooks {
     );
   }
 }
-
-const EMPTY = { index: 0, term: 0, kind: 'command', checksum: 0, configuration: null } as const;
 
 /** Size of the entries in memory after `index`. */
 function bytesAfter({ log }: Raft, index: Index): number {

@@ -9,10 +9,10 @@ import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
 import { msg, ref } from '../violations/text.ts';
+import { isEqual } from './equality.ts';
 import { KvModel, withoutReasons } from './kv-model.ts';
-import { put } from './ledger.ts';
+import { type Ledger, put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
-import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
 import { anyWatch, brief, describeMismatch } from './watch-oracle.ts';
 
@@ -36,10 +36,18 @@ export class StoreMatchesModel extends Rule implements Hooks {
     antecedent: 'commands compared with the model, in workloads with arbitrary commands',
     catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD'],
   };
+  readonly steps = ['Applied'] as const;
   readonly #model = new KvModel();
   #applied: Index = 0;
   readonly #watches = new Map<MemberShadow, Set<LocalWatch>>();
   #begun = 0;
+  readonly #isWanted: boolean;
+
+  constructor(ledger: Ledger) {
+    super(ledger);
+    const { mix, watchers } = ledger.world.plan.workload;
+    this.#isWanted = !!(mix.any || watchers);
+  }
 
   /** Only odd members get watches, so that the others are tested without any. */
   onBoot(shadow: MemberShadow): void {
@@ -66,11 +74,8 @@ export class StoreMatchesModel extends Rule implements Hooks {
     }
 
     for (const { query, index: first, events } of this.#watches.get(shadow) ?? []) {
-      const mismatch = describeMismatch(
-        query,
-        events.splice(0),
-        index > first ? changes[index] : [],
-      );
+      const mismatch = describeMismatch(query, events, index > first ? changes[index] : []);
+      while (events.length > 0) events.pop();
       if (mismatch === null) continue;
       throw this.violation(
         msg`a watch at ${shadow} begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
@@ -79,15 +84,14 @@ export class StoreMatchesModel extends Rule implements Hooks {
   }
 
   #isChecked({ view }: MemberShadow): boolean {
-    const { mix, watchers } = this.ledger.world.plan.workload;
-    return !!(mix.any || watchers) && view.machine?.constructor === KvMachine;
+    return this.#isWanted && view.machine?.constructor === KvMachine;
   }
 
   #watch({ view }: MemberShadow, watches: Set<LocalWatch>): void {
-    const [oldest] = watches;
     if (watches.size >= MAX_WATCHES) {
-      oldest!.cancel();
-      watches.delete(oldest!);
+      const oldest = watches.values().next().value!;
+      oldest.cancel();
+      watches.delete(oldest);
     }
 
     const query = anyWatch(this.#begun++);

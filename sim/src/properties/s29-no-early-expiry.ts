@@ -6,7 +6,6 @@
  */
 
 import type { Entry, Index, Persist, Term } from 'seedraft/core';
-import { clocksKeepBound } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -43,7 +42,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     this.#applied = index;
     const appended = this.ledger.find(index, term);
     if (kind !== 'command' || appended === null || view.replica === null) return;
-    if (!clocksKeepBound(this.ledger.world.plan)) return;
+    if (!this.ledger.clocksKeepBound) return;
 
     if (this.#term !== 0 && term !== this.#term) this.checks += 1;
     this.#term = term;
@@ -57,7 +56,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
 
   /** Milliseconds by which cluster time advanced further than clocks can have. */
   #gain(from: Reading, to: Reading): number {
-    const fastest = 1 + this.ledger.world.plan.raft.clockDriftBound;
+    const fastest = 1 + this.ledger.config.clockDriftBound;
     const allowed = (fastest * (to.at - from.at)) / 1000 + (to.term - from.term);
     return to.clusterTime - from.clusterTime - allowed;
   }

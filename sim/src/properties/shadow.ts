@@ -228,6 +228,8 @@ export class MemberShadow {
   term: Term = 0;
   vote: MemberId = 0;
   commit: Index = 0;
+  /** In ms of its own clock; in the past until its first step. */
+  electionDeadline = -Infinity;
   applied: Index = 0;
   /** The newest acknowledged append: to the leader of `ackedTerm`, up to `ackedIndex`. */
   ackedTerm: Term = 0;

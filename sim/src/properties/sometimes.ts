@@ -60,6 +60,7 @@ interface Batch {
 }
 
 export class Sometimes implements Hooks {
+  readonly steps = ['Propose', 'PersistFailed', 'replies'] as const;
   readonly sends = ['AppendEntriesReply'] as const;
   readonly receives = ['RequestVote', 'InstallSnapshot'] as const;
   readonly #ledger: Ledger;

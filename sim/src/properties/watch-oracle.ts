@@ -1,6 +1,6 @@
 /** Computes the events that a watch must receive from the changes of the reference model. */
 import type { KvChange, KvWatch, WatchOptions } from 'seedraft/kv';
-import { isEqual } from './s18-exactly-once.ts';
+import { isEqual } from './equality.ts';
 
 /** A change with every field that a watch can ask for. */
 export type Change = Omit<KvChange, 'ring'>;
@@ -41,28 +41,47 @@ export function anyWatch(number: number): KvWatch {
 
 /** Describes how the events of one entry differ from its changes. Returns null if they match. */
 export function describeMismatch(
-  [, namespace, prefix, options = {}]: KvWatch,
+  query: KvWatch,
   events: readonly KvChange[],
   changes: readonly Change[] | undefined,
 ): string | null {
   if (changes === undefined || changes.length + events.length === 0) return null;
 
-  const isSelected = (change: Change): boolean =>
-    change.namespace === namespace &&
-    (change.kind === 'flush' || change.key.startsWith(prefix)) &&
-    (change.kind !== 'conflict' || options.conflicts === true);
-  const asReceived = ({ previous, ...change }: Change): Change =>
-    options.previous && previous !== undefined ? { ...change, previous } : change;
-  const expected = inOrder(changes.filter(isSelected).map(asReceived));
-  const received = inOrder(events.map(({ ring: _, ...change }) => change));
+  const hasPrevious = query[3]?.previous === true;
+  const expected = inOrder(changes.filter((change) => isSelected(query, change)));
+  const received = inOrder(events);
+  let isRight = received.length === expected.length;
+  for (let n = 0; isRight && n < expected.length; n += 1) {
+    isRight = isAsExpected(received[n]!, expected[n]!, hasPrevious);
+  }
+  if (isRight) return null;
 
-  return isEqual(received, expected)
-    ? null
-    : `receives ${brief(received)}, but must receive ${brief(expected)}`;
+  const shown = hasPrevious ? expected : expected.map(({ previous: _, ...change }) => change);
+  return `receives ${brief(received)}, but must receive ${brief(shown)}`;
+}
+
+function isSelected(query: KvWatch, { namespace, kind, key }: Change): boolean {
+  return (
+    namespace === query[1] &&
+    (kind === 'flush' || key.startsWith(query[2])) &&
+    (kind !== 'conflict' || query[3]?.conflicts === true)
+  );
+}
+
+function isAsExpected(received: Change, expected: Change, hasPrevious: boolean): boolean {
+  return (
+    received.kind === expected.kind &&
+    received.namespace === expected.namespace &&
+    received.key === expected.key &&
+    isEqual(received.item, expected.item) &&
+    isEqual(received.wanted, expected.wanted) &&
+    isEqual(received.previous, hasPrevious ? expected.previous : undefined)
+  );
 }
 
 /** Sorts the expiries, which come first in an entry and in any order. */
 function inOrder(changes: readonly Change[]): readonly Change[] {
+  if (changes.length < 2) return changes;
   const other = changes.findIndex(({ kind }) => kind !== 'expire');
   const expired = changes.slice(0, other < 0 ? undefined : other);
   expired.sort((a, b) => (a.key < b.key ? -1 : 1));

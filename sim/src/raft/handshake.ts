@@ -22,7 +22,8 @@ import {
   readProofFrame,
   readRefusalFrame,
 } from 'seedraft/wire';
-import { isSame, roundTrip } from '../engine/frames.ts';
+import { roundTrip } from '../engine/frames.ts';
+import { isSame } from '../properties/equality.ts';
 import { msg } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 

@@ -13,7 +13,7 @@ import type { Order, SimMember } from './member.ts';
 /** Checks one member in one boot. */
 export class MemberProgressRules {
   readonly #member: SimMember;
-  readonly #plan: Plan;
+  readonly #everyEntries: number;
   /**
    * Its newest snapshot, and its applied index at the first tick with it. A member decides on the
    * next snapshot only when it applies an entry.
@@ -23,7 +23,7 @@ export class MemberProgressRules {
 
   constructor(member: SimMember, plan: Plan) {
     this.#member = member;
-    this.#plan = plan;
+    this.#everyEntries = plan.snapshot.everyEntries;
   }
 
   /** Restarts the count: the next attempt is due after the usual number of entries. */
@@ -50,7 +50,7 @@ export class MemberProgressRules {
 
   #checkSnapshots({ raft, appliedIndex }: Replica): void {
     const member = this.#member;
-    const { everyEntries } = this.#plan.snapshot;
+    const everyEntries = this.#everyEntries;
     const id = raft.snapshot?.id ?? '';
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
 

@@ -223,7 +223,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   protected takeTogether(inputs: readonly Waiting[]): void {
     const world = this.#world;
     const asked: ClientsRequest[] = [];
-    for (const { kind, a, ordinal, item } of inputs) {
+    for (let n = 0; n < inputs.length; n += 1) {
+      const { kind, a, ordinal, item } = inputs[n]!;
       world.executed(kind, a, this.id, ordinal);
       const opened = this.#open(this.#askedBy(kind, item));
       if (opened !== null) asked.push(opened);
@@ -368,7 +369,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   onStep(message: Message, effects: Effects): void {
     this.#world.hosting += 1;
     this.#connections.broadcastChanges();
-    if (this.rows !== null && effects.messages.some(isSnapshot)) this.rows.wanted('follower');
+    const { messages } = effects;
+    if (this.rows !== null && messages.length > 0 && messages.some(isSnapshot))
+      this.rows.wanted('follower');
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     this.versions?.noteProposals(message, this.raft!.configuration);
     const watching = this.#world.observers.step;

@@ -29,7 +29,7 @@ import type { World } from './world.ts';
 
 /** Adds the lease promises of earlier boots to a recovered state. */
 function withPromise(recovered: RecoveredMember, promised: number): RecoveredMember {
-  return { ...recovered, core: { ...recovered.core, promised } };
+  return { ...recovered, core: { promised, ...recovered.core } };
 }
 
 /** The log and term of a disk to which nothing was ever written. */

@@ -133,7 +133,7 @@ export const kvSubject: Subject = {
     for (const { f, input, intent, readOnly } of operations) {
       if (readOnly || !intent.isChecked) continue;
       for (const { key } of (f === 'batch' ? input : [input]) as readonly Input[]) {
-        if (!reads.has(key)) reads.set(key, { ...READ, input: { key } });
+        if (!reads.has(key)) reads.set(key, { input: { key }, ...READ });
       }
     }
     return reads;
@@ -249,7 +249,7 @@ class KvWorkload implements ClientWorkload {
         return write(f, { key });
       case 'expire': {
         const ttl = this.#guess.between(1, 3000);
-        return { ...write(f, { key: `expiring ${key}`, value, ttl }), isChecked: false };
+        return unchecked(f, { key: `expiring ${key}`, value, ttl });
       }
       case 'batch':
         return write(f, this.#batch(key, value));
@@ -263,16 +263,16 @@ class KvWorkload implements ClientWorkload {
     const { valueBytes } = this.#plan;
     if (this.#other.chance(100_000)) {
       const command = malformedCommand(this.#other);
-      return { ...write('malformed', { command }), isChecked: false };
+      return unchecked('malformed', { command });
     }
 
     if (this.#other.chance(150_000)) {
       const commands = anyBatch(this.#other, valueBytes);
-      return { ...write('any batch', { commands }), isChecked: false };
+      return unchecked('any batch', { commands });
     }
     if (this.#other.chance(700_000)) {
       const command = anyCommand(this.#other, valueBytes, this.#written);
-      return { ...write('any', { command }), isChecked: false };
+      return unchecked('any', { command });
     }
 
     const f = this.#other.chance(100_000) ? 'malformed' : 'any';
@@ -463,4 +463,9 @@ export function pick<T>(from: readonly Weighted<T>[], stream: Stream): T | null 
     point -= weight;
   }
   return null;
+}
+
+/** A write that the history leaves out, since S28 checks it. */
+function unchecked(f: string, input: unknown): Intent {
+  return { f, input, readOnly: false, mode: 'write', isChecked: false };
 }

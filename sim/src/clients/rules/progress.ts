@@ -54,10 +54,11 @@ export class ClientProgressRules {
   }
 
   onDial(at: number, id: number, member: MemberId): void {
-    const requests = { credits: 0, open: new Set<number>(), watches: new Set<number>() };
     this.#connections.set(id, {
       member,
-      ...requests,
+      credits: 0,
+      open: new Set(),
+      watches: new Set(),
       quietSince: at,
       isProbed: false,
       refusedAt: -1,

@@ -4,7 +4,7 @@
  */
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
-import { isEqual } from '../../properties/s18-exactly-once.ts';
+import { isEqual } from '../../properties/equality.ts';
 import type { SimMember } from '../../raft/member.ts';
 import type { EventNumber } from '../format/recording.ts';
 import type { Held } from './terms.ts';
