@@ -103,7 +103,7 @@ export function changedMember(
   const role = 'role' in change ? change.role : member.role;
   const changed = { id, incarnation, name, peerAddress, clientAddress, role, priority };
   const { demoted } = 'role' in change ? change : member;
-  return demoted ? { ...changed, demoted } : changed;
+  return demoted ? Object.assign(changed, { demoted }) : changed;
 }
 
 /** Voters of the configuration in force, or of the new half of a joint one, sorted. */

@@ -93,7 +93,7 @@ export function readMember(value: unknown): Member {
     role: role === 'demoted' ? 'learner' : role,
     priority: field.integer(t[6], Number.MIN_SAFE_INTEGER, 'priority'),
   };
-  return role === 'demoted' ? { ...member, demoted: true } : member;
+  return role === 'demoted' ? Object.assign(member, { demoted: true }) : member;
 }
 
 export function configurationTuple(configuration: Configuration): unknown[] {

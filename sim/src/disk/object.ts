@@ -8,6 +8,7 @@
  * the durable state.
  */
 
+import { allocateOffHeap } from 'seedraft/codec';
 import type {
   Configuration,
   Entry,
@@ -127,7 +128,7 @@ class ObjectDisk implements Disk {
 
     let snapshot = this.#snapshots.get(id);
     if (snapshot === undefined || offset === 0) {
-      snapshot = { bytes: new Uint8Array(Math.max(bytes.length, 4096)), size: 0 };
+      snapshot = { bytes: allocateOffHeap(bytes.length), size: 0 };
       this.#snapshots.set(id, snapshot);
     }
 

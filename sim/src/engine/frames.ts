@@ -21,8 +21,8 @@ const UNKNOWN = 64;
 
 /**
  * Decodes a frame from a stream that is cut at a random point, with a size limit that it just
- * meets. Some small frames are sent twice, so that one piece has the end of the first and the start of
- * the second.
+ * meets. Some small frames are sent twice, so that one piece has the end of the first and the start
+ * of the second.
  */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));

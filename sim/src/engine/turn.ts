@@ -28,12 +28,14 @@ function rankOf(kind: number): number {
   return isMessage ? 1 : 0;
 }
 
-/** Sorts inputs into a turn's order, in place. Most are in order already. */
+/** Sorts inputs into a turn's order, in place. */
 export function sortForTurn(inputs: Waiting[]): void {
-  for (let n = 1; n < inputs.length; n += 1) {
-    if (rankOf(inputs[n - 1]!.kind) <= rankOf(inputs[n]!.kind)) continue;
-    inputs.sort((left, right) => rankOf(left.kind) - rankOf(right.kind));
-    return;
+  const arrived = inputs.slice();
+  let at = 0;
+  for (let rank = 0; at < arrived.length; rank += 1) {
+    for (let n = 0; n < arrived.length; n += 1) {
+      if (rankOf(arrived[n]!.kind) === rank) inputs[at++] = arrived[n]!;
+    }
   }
 }
 

@@ -54,7 +54,9 @@ export interface Step {
   readonly commit: Index;
 }
 
-/** The type of a step's input, an effect that it has, or that the member leads before or after it. */
+/**
+ * The type of a step's input, an effect that it has, or that the member leads before or after it.
+ */
 export type StepTrait =
   | Extract<
       Message['type'],
@@ -91,7 +93,9 @@ export interface Hooks {
    */
   readonly receives?: readonly PeerMessage['type'][];
   onReceive?(step: Step, message: PeerMessage): void;
-  /** `onStep` is called for steps with one of these traits. Default: for all, so it must be cheap. */
+  /**
+   * `onStep` is called for steps with one of these traits. Default: for all, so it must be cheap.
+   */
   readonly steps?: readonly StepTrait[];
   onStep?(step: Step): void;
   /** A write became durable; `shadow.durable` does not contain it yet. */

@@ -55,7 +55,8 @@ export class StateLimits {
   fullVoter(since = -Infinity): MemberId {
     const { raft, state } = this.#member;
     const { configuration } = raft;
-    for (const { id } of configuration.members) {
+    for (let n = 0; n < configuration.members.length; n += 1) {
+      const { id } = configuration.members[n]!;
       const limit = this.#peers.get(id)?.limit;
       if (limit === undefined) continue;
       const isFull = this.#exceeds(limit) || state.size >= (this.#fullAt.get(id) ?? Infinity);

@@ -98,7 +98,7 @@ export class StateOnDisk {
   ) {
     this.#store = store;
     this.#machine = machine;
-    this.#policy = { ...DEFAULTS, ...policy };
+    this.#policy = Object.assign({}, DEFAULTS, policy);
     this.#reads = new RowReads(store, this.#policy.pageRows);
     this.rows = new RowTable(store, this.#reads, this.#policy.cacheBytes, saved?.dropped ?? []);
     this.lookahead = new Prefetcher(machine, this.rows, this.#policy.fewestPrefetched);
