@@ -35,6 +35,7 @@ export function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return true;
 }
 
+/* eslint-disable no-restricted-syntax -- The result does not depend on the order of fields. */
 function compareFields(one: Fields, other: Fields, isStrict: boolean): boolean {
   let unmatched = 0;
   for (const name in one) {

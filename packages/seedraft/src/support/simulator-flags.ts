@@ -6,6 +6,8 @@ import { setFlagsFromString } from 'node:v8';
  * takes a third of a short campaign. Flags only change when and how much it optimises.
  */
 const NODE_20 = [
+  // Skips the interpreter, in which the first runs would spend a tenth of their time.
+  '--always-sparkplug',
   // Optimises later, but does not make large functions wait longer than small ones.
   '--interrupt-budget=400000',
   '--ticks-before-optimization=1',

@@ -1,0 +1,36 @@
+/** The rules' comparisons agree with Node's, so that no rule is blind to a difference. */
+import { isDeepStrictEqual } from 'node:util';
+import { fc, test as property } from '@fast-check/vitest';
+import { expect, test } from 'vitest';
+import { isEqual, isSame } from '../../../sim/src/properties/equality.ts';
+
+// Few values, so that two draws are often equal or nearly so.
+const { value } = fc.letrec((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 2 },
+    fc.constantFrom(0, -0, '0', null, undefined),
+    fc.uint8Array({ max: 1, maxLength: 1 }),
+    fc.array(tie('value'), { maxLength: 2 }),
+    fc.dictionary(fc.constantFrom('0', 'a'), tie('value'), { noNullPrototype: true }),
+  ),
+}));
+
+function asEncoded(one) {
+  if (one === 0) return 0;
+  if (typeof one !== 'object' || one === null || one instanceof Uint8Array) return one;
+  if (Array.isArray(one)) return one.map(asEncoded);
+  const defined = Object.entries(one).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(defined.map(([name, field]) => [name, asEncoded(field)]));
+}
+
+property.prop([value, value], { numRuns: 5_000 })('two values are told apart', (one, other) => {
+  expect(isEqual(one, other)).toBe(isDeepStrictEqual(one, other));
+  expect(isSame(one, other)).toBe(isDeepStrictEqual(asEncoded(one), asEncoded(other)));
+  expect(isEqual(one, structuredClone(one))).toBe(true);
+});
+
+test('a missing field differs from an undefined one, except on the wire', () => {
+  expect(isEqual({ a: undefined }, { b: undefined })).toBe(false);
+  expect(isSame({ a: undefined }, { b: undefined })).toBe(true);
+  expect(isSame({ a: undefined }, { b: 1 })).toBe(false);
+});
