@@ -8,14 +8,17 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
-import { v8Flags } from '../../../packages/seedraft/src/server/serve/v8-flags.ts';
+import { MEMBER_FLAGS } from '../../../packages/seedraft/src/server/serve/v8-flags.ts';
+import { SIMULATOR_FLAGS } from '../../../packages/seedraft/src/support/simulator-flags.ts';
+import { flagsFor } from '../../../packages/seedraft/src/support/v8-flags.ts';
 
 test('every flag is one that this V8 knows; a version that was not tried gets none', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  const flags = v8Flags(process.versions.node);
+  const all = [...MEMBER_FLAGS, ...SIMULATOR_FLAGS];
+  const flags = flagsFor(all, process.versions.node);
   expect(flags.length).toBeGreaterThan(0);
   for (const flag of flags) expect(known).toContain(flag.replace(/^--(no-)?/, '--').split('=')[0]);
-  expect(v8Flags('99.0.0')).toEqual([]);
+  expect(flagsFor(all, '99.0.0')).toEqual([]);
 });
 
 test('with --log-format json every line is JSON, also what a library warns of', async () => {

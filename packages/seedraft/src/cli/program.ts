@@ -143,7 +143,8 @@ export async function program(requested: string | undefined): Promise<CliCommand
 
   // After the imports, since a changed flag makes Node compile its own modules anew.
   if (isSimulating) {
-    (await import('../support/simulator-flags.ts')).setSimulatorFlags();
+    const { SIMULATOR_FLAGS } = await import('../support/simulator-flags.ts');
+    (await import('../support/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
   }
 
   for (const command of root.commands) {

@@ -1,30 +1,24 @@
 /** V8 flags of a process that simulates. Members have others: server/serve/v8-flags.ts. */
-import { setFlagsFromString } from 'node:v8';
+import type { V8Flags } from './v8-flags.ts';
 
 /**
  * The simulator has thousands of lukewarm functions, and with V8's defaults the optimising compiler
- * takes a third of a short campaign. Flags only change when and how much it optimises.
+ * takes a third of a short campaign. These only change when and how much it optimises.
  */
-const NODE_20 = [
+export const SIMULATOR_FLAGS: V8Flags = [
   // Skips the interpreter, in which the first runs would spend a tenth of their time.
-  '--always-sparkplug',
+  ['--always-sparkplug', [20, 22, 24]],
   // Optimises later, but does not make large functions wait longer than small ones.
-  '--interrupt-budget=400000',
-  '--ticks-before-optimization=1',
-  '--bytecode-size-allowance-per-tick=100000',
+  ['--interrupt-budget=400000', [20]],
+  ['--ticks-before-optimization=1', [20]],
+  ['--bytecode-size-allowance-per-tick=100000', [20]],
   // Compiles smaller graphs.
-  '--max-inlined-bytecode-size=120',
-  '--max-inlined-bytecode-size-cumulative=200',
-  '--no-turbo-loop-peeling',
-  // Hidden classes die in a full collection if this run does not use them, and the next one must
+  ['--max-inlined-bytecode-size=120', [20, 22, 24]],
+  ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
+  ['--no-turbo-loop-peeling', [20, 22, 24]],
+  // A full collection drops the hidden classes that this run does not use, and the next run must
   // learn them again. Applies to threads that start later.
-  '--initial-old-space-size=128',
+  ['--initial-old-space-size=128', [20, 22, 24]],
   // The other cores are busy with other runs.
-  '--no-parallel-scavenge',
+  ['--no-parallel-scavenge', [20, 22, 24]],
 ];
-
-/** V8 prints an error for unknown flags, so other versions of Node get none. */
-export function setSimulatorFlags(): void {
-  if (!process.versions.node.startsWith('20.')) return;
-  for (const flag of NODE_20) setFlagsFromString(flag);
-}

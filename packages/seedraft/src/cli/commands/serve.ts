@@ -29,9 +29,10 @@ import {
   type SettingsFile,
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
-import { setV8Flags } from '../../server/serve/v8-flags.ts';
+import { MEMBER_FLAGS } from '../../server/serve/v8-flags.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
+import { setV8Flags } from '../../support/v8-flags.ts';
 import type { CliCommand } from '../command.ts';
 
 /** Error codes of `startNode` that mean wrong arguments. */
@@ -98,7 +99,7 @@ export function addServe(program: CliCommand): void {
 }
 
 async function serve(command: CliCommand): Promise<number> {
-  setV8Flags();
+  setV8Flags(MEMBER_FLAGS);
   const merged = mergeSettings({
     flags: flagTexts(command),
     environment: process.env,

@@ -2,13 +2,9 @@
  * V8 flags of a member, which shares its machine with others, and whose heap holds mostly
  * long-lived data.
  */
-import { setFlagsFromString } from 'node:v8';
+import type { V8Flags } from '../../support/v8-flags.ts';
 
-/**
- * Flags with the major versions of Node that support them. V8 prints an error for unknown flags and
- * cannot be queried, so untested versions get none.
- */
-const FLAGS: readonly (readonly [flag: string, majors: readonly number[]])[] = [
+export const MEMBER_FLAGS: V8Flags = [
   // Limits the growth of the heap between full collections to 2.5 times. V8's default heuristic
   // leaves much garbage on a busy machine, and a lower limit spends too much CPU time on full
   // collections.
@@ -19,13 +15,3 @@ const FLAGS: readonly (readonly [flag: string, majors: readonly number[]])[] = [
   // second, a member would otherwise take most of a minute to reach its full speed.
   ['--interrupt-budget=20000', [20]],
 ];
-
-export function v8Flags(node: string): readonly string[] {
-  const major = Number.parseInt(node, 10);
-  return FLAGS.filter(([, majors]) => majors.includes(major)).map(([flag]) => flag);
-}
-
-/** Sets the flags for this process; works at any time. */
-export function setV8Flags(): void {
-  for (const flag of v8Flags(process.versions.node)) setFlagsFromString(flag);
-}
