@@ -51,7 +51,10 @@ export async function* benchGrowth(build: string, scale: number): AsyncGenerator
       const scenario = { name: 'growth', cluster, bytes, blackBox: false, workload: SMALL };
       measure(scenario, 20);
       for (const [name, more] of Object.entries(LARGE)) {
-        const large = measure({ ...scenario, workload: { ...SMALL, ...more } }, 1);
+        const larger = { ...scenario, workload: { ...SMALL, ...more } };
+        // The first time, it takes paths that the small case has not had compiled.
+        measure(larger, 1);
+        const large = measure(larger, 1);
         const small = measure(scenario, 5);
         yield {
           what: `${name}, ${bytes ? 'bytes' : 'objects'}, ${kind}`,

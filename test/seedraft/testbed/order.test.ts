@@ -3,14 +3,19 @@
  */
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
-import { costOf, UnitOrder } from '../../../packages/seedraft/src/testbed/campaign/order.ts';
+import { estimateOf, UnitOrder } from '../../../packages/seedraft/src/testbed/campaign/order.ts';
 
 /** From 1 to 101, in no order. */
 const cost = (unit: number): number => 1 + ((unit * 37) % 101);
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, n) => from + n);
 const sorted = (values: readonly number[]) => values.toSorted((a, b) => a - b);
 const orderOf = (workers: number, scenarios = 1) =>
-  new UnitOrder({ first: 1, scenarios, workers, costOf: cost });
+  new UnitOrder({
+    first: 1,
+    scenarios,
+    workers,
+    estimateOf: (unit) => ({ cost: cost(unit), classes: 0 }),
+  });
 
 function rest(order: UnitOrder, limit: number): number[] {
   const units = [];
@@ -23,6 +28,12 @@ test('the first units go by cost, and later ones by number', () => {
   const costs = units.slice(0, 48).map(cost);
   expect(costs).toEqual(sorted(range(1, 49).map(cost)));
   expect(units.slice(48)).toEqual(range(49, 101));
+});
+
+test('a run with many classes of faults comes before a shorter one with few', () => {
+  const estimateOf = (unit: number) => ({ cost: unit, classes: unit === 3 ? 9 : 1 });
+  const order = new UnitOrder({ first: 1, scenarios: 1, workers: 1, estimateOf });
+  expect(rest(order, 5)).toEqual([3, 1, 2, 4]);
 });
 
 test('every unit is taken once, whatever the size', () => {
@@ -56,7 +67,7 @@ test('after the opening the units that were passed over catch up, but none above
 
 test('a plan costs more with its duration, its members, its operations and bytes', () => {
   const of = (more: object) =>
-    costOf(scenarioToPlan(defineScenario({ name: 'a', bytes: false, ...more }), '1'));
+    estimateOf(scenarioToPlan(defineScenario({ name: 'a', bytes: false, ...more }), '1')).cost;
   const larger = [
     { workload: { for: '1m' } },
     { cluster: { voters: 7 } },

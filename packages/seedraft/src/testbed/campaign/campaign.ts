@@ -10,7 +10,7 @@ import { loadScenario } from '../scenarios.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Coverage } from './coverage.ts';
 import { CampaignLedger } from './ledger.ts';
-import { costOf, UnitOrder } from './order.ts';
+import { type Estimate, estimateOf, UnitOrder } from './order.ts';
 import { isRunTwice, seedOf, splitUnit } from './runner.ts';
 import type { SeedRange } from './seeds.ts';
 import type { CampaignTally } from './tally.ts';
@@ -154,7 +154,7 @@ class Campaign {
       first: this.#first,
       scenarios: scenarios.length,
       workers: endsTogether ? this.#threads : 1,
-      costOf: (unit) => this.#costOf(unit),
+      estimateOf: (unit) => this.#estimateOf(unit),
     });
     if (options.guide !== undefined) this.#order.endOpening();
     this.#watch = new UnitWatch({ ...options, isOver: () => this.#isLate });
@@ -209,13 +209,13 @@ class Campaign {
     return this.#milliseconds >= OPENING_SHARE * this.#options.forMilliseconds;
   }
 
-  #costOf(unit: number): number {
+  #estimateOf(unit: number): Estimate {
     const scenario = this.#work.parsed[splitUnit(this.#work, unit).scenario]!;
     try {
-      return costOf(scenarioToPlan(scenario, seedOf(this.#work, unit), this.#planned));
+      return estimateOf(scenarioToPlan(scenario, seedOf(this.#work, unit), this.#planned));
     } catch {
       // Its worker will report this.
-      return 0;
+      return { cost: 0, classes: 0 };
     }
   }
 

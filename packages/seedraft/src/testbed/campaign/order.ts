@@ -1,6 +1,7 @@
 /**
  * The order in which units start. It decides when a failure is found, and no result. Short runs
- * come first, and long ones are not left for last, when the other workers would have to wait.
+ * with many faults come first, and long ones are not left for last, when the other workers would
+ * have to wait.
  */
 import type { Plan } from 'seedraft/sim';
 
@@ -11,13 +12,28 @@ const CLOSING_UNITS = 4;
 /** A client waits for its reply, which limits its operations per second to about this. */
 const CLIENT_RATE = 20;
 
-/** Estimates the relative cost of a run. Its rank correlation with the time is about 0.7. */
-export function costOf({ schedule, duration, members, raft, workload, bytes }: Plan): number {
-  if (schedule !== undefined) return schedule.length;
+export interface Estimate {
+  /** Relative to that of other runs. Its rank correlation with the time is about 0.7. */
+  readonly cost: number;
+  /** The classes of faults that the seed has enabled. */
+  readonly classes: number;
+}
+
+export function estimateOf(plan: Plan): Estimate {
+  const { schedule, duration, members, raft, workload, bytes, swarm } = plan;
   const operations = Math.min(workload.rate, CLIENT_RATE * workload.clients);
   const perSecond = members.length * (2000 / raft.heartbeatInterval + operations);
-  return (duration / 1e6) * perSecond * (bytes ? 2 : 1);
+  const cost = schedule?.length ?? (duration / 1e6) * perSecond * (bytes ? 2 : 1);
+  return { cost, classes: swarm.length };
 }
+
+type Estimated = Estimate & { readonly unit: number };
+
+/** By cost alone the calmest runs would come first, and planted bugs took 1.4 times as long. */
+const byPromise = (one: Estimate, other: Estimate): number =>
+  one.cost / (1 + one.classes) - other.cost / (1 + other.classes);
+
+const longestFirst = (one: Estimate, other: Estimate): number => other.cost - one.cost;
 
 export interface OrderOptions {
   /** The lowest unit. */
@@ -25,7 +41,7 @@ export interface OrderOptions {
   readonly scenarios: number;
   /** The number of workers, if they should end together; otherwise 1. */
   readonly workers: number;
-  readonly costOf: (unit: number) => number;
+  readonly estimateOf: (unit: number) => Estimate;
 }
 
 export class UnitOrder {
@@ -57,34 +73,32 @@ export class UnitOrder {
   }
 
   #batch(left: number): number[] {
-    const { first, scenarios, workers } = this.#options;
+    const { first, workers } = this.#options;
     this.#isOpening &&= this.#next === first;
-    if (this.#isOpening)
-      return this.#opening(Math.min(left, Math.max(OPENING_UNITS, scenarios)), left);
-    if (workers === 1 || left > CLOSING_UNITS * workers) return [this.#next];
-    return this.#shortestFirst(left)
-      .reverse()
-      .map(({ unit }) => unit);
+    const isClosing = workers > 1 && left <= CLOSING_UNITS * workers;
+    if (!this.#isOpening && !isClosing) return [this.#next];
+
+    const batch = this.#isOpening ? this.#opening(left) : this.#estimates(left).sort(longestFirst);
+    return batch.map(({ unit }) => unit);
   }
 
-  /** If little follows, the runs that make up the longer half of the work go longest first. */
-  #opening(count: number, left: number): number[] {
-    const { workers } = this.#options;
-    const sorted = this.#shortestFirst(count);
-    const units = sorted.map(({ unit }) => unit);
-    if (workers === 1 || left - count >= CLOSING_UNITS * workers) return units;
+  /** If little follows, the second half of the work goes longest first. */
+  #opening(left: number): Estimated[] {
+    const { workers, scenarios } = this.#options;
+    const count = Math.min(left, Math.max(OPENING_UNITS, scenarios));
+    const sorted = this.#estimates(count).sort(byPromise);
+    if (workers === 1 || left - count >= CLOSING_UNITS * workers) return sorted;
 
     let half = sorted.reduce((sum, { cost }) => sum + cost, 0) / 2;
-    const short = sorted.findIndex(({ cost }) => {
+    const middle = sorted.findIndex(({ cost }) => {
       half -= cost;
       return half < 0;
     });
-    return [...units.slice(0, short), ...units.slice(short).reverse()];
+    return [...sorted.slice(0, middle), ...sorted.slice(middle).sort(longestFirst)];
   }
 
-  #shortestFirst(count: number): { unit: number; cost: number }[] {
-    return Array.from({ length: count }, (_, index) => this.#next + index)
-      .map((unit) => ({ unit, cost: this.#options.costOf(unit) }))
-      .sort((one, other) => one.cost - other.cost);
+  #estimates(count: number): Estimated[] {
+    const units = Array.from({ length: count }, (_, index) => this.#next + index);
+    return units.map((unit) => ({ unit, ...this.#options.estimateOf(unit) }));
   }
 }
