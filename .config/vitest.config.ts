@@ -12,10 +12,11 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { setSimulatorFlags } from '../packages/seedraft/src/support/simulator-flags.ts';
+import { SIMULATOR_FLAGS } from '../packages/seedraft/src/support/simulator-flags.ts';
+import { setV8Flags } from '../packages/seedraft/src/support/v8-flags.ts';
 
 // The workers are threads of this process.
-setSimulatorFlags();
+setV8Flags(SIMULATOR_FLAGS);
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
