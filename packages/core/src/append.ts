@@ -71,6 +71,8 @@ export function capDurable(raft: RaftState, index: Index): void {
   if (raft.durableIndex > index) raft.durableIndex = index;
   for (let i = 0; i < raft.outstanding.length; i += 1) {
     const write = raft.outstanding[i]!;
-    if (write.lastIndex > index) raft.outstanding[i] = { ...write, lastIndex: index };
+    if (write.lastIndex <= index) continue;
+    const { seq, issuedAt, term, votedFor } = write;
+    raft.outstanding[i] = { seq, issuedAt, term, votedFor, lastIndex: index };
   }
 }

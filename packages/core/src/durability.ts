@@ -34,7 +34,7 @@ export function issuePersist(raft: RaftState): Persist | null {
     entries: appended ? log.slice(raft.appendedFrom, log.lastIndex) : NO_ENTRIES,
     snapshot: raft.installing,
   };
-  return raft.repairBegins ? { ...persist, repairUntil: raft.repairUntil } : persist;
+  return raft.repairBegins ? Object.assign(persist, { repairUntil: raft.repairUntil }) : persist;
 }
 
 /**

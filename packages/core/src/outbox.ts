@@ -79,8 +79,21 @@ function renewed(earlier: PeerMessage, later: PeerMessage): PeerMessage {
   if (earlier.term !== later.term || !later.success) return later;
   const matchIndex = Math.max(earlier.matchIndex, later.matchIndex);
   const round = Math.max(earlier.round, later.round);
-  if (matchIndex === later.matchIndex && round === later.round) return later;
-  return { ...later, matchIndex, round };
+  const { type, from, to, term, success, rejectedIndex, conflictIndex, conflictTerm } = later;
+  return {
+    type,
+    from,
+    to,
+    term,
+    success,
+    matchIndex,
+    rejectedIndex,
+    conflictIndex,
+    conflictTerm,
+    round,
+    lastIndex: later.lastIndex,
+    promise: later.promise,
+  };
 }
 
 /** Sends a message that was held. */

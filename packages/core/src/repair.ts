@@ -31,7 +31,7 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
   { lostUntil, matchIndex }: Progress,
   message: M,
 ): M {
-  return lostUntil > matchIndex ? { repairUntil: lostUntil, ...message } : message;
+  return lostUntil > matchIndex ? Object.assign(message, { repairUntil: lostUntil }) : message;
 }
 
 // --- follower

@@ -162,7 +162,7 @@ function sendAppendEntries(
     leaderCommit: raft.commitIndex,
     round: raft.round,
   };
-  send(raft, withLoss(progress, stored ? { stored, ...message } : message));
+  send(raft, withLoss(progress, stored ? Object.assign(message, { stored }) : message));
 }
 
 /**

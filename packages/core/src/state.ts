@@ -227,7 +227,7 @@ export class RaftState {
   forwardLeader: MemberId = 0;
   nextRequest: number;
   /** The ReadIndex request that is waiting for its reply, or 0. */
-  readRequest = 0;
+  readRequest: number;
   readRetryAt: number = Infinity;
 
   // ---- TRANSIENT: one step only
@@ -251,6 +251,8 @@ export class RaftState {
     this.config = config;
     this.seed = seed;
     this.now = now;
+    // With an initialiser V8 would take it for a small integer, and recompile the core later.
+    this.readRequest = 0;
     this.nextRequest = (mix(seed, PURPOSE_REQUEST_IDS, 0) >>> 1) * REQUESTS_PER_BOOT + 1;
   }
 }

@@ -104,8 +104,9 @@ export class Loop {
     const { rpc } = input;
     if (rpc.type !== 'ForwardProposal') return input;
     const { jump, limits } = this.#components;
-    if (jump.isPending) return { ...input, rpc: { ...rpc, refusal: 'NOT_READY' } };
-    return limits.refuses(rpc) ? { ...input, rpc: { ...rpc, refusal: 'LOG_LIMIT' } } : input;
+    if (!jump.isPending && !limits.refuses(rpc)) return input;
+    const refusal = jump.isPending ? 'NOT_READY' : 'LOG_LIMIT';
+    return { type: 'Receive', at: input.at, rpc: Object.assign({}, rpc, { refusal } as const) };
   }
 
   #saveAndPrefetch({ lookahead }: StateOnDisk): void {

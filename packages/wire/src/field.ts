@@ -83,6 +83,16 @@ export function list(value: unknown, name = 'a value'): readonly unknown[] {
   return value;
 }
 
+/**
+ * @internal Like `map`, which returns another kind of array once V8 has optimised it. All code that
+ * reads the result would then be compiled again.
+ */
+export function each<T>(values: readonly unknown[], read: (value: unknown, at: number) => T): T[] {
+  const all = values.slice();
+  for (let at = 0; at < all.length; at += 1) all[at] = read(all[at], at);
+  return all as T[];
+}
+
 /** A safe integer >= `min`. */
 export function integer(value: unknown, min: number, name = 'a value'): number {
   if (!Number.isSafeInteger(value) || (value as number) < min) {

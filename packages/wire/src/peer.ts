@@ -391,7 +391,7 @@ function withRepair<M extends AppendEntries | InstallSnapshot>(
 ): M {
   return t.length === 9
     ? message
-    : { repairUntil: field.identity(t[9], 'repairUntil'), ...message };
+    : Object.assign(message, { repairUntil: field.identity(t[9], 'repairUntil') });
 }
 
 function readEntries(
@@ -402,7 +402,7 @@ function readEntries(
 ): Entry[] {
   if (!Number.isSafeInteger(prevLogIndex + tuples.length)) field.refuse('indexes beyond 2^53 - 1');
   let previous = prevLogTerm;
-  return tuples.map((value, i) => {
+  return field.each(tuples, (value, i) => {
     const entry = shape.readEntry(value, prevLogIndex + 1 + i);
     if (entry.term < previous) field.refuse('the terms of entries decrease');
     if (entry.term > term) field.refuse('an entry of a term beyond that of its message');

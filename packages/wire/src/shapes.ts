@@ -107,7 +107,7 @@ export function configurationTuple(configuration: Configuration): unknown[] {
  */
 export function readConfiguration(value: unknown): Configuration {
   const t = field.tuple(value, 4, 'configuration');
-  const members = field.list(t[0], 'members').map(readMember);
+  const members = field.each(field.list(t[0], 'members'), readMember);
   assertAscending(members.map((member) => member.id));
   const outgoing = t[1] === null ? null : readOutgoing(t[1], members);
   for (const { id, role } of members) {

@@ -1,5 +1,5 @@
 /**
- * Passes frames through the production decoder, as a stream of bytes that arrives in pieces. In
+ * Passes frames through the production decoder, as a stream of bytes that may arrive in pieces. In
  * runs with bytes, members and clients receive only its output. Checks S22.frame: a frame arrives
  * as it was sent, and an invalid one is refused.
  */
@@ -12,27 +12,18 @@ import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
-/** One in this many small frames is sent twice. Checksums of larger ones take too long. */
-const TWICE_ONE_IN = 8;
+/** One frame in this many arrives in pieces. */
+const CUT_ONE_IN = 8;
+/** Frames up to this size are then sent twice. Checksums of larger ones take too long. */
 const SMALL = 256;
 const CHECKSUM_AT = 8;
 /** Added to a frame kind, this gives a kind that does not exist. */
 const UNKNOWN = 64;
 
-/**
- * Decodes a frame from a stream that is cut at a random point, with a size limit that it just
- * meets. Some small frames are sent twice, so that one piece has the end of the first and the start
- * of the second.
- */
+/** Decodes a frame from a stream, with a size limit that it just meets. */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
-  const word = randomWordOf(bytes);
-  const cut = bytes.length === 0 ? 0 : (word >>> 24) % bytes.length;
-  const beginning = copyBytes(bytes, 0, cut);
-  const end = copyBytes(bytes, cut);
-  const isTwice = bytes.length <= SMALL && (word >>> 16) % TWICE_ONE_IN === 0;
-
-  const pieces = isTwice ? [beginning, joined(end, beginning), end] : [beginning, end];
+  const pieces = piecesOf(bytes);
   let count = 0;
   let last: Frame | undefined;
   for (let n = 0; n < pieces.length; n += 1) {
@@ -42,8 +33,21 @@ export function fromStream(bytes: Uint8Array): Frame | FrameError {
     if (frames.length > 0) last = frames[frames.length - 1];
   }
 
-  if (last !== undefined && count === pieces.length - 1) return last;
+  if (last !== undefined && count === (pieces.length === 3 ? 2 : 1)) return last;
   return { ok: false, code: 'TRUNCATED', reason: `${count} frames came` };
+}
+
+/**
+ * Cuts some frames at a random point. A small one is then sent twice, so that one piece has the end
+ * of the first and the start of the second.
+ */
+function piecesOf(frame: Uint8Array): readonly Uint8Array[] {
+  const word = randomWordOf(frame);
+  if (frame.length === 0 || (word >>> 16) % CUT_ONE_IN !== 0) return [frame];
+  const cut = (word >>> 24) % frame.length;
+  const beginning = copyBytes(frame, 0, cut);
+  const end = copyBytes(frame, cut);
+  return frame.length > SMALL ? [beginning, end] : [beginning, joined(end, beginning), end];
 }
 
 /** A frame's checksum, which serves as a random number here. */

@@ -58,7 +58,12 @@ export class Timestamps {
     const { rpc, at } = input;
     if (rpc.type !== 'ForwardProposal' || crc32c(rpc.data) !== rpc.checksum) return input;
     const data = restamp(rpc.data, this.#member.state.time.stamp(at));
-    return { type: 'Receive', at, rpc: { ...rpc, data, checksum: crc32c(data) } };
+    const { type, from, to, term, id, hops } = rpc;
+    return {
+      type: 'Receive',
+      at,
+      rpc: { type, from, to, term, id, data, checksum: crc32c(data), hops },
+    };
   }
 
   /** Follows the leader's time when the log has taken entries or a snapshot from it. */

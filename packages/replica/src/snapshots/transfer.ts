@@ -49,7 +49,9 @@ export class OutgoingSnapshots {
     if (at < 0) return [];
     const message = this.#waiting[at]!;
     const data = bytes.length > message.length ? bytes.subarray(0, message.length) : bytes;
-    this.#waiting[at] = { ...message, length: data.length, data };
+    const { type, from, to, term, snapshot, round } = message;
+    const filled = { type, from, to, term, snapshot, offset, length: data.length, data, round };
+    this.#waiting[at] = withRepairOf(message, filled);
 
     const chunks = this.#waiting.filter((one) => one.snapshot.id === id);
     const missing = chunks.findIndex((one) => one.data === null);
@@ -93,11 +95,20 @@ export class OutgoingEntries {
     for (const message of waiting) this.#waiting.delete(message);
     if (previous === undefined || entries.length === 0) return null;
     const within = this.#withinLimits(entries);
-    return waiting.map(({ stored: _, ...message }) => ({
-      ...message,
-      prevLogTerm: previous.term,
-      entries: within,
-    }));
+    return waiting.map((message) => {
+      const { type, from, to, term, prevLogIndex, leaderCommit, round } = message;
+      return withRepairOf(message, {
+        type,
+        from,
+        to,
+        term,
+        prevLogIndex,
+        prevLogTerm: previous.term,
+        entries: within,
+        leaderCommit,
+        round,
+      });
+    });
   }
 
   #withinLimits(entries: readonly Entry[]): readonly Entry[] {
@@ -262,4 +273,11 @@ export function unreadable(snapshot: SnapshotMetadata, cause: string): MemberSto
     `snapshot ${snapshot.id}, which stands for entries 1..${snapshot.lastIncludedIndex}, cannot be read back: ${cause}. ` +
       `Restore the disk, or rejoin this member under a new id`,
   );
+}
+
+/**
+ * Copies are written out, since a spread gives a message another shape, which slows its readers.
+ */
+function withRepairOf<M extends AppendEntries | InstallSnapshot>({ repairUntil }: M, copy: M): M {
+  return repairUntil === undefined ? copy : Object.assign(copy, { repairUntil });
 }

@@ -81,7 +81,7 @@ export function decodeGroup(body: unknown): Group | null {
       hardState: { term: field.natural(term), votedFor: field.natural(votedFor) },
       lastIndex: field.natural(lastIndex),
       repairUntil: field.natural(repairUntil),
-      steps: field.list(steps).map(stepFromTuple),
+      steps: field.each(field.list(steps), stepFromTuple),
     };
   });
 }
@@ -127,7 +127,7 @@ function stepFromTuple(value: unknown): Step {
       return {
         kind: 'append',
         truncateFrom: field.natural(second),
-        entries: field.list(third).map(entryFromTuple),
+        entries: field.each(field.list(third), entryFromTuple),
       };
     case 1:
       return { kind: 'install', snapshot: shape.readSnapshot(second) };
