@@ -9,16 +9,13 @@ export const SIMULATOR_FLAGS: V8Flags = [
   // Skips the interpreter, in which the first runs would spend a tenth of their time.
   ['--always-sparkplug', [20, 22, 24]],
   // Optimises later, but does not make large functions wait longer than small ones.
-  ['--interrupt-budget=400000', [20]],
+  ['--interrupt-budget=250000', [20]],
   ['--ticks-before-optimization=1', [20]],
   ['--bytecode-size-allowance-per-tick=100000', [20]],
   // Compiles smaller graphs.
   ['--max-inlined-bytecode-size=120', [20, 22, 24]],
   ['--max-inlined-bytecode-size-cumulative=200', [20, 22, 24]],
   ['--no-turbo-loop-peeling', [20, 22, 24]],
-  // A full collection drops the hidden classes that this run does not use, and the next run must
-  // learn them again. Applies to threads that start later.
-  ['--initial-old-space-size=128', [20, 22, 24]],
   // The other cores are busy with other runs.
   ['--no-parallel-scavenge', [20, 22, 24]],
 ];
