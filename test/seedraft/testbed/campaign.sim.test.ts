@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type CampaignOptions, runCampaign } from 'seedraft';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { detailFailures } from '../../../packages/seedraft/src/testbed/campaign/failure-detail.ts';
+import { NO_CONFIG } from '../../../packages/seedraft/src/testbed/config/load.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -84,4 +86,21 @@ test('a run that is under way at the time limit is abandoned, and does not count
   const config = { file: 'config.mjs', module };
   const { seeds, beyond } = await campaign({ config, forMilliseconds: 1e9, guide: { seedOf } });
   expect([seeds, beyond]).toEqual([{ first: 1, last: 2 }, []]);
+});
+
+test('after the time limit only the first failure of a kind is saved', async () => {
+  const out = mkdtempSync(path.join(tmpdir(), 'seedraft-campaign-'));
+  onTestFinished(() => rmSync(out, { recursive: true }));
+  const failing = scenario('expect: violation S1\n');
+  const { tally } = await campaign({ scenarios: [failing], seeds: { first: 1, last: 3 } });
+  const saved = (hasTime) =>
+    detailFailures(
+      tally.failures,
+      () => failing,
+      out,
+      NO_CONFIG,
+      () => hasTime,
+    ).map(({ folder }) => folder !== null);
+  expect(saved(true)).toEqual([true, true, true]);
+  expect(saved(false)).toEqual([true, false, false]);
 });

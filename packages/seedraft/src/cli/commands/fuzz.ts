@@ -318,7 +318,8 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
   // Programs run again for their folders, which takes long enough to look like a hang.
   const isSlow = units.length > 0 && activeConfig.bundle?.attachments !== undefined;
   if (isSlow && flags.json !== true) note('saving the failed runs');
-  const failures = detailFailures(units, sourceOf, flags.out, activeConfig);
+  const hasTime = (): boolean => performance.now() < request.forMilliseconds;
+  const failures = detailFailures(units, sourceOf, flags.out, activeConfig, hasTime);
 
   const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(activeConfig.config));

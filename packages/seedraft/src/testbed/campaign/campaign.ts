@@ -87,6 +87,8 @@ export interface CampaignResult {
 const OPENING_SHARE = 0.2;
 /** A failure is run again without a warm compiler, and with observers. */
 const SAVING_FACTOR = 2;
+/** The first one is also recorded, explained and drawn, by code that has not run before. */
+const FIRST_SAVING_MILLISECONDS = 1_000;
 /** Inconclusive runs that confirm that a service does not work. */
 const FUTILE_RUNS = 4;
 const CLOCK_MILLISECONDS = 50;
@@ -272,7 +274,9 @@ class Campaign {
     await probed;
     if (result === null || !isFailure(result)) return result;
 
-    if (this.#ledger.totals.failed < savedFailures) {
+    const { failed } = this.#ledger.totals;
+    if (failed < savedFailures) {
+      if (failed === 0) this.#savingMilliseconds = FIRST_SAVING_MILLISECONDS;
       this.#savingMilliseconds += SAVING_FACTOR * worker.milliseconds;
     }
     this.#fail(result);

@@ -45,20 +45,27 @@ export function listFailure(
 /** Number of failures that get a run folder and a list of events. The others are only listed. */
 export const DETAILED_FAILURES = 10;
 
-/** Reruns and saves the first failure of each kind, and then the earliest of the others. */
+/**
+ * Reruns and saves the first failure of each kind, and then the earliest of the others, as long as
+ * `hasTime` allows.
+ */
 export function detailFailures(
   units: readonly UnitResult[],
   sourceOf: (unit: number) => ScenarioSource,
   out: string,
   activeConfig: ActiveConfig,
+  hasTime: () => boolean,
 ): DetailedFailure[] {
   const firsts = new Set(new Map(units.toReversed().map((unit) => [kindOf(unit), unit])).values());
   const byPriority = [...units.filter((unit) => firsts.has(unit)), ...units];
-  const detailed = new Set([...new Set(byPriority)].slice(0, DETAILED_FAILURES));
-  return units.map((unit) =>
-    detailed.has(unit)
-      ? detailFailure(sourceOf(unit.unit), unit, out, activeConfig, firsts.has(unit))
-      : listFailure(sourceOf(unit.unit), unit, activeConfig),
+  const detailed = new Map<UnitResult, DetailedFailure>();
+  for (const unit of [...new Set(byPriority)].slice(0, DETAILED_FAILURES)) {
+    const isFirst = firsts.has(unit);
+    if (!isFirst && !hasTime()) break;
+    detailed.set(unit, detailFailure(sourceOf(unit.unit), unit, out, activeConfig, isFirst));
+  }
+  return units.map(
+    (unit) => detailed.get(unit) ?? listFailure(sourceOf(unit.unit), unit, activeConfig),
   );
 }
 
