@@ -2,7 +2,7 @@
  * Proves: the scenario `machine` has the faults that it promises; its sampled checks lose no
  * difference of states and cost no copy per command; and `fuzz` first searches without a cluster.
  */
-import { defineConfig, simulate, violation } from 'seedraft';
+import { defineConfig, parseScenario, simulate, violation } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import {
   defineScenario,
@@ -70,6 +70,31 @@ test('its plans can be saved and read again, also varied and solo ones', () => {
     expect(readPlan(JSON.parse(JSON.stringify(plan))), seed).toMatchObject({ ok: true });
     expect(plan.bytes).toBe(false);
   }
+});
+
+test('in a list of groups it is refused, with the right spelling', () => {
+  const parsed = parseScenario('name: x\nswarm: [machine, network]\n');
+  expect(JSON.stringify(parsed)).toContain('machine cannot be in a list; write swarm: machine');
+});
+
+test('a scenario can move cluster time by days', () => {
+  let latest = 0;
+  class Dated extends Counter {
+    apply(_, { time }) {
+      latest = Math.max(latest, time);
+      return super.apply();
+    }
+  }
+  const faults = [{ at: '100ms', 'clock-step': 'leader', by: '900h' }];
+  const scenario = { name: 'days', swarm: 'machine', workload: { for: '2s' }, faults };
+  expect(
+    simulate(
+      counting(() => new Dated()),
+      scenario,
+      1,
+    ).verdict,
+  ).toBe('pass');
+  expect(latest).toBeGreaterThan(900 * 3_600_000);
 });
 
 test('what a scenario gives is kept', () => {

@@ -48,6 +48,10 @@ function fromIssue(issue: z.core.$ZodIssue, prefix: readonly (string | number)[]
   }
   if (issue.code === 'invalid_value') {
     const values = issue.values.map(String);
+    if (path[0] === 'swarm' && ['all', 'none', 'machine'].includes(issue.input as string)) {
+      const message = `${issue.input} cannot be in a list; write swarm: ${issue.input}`;
+      return [{ path, message, suggestion: null }];
+    }
     const message = `expected ${values.length > 1 ? 'one of ' : ''}${values.join(', ')}`;
     return [{ path, message, suggestion: nearest(String(issue.input), values) }];
   }

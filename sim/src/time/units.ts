@@ -9,12 +9,16 @@ import { z } from 'zod';
 
 const RATIO = /^([+-]?\d+(?:\.\d+)?)(%|ppm)$/;
 const EXPECTED_DURATION = 'expected a duration with its unit, such as 900ms, 2s or 250us';
-const LONGEST = 3_600_000_000;
+const HOUR = 3_600_000_000;
 
 /** Microseconds, or null when the text is not a duration of at most an hour. */
 export function parseDuration(text: string): number | null {
+  return parseUpTo(text, HOUR);
+}
+
+function parseUpTo(text: string, longest: number): number | null {
   const micros = microsOf(text);
-  return micros !== null && micros <= LONGEST ? micros : null;
+  return micros !== null && micros <= longest ? micros : null;
 }
 
 /** Parts per million, or null when the text is not a ratio. */
@@ -43,15 +47,16 @@ export function formatRatio(ppm: number): string {
 export type Unit = 'duration' | 'signed-duration' | 'ratio';
 
 /** A duration in microseconds, written with its unit. */
-export function duration() {
+export function duration(maxHours = 1) {
+  const longest = maxHours === 1 ? 'one hour (1h)' : `${maxHours}h`;
   return z
     .union([z.literal(0), z.string().regex(TIME_FORM, EXPECTED_DURATION)], {
       error: EXPECTED_DURATION,
     })
     .transform((written, context) => {
-      const micros = written === 0 ? 0 : parseDuration(written);
+      const micros = written === 0 ? 0 : parseUpTo(written, maxHours * HOUR);
       if (micros !== null) return micros;
-      context.addIssue({ code: 'custom', message: 'expected at most one hour (1h)' });
+      context.addIssue({ code: 'custom', message: `expected at most ${longest}` });
       return z.NEVER;
     })
     .meta({ unit: 'duration' satisfies Unit });

@@ -88,7 +88,8 @@ function headerOf(
   return record(plan, { own }).recording.header;
 }
 
-const LOSSY = 'Likely cause: `snapshot()` and `restore()` do not keep the whole state.';
+const LOSSY =
+  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
 
 test('a snapshot that loses state is explained by both answers and the snapshot between them', () => {
   class Forgetful extends Counters {

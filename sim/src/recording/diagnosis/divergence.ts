@@ -7,9 +7,10 @@ import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
 import { code, comparisonOf, entryText, type Held, type Terms, valueText } from './terms.ts';
 import { lastChange, stepsOf, trailOf } from './trail.ts';
 
-const LOSSY = 'Likely cause: `snapshot()` and `restore()` do not keep the whole state.';
+const LOSSY =
+  'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
 const IMPURE =
-  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, or a variable outside of the machine.';
+  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, or a variable outside of the machine; or `query()` changes the state.';
 
 /** The maximum of differences that are spelled out. */
 const SHOWN = 2;
