@@ -66,12 +66,15 @@ test('--timeout 0 makes one attempt', async () => {
 
 test.each([
   ['kv watch w', (client) => client.kv().put('w', 1)],
-  ['elect w --watch', (client) => client.lock('w', { value: 'me' })],
-])('%s ends quietly at the first change after its reader has gone', async (line, change) => {
-  const { child, ended } = start(...line.split(' '));
+  ['elect w --watch', async (client) => (await client.lock('w', { value: 'me' })).release()],
+])('%s ends quietly at a change after its reader has gone', async (line, change) => {
+  const { child, said, ended } = start(...line.split(' '));
   onTestFinished(() => child.kill('SIGKILL'));
-  await once(child.stdout, 'data');
+  await Promise.race([once(child.stdout, 'data'), ended]);
+  expect(child.exitCode, said.err).toBeNull();
   await once(child.stdout.destroy(), 'close');
-  await change(await ownClient());
+  // One change may not do: a child of another test thread holds the pipe between fork and exec.
+  const client = await ownClient();
+  await expect.poll(() => change(client).then(() => child.exitCode)).not.toBeNull();
   expect(await ended).toMatchObject({ code: 0, err: expect.not.stringMatching(/error|warning/) });
 });
