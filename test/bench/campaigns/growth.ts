@@ -52,9 +52,9 @@ export async function* benchGrowth(build: string, scale: number): AsyncGenerator
       measure(scenario, 20);
       for (const [name, more] of Object.entries(LARGE)) {
         const larger = { ...scenario, workload: { ...SMALL, ...more } };
-        // The first time, it takes paths that the small case has not had compiled.
-        measure(larger, 1);
-        const large = measure(larger, 1);
+        // At first it takes paths that the small case has not had compiled.
+        measure(larger, 3);
+        const large = measure(larger, 2);
         const small = measure(scenario, 5);
         yield {
           what: `${name}, ${bytes ? 'bytes' : 'objects'}, ${kind}`,

@@ -1,12 +1,16 @@
 /** Events and acknowledged operations per CPU second of whole campaigns, in two builds. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { ROOT } from '../../mutants/root.ts';
 import { type Fuzzed, fuzz } from './command.ts';
 
 /** Both builds test the examples of the baseline, so that the code under test is the same. */
 const EXAMPLES = { machine: 'counter', protocol: 'two-phase-commit', service: 'seats' } as const;
 export const SUBJECTS = ['swarm', 'machine', 'protocol', 'service'] as const;
 export type Subject = (typeof SUBJECTS)[number];
+
+/** The whole swarm breaks the example in both builds, and a campaign that fails has no ratio. */
+const SERVICE_SCENARIO = path.join(ROOT, 'test/bench/campaigns/service.yaml');
 
 const SWARM_SEEDS = 200;
 /** The others get a time, because their seeds differ in size from build to build. */
@@ -37,7 +41,8 @@ export async function benchThroughput(
 ): Promise<Throughput> {
   const speedOf = async (build: string): Promise<Speed> => {
     const hasMachine = existsSync(path.join(build, 'scenarios/machine.yaml'));
-    const scenario = subject === 'machine' && hasMachine ? 'machine' : 'swarm';
+    const usual = subject === 'service' ? SERVICE_SCENARIO : 'swarm';
+    const scenario = subject === 'machine' && hasMachine ? 'machine' : usual;
     const args =
       subject === 'swarm'
         ? [scenario, '--seeds', String(Math.ceil(SWARM_SEEDS * scale))]
@@ -50,7 +55,7 @@ export async function benchThroughput(
     const { seconds } = done.reading;
     return {
       ...done,
-      args,
+      args: args.map((arg) => path.basename(arg)),
       eventsPerSecond: done.events / seconds,
       opsPerSecond: done.ops / seconds,
     };

@@ -1,0 +1,2 @@
+name: service
+swarm: [partition, process]
