@@ -178,14 +178,19 @@ export class Clients {
   }
 
   /**
-   * Answers requests that wait for entries beyond commitIndex. Called when no leader is known: only
-   * a leader can commit them, and none may ever come (this member may be removed or cut off for
-   * good).
+   * Answers requests that wait for entries beyond commitIndex, or for the rest of a snapshot.
+   * Called when no leader is known: only a leader can bring them, and none may ever come (this
+   * member may be removed or cut off for good).
    */
   failUncommittedRequests(): void {
     if (this.#open === 0) return;
     const { commitIndex } = this.#member.raft;
-    for (const { requestId } of this.#reads.beyond(commitIndex)) {
+    const { isArriving } = this.#snapshots;
+    if (isArriving && this.#held !== null) {
+      this.#reads.wait(this.#held);
+      this.#held = null;
+    }
+    for (const { requestId } of this.#reads.beyond(isArriving ? -1 : commitIndex)) {
       this.#answer(requestId, this.#refusal('NO_LEADER'));
     }
     for (const { requestId, reply } of this.#proposals.beyond(commitIndex)) {

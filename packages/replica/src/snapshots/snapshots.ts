@@ -137,6 +137,11 @@ export class Snapshots {
     return this.#installing === null && this.#reading === null;
   }
 
+  /** Whether the state cannot be read until a leader has sent the rest of a snapshot. */
+  get isArriving(): boolean {
+    return this.#arriving.isUnderWay && this.#installing === null;
+  }
+
   get hasLoaded(): boolean {
     return this.#hasLoaded;
   }
@@ -315,7 +320,7 @@ export class Snapshots {
    */
   committed(): void {
     const { id } = this.#incoming;
-    if (id !== null && this.#arriving.isUnderWay && this.#installing === null) this.#refuse(id);
+    if (id !== null && this.isArriving) this.#refuse(id);
   }
 
   /** Sends a chunk for the core, once its bytes have been read. */
