@@ -9,7 +9,15 @@ cluster:
   snapshot: { everyEntries: 10, keep: 0 }
   raft: { snapshotChunkBytes: 32, maxInflightMessages: 1 }
 network: { latency: 10ms }
-workload: { kind: kv, clients: 12, rate: 100, reads: { stale: 1, linearizable: 0, lease: 0 }, sticky: 50%, for: 4s }
+workload:
+  {
+    kind: kv,
+    clients: 12,
+    rate: 100,
+    reads: { stale: 1, linearizable: 0, lease: 0 },
+    sticky: 50%,
+    for: 4s,
+  }
 faults:
   - { at: 0s, partition: { groups: [[n1], [n2]] }, for: 2s }
   - { at: 2200ms, partition: { groups: [[n1], [n2]] }, for: 1500ms }

@@ -34,6 +34,8 @@ interface Window {
   snapshot: Index;
   /** The highest match that the follower reported, since answers may overtake each other. */
   match: Index;
+  /** The highest round that it answered. */
+  round: number;
 }
 
 /** Held messages that are always allowed, for the commands of a few clients. */
@@ -179,7 +181,10 @@ export class Bounds extends Rule implements Hooks {
     const holds = !message.success && message.conflictIndex >= message.rejectedIndex;
     const match = holds ? message.conflictIndex : message.matchIndex;
     window.match = Math.max(window.match, match);
-    if (window.snapshot > 0 && match >= window.snapshot) {
+    window.round = Math.max(window.round, message.round);
+    // An answer that was overtaken tells the leader nothing new.
+    const isLatest = message.round === window.round;
+    if (isLatest && window.snapshot > 0 && match >= window.snapshot) {
       this.#checkEnd(step, message.from, window);
     }
   }
@@ -252,7 +257,7 @@ export class Bounds extends Rule implements Hooks {
     const windows = this.#windows[leader];
     const known = windows[follower];
     if (known !== undefined && known.term === term) return known;
-    const fresh: Window = { term, ends: [], snapshot: 0, match: 0 };
+    const fresh: Window = { term, ends: [], snapshot: 0, match: 0, round: 0 };
     windows[follower] = fresh;
     return fresh;
   }
