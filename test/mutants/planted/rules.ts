@@ -31,7 +31,7 @@ export const BLINDINGS: readonly Blinding[] = [
         replace: '    if (isSame(expected.entry, expected.entry)) return;',
       },
     ],
-    golden: swarm('M11', 'S5'),
+    golden: { mutant: 'M11', rule: 'S5', scenario: 'replication/conflicting-tails' },
   },
   {
     id: 'CHECK-S6',
