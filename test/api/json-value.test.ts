@@ -30,7 +30,7 @@ test('an integer is kept if it comes back as it was written, and otherwise refus
   );
 });
 
-test.each(['1e400', '-1E+400', `1${'0'.repeat(400)}`, '9007199254740993'])(
+test.each(['1e400', '1e-400', '-1E+400', `1${'0'.repeat(400)}`, '9007199254740993'])(
   '%s is refused',
   (text) => {
     expect(parseJson(text)).toMatchObject({ ok: false, code: 'BAD_VALUE' });

@@ -136,9 +136,34 @@ test.each([
   ['{"at": {"$date": "2030-01-01T00:00"}}', 'input.at: write {"$date": "2030'],
   ['[{"$bigint": 1}]', 'input[0]: write {"$bigint": "123"}'],
   ['{"$map": [1]}', 'input: write {"$map": [['],
-  ['{"$Int8Array": [200]}', 'input: write {"$Int8Array"'],
+  ['{"$Int8Array": [200]}', 'input: item 0 does not fit into the type Int8Array'],
+  ['{"$date": "2030-02-30"}', 'input: 2030-02-30 is not a day of the calendar'],
+  ['{"$date": "2100-02-29T23:00-05:00"}', 'not a day of the calendar'],
+  ['{"$date": "2030-01-01T00:00:00.0001Z"}', 'whole milliseconds'],
+  ['{"$date": "12030-01-01"}', 'write {"$date"'],
+  ['{"$date": "-2030-01-01"}', 'write {"$date"'],
+  ['{"$bytes": "AQIDB"}', 'cut off'],
+  ['{"$bytes": "AQJ="}', 'cut off'],
+  ['{"$bytes": "AQID="}', 'cut off'],
+  ['{"$Float32Array": [1, 1e40]}', 'item 1 does not fit'],
+  ['{"$Float32Array": [1e-50]}', 'item 0 does not fit'],
+  ['{"$Float32Array": [16777217]}', 'item 0 does not fit'],
+  ['{"$map": [["a", 1], ["a", 2]]}', 'item 1 repeats'],
+  ['{"$set": [{"$bigint": "1"}, {"$bigint": "1"}]}', 'item 1 repeats'],
+  ['{"$set": [{"$number": "-0"}]}', 'stored as 0'],
   ['{"$ref": 1}', 'input: $ref is no JSON form'],
   [`${'['.repeat(2000)}${']'.repeat(2000)}`, 'nested too deeply'],
 ])('refuses a malformed JSON form: %#', (text, message) => {
   expect(() => fromJson(JSON.parse(text), 'input')).toThrow(message);
+});
+
+test.each([
+  ['{"$date": "2028-02-29T23:30:00.120000-05:00"}', new Date('2028-03-01T04:30:00.120Z')],
+  ['{"$bytes": "AQI"}', new Uint8Array([1, 2])],
+  ['{"$Float32Array": [0.1, {"$number": "NaN"}]}', new Float32Array([0.1, Number.NaN])],
+  ['["\\ud83d", "\\ufeff"]', ['\ud83d', '\ufeff']],
+  ['{"__proto__": {"$bigint": "1"}}', Object.fromEntries([['__proto__', 1n]])],
+])('a JSON form that loses nothing is read and written: %s', (text, value) => {
+  deepStrictEqual(fromJson(JSON.parse(text), 'input'), value);
+  deepStrictEqual(fromJson(JSON.parse(JSON.stringify(toJson(value))), 'input'), value);
 });

@@ -1,5 +1,6 @@
 /** Proves: the HTTP API calls a machine with JSON, and refuses all else before it is proposed. */
 import { readFileSync } from 'node:fs';
+import { request } from 'node:http';
 import path from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, test } from 'vitest';
@@ -92,4 +93,25 @@ test.each([
   [{ machine: seats, apis: { http: '0.0.0.0:0' } }, /anyone who can reach it could write/],
 ])('a port that does not fit is refused: %#', async (options, message) => {
   await expect(startMember(options)).rejects.toThrow(message);
+});
+
+test('an offer of HTTP/2 and a byte order mark are ignored, and 401 names the scheme', async () => {
+  const security = { clients: { tokens: [{ role: 'write', token: 'write-token' }] } };
+  const node = await startMember({ machine: seats, apis, security });
+  const send = (headers, body) =>
+    new Promise((resolve) => {
+      const options = { method: 'POST', headers, agent: false };
+      const url = `http://${node.apis.http}/commands/book`;
+      request(url, options, (response) => resolve(response.resume())).end(body);
+    });
+
+  const offer = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
+  const authorization = 'Bearer write-token';
+  expect(await send({ authorization, ...offer }, `\ufeff${ADA}`)).toMatchObject({
+    statusCode: 200,
+  });
+  expect(await send({}, ADA)).toMatchObject({
+    statusCode: 401,
+    headers: { 'www-authenticate': 'Bearer' },
+  });
 });

@@ -4,7 +4,7 @@
  * protocols.
  */
 import { isUtf8 } from 'node:buffer';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
@@ -66,6 +66,25 @@ const CHECK_EVERY_MS = 1000;
  */
 const LINGER_MS = 1000;
 
+/**
+ * A request that is an upgrade only if it asks for WebSocket. Other offers, such as the `h2c` of
+ * `curl --http2`, are ignored (RFC 9110, 7.8). Node 20 has no option for this; its server sets and
+ * reads `upgrade` to decide.
+ */
+class Request extends IncomingMessage {
+  /** Only declared, since the constructor of IncomingMessage already sets `upgrade`. */
+  declare private isUpgradeOffered: boolean;
+
+  get upgrade(): boolean {
+    if (!this.isUpgradeOffered) return false;
+    return this.method === 'CONNECT' || /\bwebsocket\b/i.test(this.headers.upgrade ?? '');
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.isUpgradeOffered = isOffered;
+  }
+}
+
 export class HttpDialect implements Dialect {
   readonly #context: HttpContext;
   readonly #service: HttpService;
@@ -83,6 +102,7 @@ export class HttpDialect implements Dialect {
     const { idle, stall } = context.limits;
     this.#server = createServer(
       {
+        IncomingMessage: Request,
         headersTimeout: HEADERS_TIMEOUT_MS,
         requestTimeout: REQUEST_TIMEOUT_MS,
         connectionsCheckingInterval: CHECK_EVERY_MS,
@@ -196,6 +216,7 @@ export class HttpDialect implements Dialect {
     const isLast = this.#isDraining || !request.complete;
     response.writeHead(status, {
       ...headers,
+      ...(status === 401 && { 'www-authenticate': 'Bearer' }),
       ...corsHeaders(request.headers, this.#context.origins),
       'content-type': type,
       'content-length': Buffer.byteLength(body),
@@ -269,7 +290,8 @@ const CLIENT_ERRORS: Readonly<Record<string, readonly [number, string]>> = {
 
 function rawAnswer({ status, type = 'text/plain; charset=utf-8', body }: HttpAnswer): string {
   const length = Buffer.byteLength(body);
-  return `HTTP/1.1 ${status} Error\r\ncontent-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
+  const challenge = status === 401 ? 'www-authenticate: Bearer\r\n' : '';
+  return `HTTP/1.1 ${status} Error\r\n${challenge}content-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
 }
 
 async function readBody(

@@ -1,7 +1,7 @@
 /**
  * Parses JSON into values that can be stored unchanged. Numbers are doubles, so integers that a
- * double cannot represent and numbers that overflow are refused; the client can send them as
- * strings. Text that is not UTF-8 is refused too.
+ * double cannot represent and numbers that overflow or underflow are refused; the client can send
+ * them as strings. Text that is not UTF-8 is refused too.
  */
 import { isUtf8 } from 'node:buffer';
 import type { KvValue } from 'seedraft/kv';
@@ -38,7 +38,8 @@ export function parseJson(text: string): ParsedJson {
 }
 
 export function parseJsonBytes(bytes: Buffer): ParsedJson {
-  const text = bytes.toString('utf8');
+  // RFC 8259 lets a parser ignore a byte order mark, which tools on Windows write.
+  const text = bytes.toString('utf8').replace(/^\uFEFF/, '');
   const parsed = parseJson(text);
   if (isUtf8(bytes)) return parsed;
 
@@ -50,6 +51,9 @@ export function parseJsonBytes(bytes: Buffer): ParsedJson {
 /** Whether storing the token would change it. Rounding a fraction to a double does not count. */
 function wouldChange(token: string): boolean {
   if (token.startsWith('"')) return false;
-  if (/[.eE]/.test(token)) return !Number.isFinite(Number(token));
+  if (/[.eE]/.test(token)) {
+    const number = Number(token);
+    return number === 0 ? /^[^eE]*[1-9]/.test(token) : !Number.isFinite(number);
+  }
   return token.length > 15 && String(Number(token)) !== token;
 }

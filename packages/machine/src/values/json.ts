@@ -27,7 +27,7 @@ export function toJson(value: unknown): Json {
   return tagOf(record) === null ? record : { $object: record };
 }
 
-/** Throws TypeError, with the path from `root`, if a form is malformed. */
+/** Throws TypeError, with the path from `root`, if a form is malformed or inexact. */
 export function fromJson(json: unknown, root: string, depth = 0): unknown {
   if (typeof json !== 'object' || json === null) return json;
   // An entry of a Map takes three levels.
@@ -44,6 +44,7 @@ export function fromJson(json: unknown, root: string, depth = 0): unknown {
     throw new TypeError(`${root}: ${tag} is no JSON form. For a key, write {"$object": {...}}`);
   }
   const value = form.read(fromJson(content, `${root}.${tag}`, depth + 1));
+  if (value instanceof Inexact) throw new TypeError(`${root}: ${value.reason}`);
   if (value === MALFORMED) throw new TypeError(`${root}: write {"${tag}": ${form.example}}`);
   return value;
 }
@@ -66,6 +67,15 @@ function isRecord(value: unknown): value is object {
 
 const MALFORMED = Symbol('malformed');
 
+/** A well-formed content that the value would not keep as it was written. */
+class Inexact {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}
+
 interface Form {
   readonly example: string;
   readonly read: (content: unknown) => unknown;
@@ -84,12 +94,44 @@ function fromList(example: string, read: (list: unknown[]) => unknown): Form {
 
 function readDate(text: string): unknown {
   const date = new Date(text);
-  return Number.isNaN(date.getTime()) ? MALFORMED : date;
+  if (Number.isNaN(date.getTime())) return MALFORMED;
+  // `Date` carries surplus days over into the next month.
+  const [day = ''] = text.split('T');
+  if (new Date(day).getUTCDate() !== Number(day.slice(-2))) {
+    return new Inexact(`${day} is not a day of the calendar`);
+  }
+  const isFiner = /\.\d{3}0*[1-9]/.test(text);
+  return isFiner ? new Inexact('a date holds whole milliseconds: write 3 decimals at most') : date;
+}
+
+/** `Buffer` drops the characters and bits that do not fill a byte. Padding is optional. */
+function readBytes(text: string): unknown {
+  const bytes = Buffer.from(text, 'base64');
+  const padded = bytes.toString('base64');
+  const isWhole = text === padded || text === padded.replace(/=+$/, '');
+  return isWhole ? new Uint8Array(bytes) : new Inexact('the base64 text is cut off or damaged');
+}
+
+function validateKeys(keys: readonly unknown[]): Inexact | null {
+  const seen = new Set<unknown>();
+  for (const [at, key] of keys.entries()) {
+    if (Object.is(key, -0)) return new Inexact(`item ${at} would be stored as 0: write 0`);
+    if (seen.has(key)) return new Inexact(`item ${at} repeats an earlier one: write each key once`);
+    seen.add(key);
+  }
+  return null;
 }
 
 function readMap(entries: unknown[]): unknown {
   const arePairs = entries.every((entry) => Array.isArray(entry) && entry.length === 2);
-  return arePairs ? new Map(entries as [unknown, unknown][]) : MALFORMED;
+  if (!arePairs) return MALFORMED;
+  const pairs = entries as [unknown, unknown][];
+  return validateKeys(pairs.map(([key]) => key)) ?? new Map(pairs);
+}
+
+/** A float may round a fraction, as JSON does, but not a whole number, nor to 0 or Infinity. */
+function isRounded(written: number, stored: number): boolean {
+  return !Number.isSafeInteger(written) && Number.isFinite(stored) && stored !== 0;
 }
 
 function typedArrayForm([name, type]: [string, unknown]): [string, Form] {
@@ -98,14 +140,18 @@ function typedArrayForm([name, type]: [string, unknown]): [string, Form] {
   const read = (list: unknown[]): unknown => {
     if (!list.every((element) => typeof element === elementType)) return MALFORMED;
     const array = (type as Int8ArrayConstructor).from(list as number[]);
-    const isInRange = name.startsWith('Float') || array.every((one, at) => one === list[at]);
-    return isInRange ? array : MALFORMED;
+    const isFloat = name.startsWith('Float');
+    const at = (list as number[]).findIndex(
+      (one, at) => !Object.is(one, array[at]) && !(isFloat && isRounded(one, array[at]!)),
+    );
+    return at === -1 ? array : new Inexact(`item ${at} does not fit into the type ${name}`);
   };
   return [`$${name}`, fromList(example, read)];
 }
 
 /** Without a time zone, the date would depend on the host. */
-const DATE = /^[+-]?\d{4,6}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d))?$/;
+const DATE =
+  /^(\d{4}|\+\d{6}|-(?!0{6})\d{6})-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d))?$/;
 const BIGINT = new RegExp(`^-?\\d{1,${3 * MAX_BIGINT_BYTES}}$`);
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -114,9 +160,9 @@ const FORMS: ReadonlyMap<string, Form> = new Map([
   ['$number', fromText('NaN', /^(NaN|-?Infinity|-0)$/, Number)],
   ['$bigint', fromText('123', BIGINT, BigInt)],
   ['$date', fromText('2030-01-01T00:00:00.000Z', DATE, readDate)],
-  ['$bytes', fromText('AQID', BASE64, (text) => new Uint8Array(Buffer.from(text, 'base64')))],
+  ['$bytes', fromText('AQID', BASE64, readBytes)],
   ['$map', fromList('[["key", "value"]]', readMap)],
-  ['$set', fromList('[1, 2]', (list) => new Set(list))],
+  ['$set', fromList('[1, 2]', (list) => validateKeys(list) ?? new Set(list))],
   ['$object', { example: '{"$key": 1}', read: () => MALFORMED }],
   ...Object.entries(TYPED_ARRAYS).map(typedArrayForm),
 ]);
