@@ -15,11 +15,11 @@ afterEach(() => void vi.useRealTimers());
  * Sends a request to a gateway whose member knows this leader (0 for none) and answers with
  * `reply`.
  */
-async function timed(asked, leader, reply, limits = {}) {
+async function timed(asked, leader, reply, limits = {}, timeout = undefined) {
   const host = { status: () => ({ id: 1, leader }), request: async (request) => reply(request) };
   const began = performance.now();
   const answer = new MemberGateway(host as never, limits)
-    .ask(asked)
+    .ask(asked, timeout)
     .then((got) => ({ ...got, after: performance.now() - began }));
   await vi.advanceTimersByTimeAsync(60_000);
   return answer;
@@ -47,4 +47,9 @@ test('with a silent leader, a write is unknown and a read is refused after five 
 test('refusals that name a leader are retried for five seconds', async () => {
   const busy = () => ({ type: 'Refused', code: 'OVERLOADED', leader: 2 });
   expect(await timed(WRITE, 2, busy)).toMatchObject({ type: 'Refused', after: 5000 });
+});
+
+test.each([WRITE, READ])('a $type with a timeout waits that long for a leader', async (asked) => {
+  const reply = await timed(asked, 0, noLeader, {}, 45_000);
+  expect(reply).toMatchObject({ code: 'NO_LEADER', after: 45_000 });
 });

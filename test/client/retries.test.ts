@@ -433,10 +433,10 @@ describe('a member that falls silent', () => {
     const request = { type: 'TransferLeadership', target: 2 } as const;
     const asked = s.ask({ type: 'admin', request, address: null });
     s.next();
-    s.wait(2999);
+    s.wait(9999);
     expect(asked.outcome).toBeNull();
     s.wait(1);
-    expect(asked.outcome).toMatchObject({ code: 'CONNECTION_LOST', outcome: 'unknown' });
+    expect(asked.outcome).toMatchObject({ code: 'TIMEOUT', outcome: 'unknown' });
   });
 
   test('a large request is given the time that it needs to arrive', () => {
@@ -583,5 +583,49 @@ describe('cluster updates', () => {
     lead(s, connection!, 'b:1');
     s.turn();
     expect(s.hungUp.has(connection!)).toBe(true);
+  });
+});
+
+describe('a call that only one member can answer', () => {
+  const snapshot = (address) => ({ type: 'admin', request: { type: 'Snapshot' }, address });
+  const transfer = {
+    type: 'admin',
+    request: { type: 'TransferLeadership', target: 2 },
+    address: null,
+  };
+
+  test.each([snapshot('a:1'), snapshot(null), transfer])('waits for a busy member: %j', (ask) => {
+    const s = new Script();
+    const connection = s.withSession();
+    s.silent.add(connection);
+    const asked = s.ask(ask, 200_000);
+    const sent = s.next();
+    s.wait(199_000);
+    s.ok(sent, null);
+    expect(asked.outcome).toMatchObject({ ok: true });
+  });
+
+  test('waits for the welcome of a busy member', () => {
+    const s = new Script();
+    const asked = s.ask(snapshot('a:1'), 200_000);
+    s.wait(199_000);
+    s.welcome();
+    s.ok(s.next(), null);
+    expect(asked.outcome).toMatchObject({ ok: true });
+  });
+
+  test('keeps a silent connection until its own timeout, but not for watches or later calls', () => {
+    const s = new Script();
+    const connection = s.withSession();
+    const watch = s.ask({ type: 'watch', query: 'q', onEvent: () => {} });
+    s.tell(connection, { type: 'event', requestId: s.next().requestId, index: 1, value: null });
+    s.silent.add(connection);
+    const asked = s.ask(snapshot('a:1'), 5000);
+    s.wait(4000);
+    expect(watch.outcome).toMatchObject({ code: 'WATCH_LOST' });
+    s.ask(snapshot('a:1'), 5000);
+    s.wait(1000);
+    expect(asked.outcome).toMatchObject({ code: 'TIMEOUT' });
+    expect(s.hungUp).toContain(connection);
   });
 });

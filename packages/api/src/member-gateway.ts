@@ -102,14 +102,14 @@ export class MemberGateway implements Gateway {
     return this.#host.onChange(notify);
   }
 
-  /** `within` replaces the timeout, in ms. Such a write shares no entry with others. */
+  /** `within` replaces both timeouts, in ms. Such a write shares no entry with others. */
   async ask(request: GatewayRequest, within?: number): Promise<ClientReply> {
     if (this.#open >= this.#limits.maxOpen) return this.#refused('OVERLOADED');
 
     this.#open += 1;
     try {
       const deadline = new Deadline(
-        within === undefined ? this.#limits : { ...this.#limits, within },
+        within === undefined ? this.#limits : { ...this.#limits, within, leaderless: within },
       );
       switch (request.type) {
         case 'Command':

@@ -15,7 +15,7 @@ export interface Timeouts {
   /**
    * A member that sends nothing for half this time while requests are open counts as silent, and
    * repeatable requests are also sent to another member. After three times this value its
-   * connection is closed. Default 1000.
+   * connection is closed, unless an operator's call still waits for it. Default 1000.
    */
   readonly silence?: number;
   /**

@@ -5,8 +5,9 @@
  * After a short silence the client sends a probe: a Status request, which every member answers
  * locally. A member that does not answer it soon is *silent*. It may be slow or gone, so the
  * connection stays open, and late replies count, while other members are asked. If it remains
- * silent, the connection is closed.
+ * silent, the connection is closed, but not before the timeout of a call that needs this member.
  */
+import type { Call } from './call.ts';
 import type { Unit } from './unit.ts';
 
 export interface ConnectionTimeouts {
@@ -52,6 +53,11 @@ export class Connection {
   quietSince: number;
   /** True if the member has been unresponsive for too long, but the connection is still open. */
   isSilent = false;
+  /**
+   * The calls for which the connection was not closed. Later calls do not count, or a series of
+   * them would keep a broken connection for ever.
+   */
+  #awaited: readonly Call[] = [];
   #probedAt = -1;
   /** Bytes sent since the member last sent something. */
   #unheardBytes = 0;
@@ -83,6 +89,7 @@ export class Connection {
   heard(at: number): void {
     this.quietSince = at;
     this.isSilent = false;
+    if (this.#awaited.length > 0) this.#awaited = [];
     this.#probedAt = -1;
     this.#unheardBytes = 0;
   }
@@ -136,6 +143,9 @@ export class Connection {
 
   /** When to call `check` next, in ms; Infinity if never. */
   deadline({ dial, silence }: ConnectionTimeouts): number {
+    if (this.#awaited.length > 0) {
+      return this.#awaited.reduce((last, call) => Math.max(last, call.open ? call.deadline : 0), 0);
+    }
     const short = Math.ceil(silence / 4);
     if (this.state !== 'ready') return this.startedAt + (this.isSilent ? dial : 2 * short);
     if (this.open.size === 0) return Infinity;
@@ -150,11 +160,18 @@ export class Connection {
 
   /**
    * Returns what to do now, each verdict once: on `probe` send a Status request, on `silent` ask
-   * other members too, and on `dead` close the connection.
+   * other members too, on `overdue` end the watches, and on `dead` close the connection.
    */
-  check(at: number, timeouts: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
+  check(
+    at: number,
+    timeouts: ConnectionTimeouts,
+  ): 'fine' | 'probe' | 'silent' | 'overdue' | 'dead' {
     if (at < this.deadline(timeouts)) return 'fine';
-    if (this.isSilent) return 'dead';
+    if (this.isSilent) {
+      const units = this.#awaited.length > 0 ? [] : [...this.open.values(), ...this.pinned];
+      this.#awaited = units.filter((unit) => unit.isBound).flatMap((unit) => unit.calls);
+      return this.#awaited.length > 0 ? 'overdue' : 'dead';
+    }
     if (this.state !== 'ready' || this.#probedAt >= 0) {
       this.isSilent = true;
       return 'silent';

@@ -157,6 +157,7 @@ export class Engine {
     for (const connection of this.#links.all) {
       const state = connection.check(at, this.#options.timeouts);
       if (state === 'dead') this.#hangUp(at, connection, 'the member does not answer');
+      else if (state === 'overdue') this.#onOverdue(connection);
       else if (state === 'silent') this.#onSilent(at, connection);
       else if (state === 'probe') this.#probe(at, connection);
     }
@@ -252,6 +253,15 @@ export class Engine {
       unit.connection = null;
       unit.doubt = true;
       this.#again(at, unit);
+    }
+  }
+
+  /**
+   * Ends the watches as a closed connection would, so that they are restarted at another member.
+   */
+  #onOverdue(connection: Connection): void {
+    for (const { isWatching, calls } of connection.open.values()) {
+      if (isWatching) this.#giveUp(calls[0]!, 'WATCH_LOST');
     }
   }
 

@@ -82,6 +82,14 @@ export class Unit {
     return ask?.type === 'status' || ask?.type === 'admin' ? ask.address : null;
   }
 
+  /**
+   * Whether a caller waits for an answer that only the member that was asked can give. An
+   * operator's request, such as a snapshot, may itself be what keeps that member silent.
+   */
+  get isBound(): boolean {
+    return this.isWanted && (this.kind === 'admin' || this.address !== null);
+  }
+
   /** Whether it may be sent again although an earlier submission may have been executed. */
   get isRepeatable(): boolean {
     if (this.kind === 'write') return this.session !== null;

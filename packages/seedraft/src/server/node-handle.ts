@@ -85,7 +85,11 @@ export class NodeHandle implements RunningNode {
     void node.stopped.then(() => Promise.all([apis.stop(), probes?.close()]));
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(), credentials);
-    this.#gateway = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
+    this.#gateway = new MemberGateway(node, {
+      askLeader,
+      within: TIMEOUT_MS,
+      leaderless: TIMEOUT_MS,
+    });
     if (stateMachine instanceof DefinedMachine) {
       Object.assign(this, callsOf(stateMachine.spec, this.#transport()));
     }
@@ -150,12 +154,12 @@ export class NodeHandle implements RunningNode {
   /** Reserves an id for a new member at an address, like `members.requestId` of a client. */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
     const deadline = new Deadline(options, TIMEOUT_MS);
-    return requestId(this.#desk(), peerAddress, options, deadline);
+    return requestId(this.#desk(options), peerAddress, options, deadline);
   }
 
   /** Makes the members with these tickets voters, all or none, like `members.join` of a client. */
   join(tickets: readonly Pick<Ticket, 'reservedId'>[], options: JoinOptions = {}): Promise<void> {
-    return join(this.#desk(), tickets, options, new Deadline(options, TIMEOUT_MS));
+    return join(this.#desk(options), tickets, options, new Deadline(options, TIMEOUT_MS));
   }
 
   /** Ends a joint configuration that was kept with `stayJoint`. */
@@ -224,13 +228,16 @@ export class NodeHandle implements RunningNode {
     return throwUnlessOk(await answered).value;
   }
 
-  #desk(): TicketDesk {
+  #desk({ signal }: CallOptions): TicketDesk {
     return {
       status: (within, address) =>
         address === undefined || address === this.clientAddress
           ? Promise.resolve(this.status())
           : askStatus(address, this.clusterId, this.#credentials(), within),
-      change: (changes, mode) => this.changeMembership(changes, mode),
+      change: async (changes, mode, timeout) => {
+        const options = { timeout, ...(signal && { signal }) };
+        await this.#call({ type: 'ChangeMembership', changes, mode }, options);
+      },
     };
   }
 

@@ -25,11 +25,12 @@ import type { CliCommand } from '../command.ts';
 import {
   addConnectOptions,
   type ConnectFlags,
+  DEFAULT_TIMEOUT,
   findEndpoints,
   withClient,
 } from '../shared/connect.ts';
 
-/** Timeout for each member, ms. A slower member is shown as "no answer". */
+/** Timeout for each member without `--timeout`, ms. A slower member is shown as "no answer". */
 const MEMBER_TIMEOUT = 2000;
 
 export function addStatus(program: CliCommand): void {
@@ -39,19 +40,22 @@ export function addStatus(program: CliCommand): void {
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
         'Exits with 1 if there is no leader or no majority of the voters answers.',
     )
-    .use(addConnectOptions)
-    .runs((flags: ConnectFlags) => withClient(flags, (client) => status(client, flags)));
+    .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 2s for each member`))
+    .runs((given: Partial<ConnectFlags>) => {
+      const flags = { timeout: DEFAULT_TIMEOUT, ...given };
+      return withClient(flags, (client, timeout) =>
+        status(client, flags, given.timeout === undefined ? MEMBER_TIMEOUT : timeout),
+      );
+    });
 }
 
-async function status(client: Client, flags: ConnectFlags) {
+async function status(client: Client, flags: ConnectFlags, within: number) {
   const one = await client.status();
   const known = one.configuration.members.map(({ clientAddress }) => clientAddress);
   const addresses = [
     ...new Set([...known.filter((address) => address !== ''), ...findEndpoints(flags)]),
   ];
-  const answers = await Promise.all(
-    addresses.map((address) => ask(client, address, MEMBER_TIMEOUT)),
-  );
+  const answers = await Promise.all(addresses.map((address) => ask(client, address, within)));
 
   const seen = combineAnswers(answers);
   const lines = [

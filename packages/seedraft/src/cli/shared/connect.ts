@@ -17,6 +17,8 @@ export interface ConnectFlags {
 }
 
 export const DEFAULT_TIMEOUT = '10s';
+/** The user is told after this time that no member has answered yet. */
+const NOTE_AFTER_MS = 5000;
 
 /** Adds the connection options. With `withoutTimeout`, that text replaces the default timeout. */
 export function addConnectOptions(command: CliCommand, withoutTimeout?: string): CliCommand {
@@ -58,7 +60,8 @@ export function findEndpoints(flags: Pick<ConnectFlags, 'endpoints'>): readonly 
 
 /**
  * Runs the action with a client, and prints its result as text or JSON. An unreachable cluster is
- * retried until `connectUntil`, a time on the clock of `performance.now()`.
+ * retried for `--timeout`, or until `connectUntil` if that is later, a time on the clock of
+ * `performance.now()`.
  */
 export async function withClient(
   flags: ConnectFlags,
@@ -92,12 +95,13 @@ async function connectRetrying(
   call: number,
   until: number,
 ): Promise<Client> {
+  const end = Math.max(until, performance.now() + call);
   const attempt = (within: number) => connect({ ...options, timeouts: { call, connect: within } });
   try {
-    return await attempt(Math.min(call, 5000));
+    return await attempt(Math.min(call, NOTE_AFTER_MS));
   } catch (error) {
-    const left = until - performance.now();
-    if (!(error instanceof SeedraftError) || error.code !== 'TIMEOUT' || left <= 0) throw error;
+    const left = Math.floor(end - performance.now());
+    if (!(error instanceof SeedraftError) || error.code !== 'TIMEOUT' || left <= 1) throw error;
     note(`no member answers at ${options.endpoints.join(', ')}; still trying`);
     return attempt(left);
   }
