@@ -37,16 +37,18 @@ test('members can be stopped while they start, also if slow DNS delays that', as
   expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
 });
 
-test('a member whose own name does not resolve exits, and serves once it does', async () => {
+test('a member whose own name does not resolve tries again, and can be stopped meanwhile', async () => {
   const play = await membersWith(null);
   const faults = [
-    { at: '100ms', 'dns-failure': 'n1', for: '1s' },
+    { at: '100ms', 'dns-failure': 'n1', for: '1500ms' },
     { at: '200ms', crash: 'n1', restart: '100ms' },
+    { at: '400ms', own: 'SIGTERM', target: 'n1', for: '500ms' },
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
   const { result, system } = await play({ name: 'nameless', workload, faults }, 1);
   expect(result).toMatchObject({ verdict: 'pass' });
-  expect(system.world.printed.some(({ line }) => line.includes('EAI_AGAIN store-1'))).toBe(true);
+  const warnings = system.world.printed.filter(({ line }) => line.includes('does not resolve'));
+  expect(warnings.map(({ host }) => host)).toEqual(['store-1', 'store-1']);
   expect(system.world.member(1).boots).toBe(3);
 });
 

@@ -84,7 +84,10 @@ export async function listen(
     else gate.accept(socket);
   });
   server.maxConnections = limits.maxConnections;
-  await startListening(server, address);
+  await startListening(server, address).catch((error: unknown) => {
+    gate?.close();
+    throw error;
+  });
 
   const { port } = server.address() as { port: number };
   return {

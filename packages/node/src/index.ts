@@ -58,6 +58,8 @@ export {
 /** @internal */
 export { listeningFailed, turnAway } from './net/frame-socket.ts';
 /** @internal */
+export { type NameRetry, retryUnresolved } from './net/name-retry.ts';
+/** @internal */
 export {
   expiryOf,
   validateTls,

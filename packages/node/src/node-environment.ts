@@ -11,7 +11,14 @@ import { askMember } from './join/ask-member.ts';
 import type { Joining } from './join/join.ts';
 import { formatAddress } from './net/address.ts';
 import { connectionLimit } from './net/connection-limit.ts';
-import { type Listener, listen, type SocketMetrics, turnAway } from './net/frame-socket.ts';
+import {
+  type Listener,
+  listen,
+  listeningFailed,
+  type SocketMetrics,
+  turnAway,
+} from './net/frame-socket.ts';
+import { retryUnresolved } from './net/name-retry.ts';
 import type { TlsAcceptorOptions } from './net/tls-acceptor.ts';
 import { HostClock } from './runtime/clock.ts';
 import { type EventLog, eventLog } from './runtime/events.ts';
@@ -98,9 +105,9 @@ export class NodeEnvironment {
     if (options.peerListen !== null) {
       const tls = peerTls && { material: peerTls, ...this.#refusals('peer') };
       const onPeer = (socket: Socket): void => this.onPeer(socket);
-      const peers = await listen(options.peerListen, tls, 1024, onPeer);
-      if (!peers.ok) return { ...peers, outcome: 'refused' };
-      this.peerListener = peers.listener;
+      const peers = await this.#open(options.peerListen, tls, 1024, onPeer);
+      if ('outcome' in peers) return peers;
+      this.peerListener = peers;
     }
 
     if (options.clientListen === null) return null;
@@ -112,10 +119,22 @@ export class NodeEnvironment {
     const onClient = (socket: Socket): void => {
       if (connectionLimit().admit(socket)) this.onClient(socket);
     };
-    const clients = await listen(options.clientListen, tls, maxConnections, onClient);
-    if (!clients.ok) return { ...clients, outcome: 'refused' };
-    this.clientListener = clients.listener;
+    const clients = await this.#open(options.clientListen, tls, maxConnections, onClient);
+    if ('outcome' in clients) return clients;
+    this.clientListener = clients;
     return null;
+  }
+
+  #open(...port: Parameters<typeof listen>): Promise<Listener | StorageRefusal> {
+    const [address] = port;
+    const warn = (sentence: string): void => this.log({ type: 'NameUnresolved', sentence });
+    const retry = { signal: this.options.signal, warn };
+    return retryUnresolved(address.host, () => listen(...port), retry).catch(
+      (error: NodeJS.ErrnoException) => ({
+        ...listeningFailed(address, error),
+        outcome: 'refused',
+      }),
+    );
   }
 
   /**

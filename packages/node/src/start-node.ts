@@ -76,7 +76,7 @@ class StartingNode {
     if (isUnreadable) return IS_ON_DISK;
     if (signal?.aborted) return INTERRUPTED;
     const refusal = await environment.listen();
-    if (refusal !== null) return refusal;
+    if (refusal !== null) return signal?.aborted ? INTERRUPTED : refusal;
     if (this.#failed !== null) return storeFailed(this.#failed);
 
     const node = new Member(environment, opened);

@@ -105,7 +105,8 @@ export function watchAll(problems: Problems, resources: Resources): void {
 }
 
 function writeAge(clock: HostClock, raft: () => Raft): () => number {
-  let written = 0;
+  // No index is negative, so the first call starts the clock.
+  let written = -1;
   let since = 0;
   return () => {
     const { durableIndex, lastIndex } = raft().status();

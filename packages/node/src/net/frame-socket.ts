@@ -228,14 +228,13 @@ export interface ListenRefusal {
   readonly sentence: string;
 }
 
-export type Listening = { readonly ok: true; readonly listener: Listener } | ListenRefusal;
-
+/** Rejects with the error of the operating system. */
 export function listen(
   address: Address,
   tls: Omit<TlsAcceptorOptions, 'onSecure'> | null,
   maxConnections: number,
   onConnection: (socket: Socket) => void,
-): Promise<Listening> {
+): Promise<Listener> {
   const acceptor = tls === null ? null : new TlsAcceptor({ ...tls, onSecure: onConnection });
   const server = createServer((socket) => {
     if (acceptor === null) onConnection(socket);
@@ -243,10 +242,8 @@ export function listen(
   });
   server.maxConnections = maxConnections;
 
-  return new Promise((resolve) => {
-    server.on('error', (error: NodeJS.ErrnoException) => {
-      resolve(listeningFailed(address, error));
-    });
+  return new Promise((resolve, reject) => {
+    server.on('error', reject);
     server.listen({ host: address.host, port: address.port }, () => {
       const bound = server.address();
       const port = bound !== null && typeof bound === 'object' ? bound.port : address.port;
@@ -258,7 +255,7 @@ export function listen(
           acceptor?.close();
         },
       };
-      resolve({ ok: true, listener });
+      resolve(listener);
     });
   });
 }

@@ -83,6 +83,8 @@ type EventBody =
       readonly address: string;
       readonly reason: string;
     }
+  /** The host name on which the member is to listen does not resolve. It tries again. */
+  | { readonly type: 'NameUnresolved'; readonly sentence: string }
   /** Bootstrap is in progress: this initial member waits for the others before it may vote. */
   | { readonly type: 'Founding'; readonly sentence: string }
   /** Bootstrap is complete: this initial member may vote from now on. */
@@ -103,6 +105,7 @@ export type NodeEvent = EventBody & { readonly level: 'debug' | 'info' | 'warn' 
 const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeEvent['level']>> = {
   Started: 'info',
   StorageWarning: 'warn',
+  NameUnresolved: 'warn',
   StateMove: 'info',
   ProblemCleared: 'info',
   Raft: 'info',

@@ -43,9 +43,15 @@ export function settingsOf(
   };
 }
 
-/** Returns the part of a node's Raft state by which faults choose their targets. */
-export function raftOf(node: RunningNode): Raft {
-  const { role, term, commitIndex, configuration, lastIndex, firstIndex } = node.status();
+/**
+ * Returns the part of a node's Raft state by which faults choose their targets. Faults know members
+ * by the ids of their hosts, and `hostIds` has those in the order of the cluster's own ids.
+ */
+export function raftOf(node: RunningNode, hostIds: readonly number[]): Raft {
+  const status = node.status({ digest: false });
+  const { role, term, commitIndex, lastIndex, firstIndex } = status;
+  const members = status.configuration.members.map((one) => ({ ...one, id: hostIds[one.id - 1] }));
+  const configuration = { ...status.configuration, members };
   const log = { lastIndex, firstIndex };
   return { role, currentTerm: term, commitIndex, configuration, log } as unknown as Raft;
 }

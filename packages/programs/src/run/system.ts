@@ -56,12 +56,16 @@ export const ALIVE = 'ALIVE';
 export const ANSWERED = 'ANSWERED';
 export const SAME = 'SAME';
 
+const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
+
 const LOAD_BALANCER = new Program('MACHINE.balance(require);', ['MACHINE']);
 
 export interface LoadedPrograms {
   readonly config: ProgramsConfig;
   /** The bundled programs, keyed by the file name in the config. */
   readonly programs: ReadonlyMap<string, Program>;
+  /** True for a run folder of 0.3.0, whose members do not announce their nodes. */
+  readonly hidesMembers?: boolean;
   /** Has all other programs. */
   readonly project?: {
     readonly code: ProjectCode;
@@ -87,13 +91,15 @@ export class ProgramsSystem implements System {
   readonly #always: RuleSet;
   readonly #eventually: RuleSet;
   readonly #sometimes: RuleSet;
-  /** Members of clusters, by machine. */
+  /** The latest node of each member of a cluster, by machine. */
   readonly #nodes = new Map<string, RunningNode>();
+  readonly #hidesMembers: boolean;
   #checkedOperations = 0;
 
   constructor(plan: Plan, loaded: LoadedPrograms, { record }: PlayOptions) {
     const { config, copies = {} } = loaded;
     this.#config = config;
+    this.#hidesMembers = loaded.hidesMembers === true;
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
     this.world = new ProgramWorld({
@@ -123,7 +129,8 @@ export class ProgramsSystem implements System {
           MACHINE: {
             balance: (load: (name: string) => unknown) => balance(load, machine.balancing!),
             runs: (node: RunningNode) => {
-              host.readRaft = () => raftOf(node);
+              const hostIds = machine.member!.names.map((name) => this.world.hostNamed(name)!.id);
+              host.readRaft = () => raftOf(node, hostIds);
               this.#nodes.set(machine.name, node);
             },
           },
@@ -163,10 +170,10 @@ export class ProgramsSystem implements System {
   /** Fails the run unless the member was stopped on purpose or had a disk fault. */
   #memberEnded(name: string, code: number): void {
     const host = this.world.hostNamed(name)!;
-    this.#nodes.delete(name);
     const isStopped = code === INTERRUPTED && host.wasTerminated;
-    // A member cannot listen on a name that does not resolve, and says so with this code.
-    const cannotListen = code === BAD_ADDRESS && host.lacksOwnName;
+    // Releases up to 0.3.0 end with this code if their own name does not resolve.
+    const isReleased = host.options.before !== undefined || this.#hidesMembers;
+    const cannotListen = code === BAD_ADDRESS && host.lacksOwnName && isReleased;
     if (code === 0 || isStopped || cannotListen || host.diskFaults !== 'none') return;
     this.#failAlive(host, code);
   }
@@ -231,7 +238,7 @@ export class ProgramsSystem implements System {
       throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
     }
 
-    yield* this.#converge();
+    if (!this.#hidesMembers) yield* this.#converge();
     return PASS;
   }
 
@@ -239,10 +246,15 @@ export class ProgramsSystem implements System {
     const { world } = this;
     const clusters = new Set(machinesOf(this.#config).map(({ member }) => member?.names ?? []));
     for (const names of clusters) {
-      const states = (): string[] => names.map((name) => stateOf(this.#nodes.get(name)));
-      const isMet = (): boolean => new Set(states()).size <= 1;
+      const states = (): (string | null)[] => names.map((name) => this.#stateOf(name));
+      const isMet = (): boolean => {
+        const distinct = new Set(states());
+        return distinct.size <= 1 && !distinct.has(null);
+      };
       if (yield { until: world.now + CONVERGE_TIMEOUT, isMet }) continue;
-      const found = join(names.map((name, at) => msg`${{ name }} ${states()[at]!}`));
+      const found = join(
+        names.map((name, at) => msg`${{ name }} ${states()[at] ?? 'shows no state'}`),
+      );
       throw new Violation(
         SAME,
         msg`the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
@@ -250,7 +262,19 @@ export class ProgramsSystem implements System {
     }
   }
 
+  /** Null unless the member runs, has announced its node, and can compute its digest. */
+  #stateOf(name: string): string | null {
+    if (this.world.hostNamed(name)!.raft === null) return null;
+    const { appliedIndex, stateDigest } = this.#nodes.get(name)!.status();
+    return stateDigest === '' ? null : `${stateDigest} at entry ${appliedIndex}`;
+  }
+
   checkHistory(): RunOutcome {
+    const outcome = this.#checkOperations();
+    return this.#hidesMembers && outcome.verdict === 'pass' ? inconclusive(HIDDEN) : outcome;
+  }
+
+  #checkOperations(): RunOutcome {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
     const outcomes = this.seen.outcomes();
@@ -344,10 +368,4 @@ function clientIn(exports: unknown): ClientModule {
   return typeof exports === 'function'
     ? { default: exports, afterwards: module.afterwards }
     : module;
-}
-
-function stateOf(node: RunningNode | undefined): string {
-  if (node === undefined) return 'is not running';
-  const { appliedIndex, stateDigest } = node.status();
-  return `${stateDigest} at entry ${appliedIndex}`;
 }

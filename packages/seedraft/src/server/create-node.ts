@@ -226,7 +226,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   refuseOpen(options, peerListen, clientListen, apiSettings);
   const credentials = new Credentials(securityOf(options));
 
-  const probes = httpListen === null ? null : await probesAt(httpListen, credentials);
+  const probes = httpListen === null ? null : await probesAt(httpListen, credentials, options);
   try {
     return await startMember(options, {
       peerListen,
@@ -241,13 +241,28 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   }
 }
 
-async function probesAt(address: Address, credentials: Credentials): Promise<Probes> {
+const logOf = ({ log, address }: ReadOptions): ((event: NodeEvent) => void) =>
+  log || warningWriter(address);
+
+/** Logs for the ports that are opened outside the node. */
+const unresolvedWarner =
+  (options: ReadOptions) =>
+  (sentence: string): void =>
+    logOf(options)({ type: 'NameUnresolved', level: 'warn', sentence });
+
+async function probesAt(
+  address: Address,
+  credentials: Credentials,
+  options: ReadOptions,
+): Promise<Probes> {
   if (isBundled) throw invalid(KEEP_OUTSIDE_BUNDLE);
   const { openProbes } = await import('./serve/probes.ts');
-  return openProbes(address, credentials).catch(({ code, message }: NodeJS.ErrnoException) => {
-    const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
-    throw new NodeStartError(startCode, `httpAddress: ${message}. Give another, or none.`);
-  });
+  return openProbes(address, credentials, unresolvedWarner(options)).catch(
+    ({ code, message }: NodeJS.ErrnoException) => {
+      const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
+      throw new NodeStartError(startCode, `httpAddress: ${message}. Give another, or none.`);
+    },
+  );
 }
 
 interface Ports {
@@ -270,7 +285,7 @@ async function startMember(
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
   const { state, stateCacheBytes } = options;
-  const log = options.log || warningWriter(options.address);
+  const log = logOf(options);
   let machine: StateMachine | null = null;
   const started = await startNode({
     directory: options.data,
@@ -313,12 +328,12 @@ async function startMember(
     hasTesting: false,
     machine: machine!,
   };
-  const apis = await openApis(started.node, ports).catch(
-    async ({ code, message }: ApiPortError) => {
-      await started.node.stop();
-      throw new NodeStartError(code, `apis.${message}`);
-    },
-  );
+  const apis = await openApis(started.node, ports, undefined, {
+    warn: unresolvedWarner(options),
+  }).catch(async ({ code, message }: ApiPortError) => {
+    await started.node.stop();
+    throw new NodeStartError(code, `apis.${message}`);
+  });
   probes?.begin(started.node);
   return new NodeHandle(started.node, machine!, apis, () => asClient(credentials), probes);
 }

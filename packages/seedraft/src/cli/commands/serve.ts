@@ -7,6 +7,7 @@ import { KvMachine } from 'seedraft/kv';
 import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
 import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
+import { announce } from '../../server/serve/announce.ts';
 import type { Apis } from '../../server/serve/apis.ts';
 import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
 import {
@@ -117,10 +118,19 @@ async function serve(command: CliCommand): Promise<number> {
 
   const schedule = await scheduleOf(settings, given, logger);
   const watched = new MonitoredMember(credentials, () => schedule?.metrics ?? null);
-  const serving: Serving = { settings, converted, machine, credentials, logger, schedule, watched };
+  const serving: Serving = {
+    settings,
+    converted,
+    machine,
+    credentials,
+    logger,
+    schedule,
+    watched,
+    signal: stop.signal,
+  };
 
   const http = await httpListener(serving);
-  if (http === 'failed') return EXIT.usage;
+  if (http === 'failed') return stop.signal.aborted ? EXIT.interrupted : EXIT.usage;
   try {
     return await startAndRun(options, serving, http, stop);
   } finally {
@@ -150,13 +160,14 @@ async function scheduleOf(
 async function apisOf(
   node: RunningNode,
   machine: StateMachine,
-  { settings, credentials, logger }: Serving,
+  { settings, credentials, logger, signal }: Serving,
 ): Promise<Apis | 'failed'> {
   if (settings.api.length === 0) return { addresses: {}, stop: () => Promise.resolve() };
   const { openApis } = await import('../../server/serve/apis.ts');
   try {
     const ports = { ...apiPorts(settings, credentials), machine };
-    const apis = await openApis(node, ports, (message) => logger.warn(message));
+    const warn = (message: string): void => logger.warn(message);
+    const apis = await openApis(node, ports, warn, { signal, warn });
     for (const [protocol, address] of Object.entries(apis.addresses)) {
       logger.info({ protocol, address }, `serves ${protocol} at ${address}`);
     }
@@ -205,6 +216,7 @@ async function startAndRun(
     return started.code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
   }
 
+  announce(started.node);
   const code = await run(started.node, machine!, serving, http, requested);
   if (code !== 'damaged') return code;
   logger.warn('restarting without the damaged state; the other members will replace it');
@@ -220,6 +232,8 @@ interface Serving {
   readonly logger: Logger;
   readonly schedule: BackupSchedule | null;
   readonly watched: MonitoredMember;
+  /** Aborted when the member is told to stop. */
+  readonly signal: AbortSignal;
 }
 
 async function run(
@@ -233,7 +247,7 @@ async function run(
   const apis = await apisOf(node, machine, serving);
   if (apis === 'failed') {
     await node.stop();
-    return EXIT.usage;
+    return serving.signal.aborted ? EXIT.interrupted : EXIT.usage;
   }
 
   // The member counts as ready only when all its ports are open.
@@ -264,11 +278,13 @@ async function httpListener({
   settings,
   logger,
   watched,
+  signal,
 }: Serving): Promise<HttpListener | null | 'failed'> {
   const address = settings['http-listen'];
   if (address === null) return null;
   try {
-    const listener = await openHttpListener(address, watched);
+    const warn = (message: string): void => logger.warn(message);
+    const listener = await openHttpListener(address, watched, { signal, warn });
     logger.info(
       { address: listener.address },
       `metrics at http://${listener.address}/metrics, status page at http://${listener.address}/`,

@@ -7,8 +7,10 @@ import {
   type Credentials,
   type ListenRefusal,
   listeningFailed,
+  type NameRetry,
   parseAddress,
   type RunningNode,
+  retryUnresolved,
 } from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
 import { asClient, leaderAsker } from './ask-leader.ts';
@@ -55,6 +57,7 @@ export async function openApis(
   node: RunningNode,
   ports: ApiPorts,
   warn: (message: string) => void = () => {},
+  retry: NameRetry = { warn },
 ): Promise<Apis> {
   const opened: Pick<OpenedApi, 'stop'>[] = [];
   const stop = async (): Promise<void> => {
@@ -79,17 +82,18 @@ export async function openApis(
       access: (token: string) => credentials.roleOf(token),
       origins,
     };
+    const open = (): Promise<Omit<OpenedApi, 'protocol'>> =>
+      protocol === 'http'
+        ? openMachineApi(ports.machine!, gateway, port)
+        : openApi({
+            ...port,
+            protocol,
+            gateway,
+            advertiseHost,
+            ...(hasTesting && { testing: testingControls(() => node) }),
+          });
     try {
-      const api =
-        protocol === 'http'
-          ? await openMachineApi(ports.machine!, gateway, port)
-          : await openApi({
-              ...port,
-              protocol,
-              gateway,
-              advertiseHost,
-              ...(hasTesting && { testing: testingControls(() => node) }),
-            });
+      const api = await retryUnresolved(listen.host, open, retry);
       opened.push(api);
       addresses[protocol] = api.address;
     } catch (error) {

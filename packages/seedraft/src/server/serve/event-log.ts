@@ -56,6 +56,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'Started':
       return `started as member ${event.id} of ${event.clusterId}; members at ${event.peerAddress}, clients at ${event.clientAddress || 'no port'}`;
     case 'StorageWarning':
+    case 'NameUnresolved':
     case 'StateMove':
       return event.sentence;
     case 'ProblemRaised':

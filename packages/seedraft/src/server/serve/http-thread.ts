@@ -142,8 +142,8 @@ parentPort!.on('message', (message: ToThread) => {
   }
 });
 
-server.on('error', ({ message, code }: NodeJS.ErrnoException) =>
-  post({ failure: message, code: code === 'EADDRINUSE' ? 'PORT_TAKEN' : 'LISTEN_FAILED' }),
+server.on('error', ({ message, code = '' }: NodeJS.ErrnoException) =>
+  post({ failure: message, code }),
 );
 const { host, port } = workerData as Address;
 server.listen({ host, port }, () => {

@@ -5,7 +5,13 @@
  * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
  */
 import { Worker } from 'node:worker_threads';
-import { type Address, formatAddress, type RunningNode } from 'seedraft/node';
+import {
+  type Address,
+  formatAddress,
+  type NameRetry,
+  type RunningNode,
+  retryUnresolved,
+} from 'seedraft/node';
 import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
@@ -23,7 +29,19 @@ export interface HttpListener {
 export async function openHttpListener(
   address: Address,
   member: MonitoredMember,
+  retry: NameRetry = { warn: () => {} },
 ): Promise<HttpListener> {
+  try {
+    return await retryUnresolved(address.host, () => startThread(address, member), retry);
+  } catch (thrown) {
+    const error = thrown as NodeJS.ErrnoException;
+    throw Object.assign(error, {
+      code: error.code === 'EADDRINUSE' ? 'PORT_TAKEN' : 'LISTEN_FAILED',
+    });
+  }
+}
+
+async function startThread(address: Address, member: MonitoredMember): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
     workerData: address,
     // Some flags of a user's program, such as --input-type, would keep the thread from starting.

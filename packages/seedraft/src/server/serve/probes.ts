@@ -13,9 +13,13 @@ export interface Probes {
 }
 
 /** Rejects if the port is in use. */
-export async function openProbes(address: Address, credentials: Credentials): Promise<Probes> {
+export async function openProbes(
+  address: Address,
+  credentials: Credentials,
+  warn: (message: string) => void,
+): Promise<Probes> {
   const member = new MonitoredMember(credentials);
-  const listener = await openHttpListener(address, member);
+  const listener = await openHttpListener(address, member, { warn });
   let closing: Promise<void> | null = null;
   return {
     address: listener.address,

@@ -3,14 +3,18 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { bundleProgram } from '#programs';
+import { NODE_STARTED } from '../../server/serve/announce.ts';
 import { TOP, version } from '../../support/installation.ts';
 
-/** Exposes the running node to the simulator, so that faults can target the leader. */
-const EXPOSE_NODE: Plugin = {
+/** The files in which `serve` of 0.1.0 and 0.2.0, and of 0.3.0, calls `startNode`. */
+const RELEASED_CALLERS = /dist.(verbs.serve|server.serve.converted-settings)\.js$/;
+
+/** Makes the releases up to 0.3.0 announce their node, as later ones do themselves. */
+const ANNOUNCE_NODE: Plugin = {
   name: 'shown node',
   setup: (build) => {
     build.onResolve({ filter: /^@?seedraft\/node$/ }, ({ path: node, importer, resolveDir }) =>
-      /(verbs|commands).serve\.[jt]s$/.test(importer)
+      RELEASED_CALLERS.test(importer)
         ? { path: node, namespace: 'shown', pluginData: resolveDir }
         : undefined,
     );
@@ -21,7 +25,7 @@ const EXPOSE_NODE: Plugin = {
         export * from '${node}';
         export async function startNode(options) {
           const started = await start(options);
-          if (started.ok) MACHINE.runs(started.node);
+          if (started.ok) process.emit('${NODE_STARTED}', started.node);
           return started;
         }`,
     }));
@@ -65,6 +69,7 @@ export async function bundleMember(
   // 0.1.0 refuses variables that it does not know.
   const contents = `
     delete process.env.SEEDRAFT_SIMULATION;
+    process.on('${NODE_STARTED}', MACHINE.runs);
     process.argv.push('serve');
     await import(${JSON.stringify(main)});`;
   return await bundleProgram(main, {
@@ -73,7 +78,7 @@ export async function bundleMember(
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     ...options,
     minifyWhitespace: true,
-    plugins: [...plugins, EXPOSE_NODE, serveOnly(main)],
+    plugins: [...plugins, serveOnly(main)],
   });
 }
 
@@ -82,5 +87,6 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
   const { bin } = JSON.parse(manifest) as { readonly bin?: { readonly seedraft?: string } };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
-  return await bundleMember({}, path.join(folder, path.dirname(bin.seedraft), '../dist/main.js'));
+  const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
+  return await bundleMember({ plugins: [ANNOUNCE_NODE] }, main);
 }

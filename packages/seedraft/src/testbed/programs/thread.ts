@@ -8,6 +8,7 @@ import type { ProgramsConfig } from 'seedraft/programs';
 import type { RecordedEvent, RunResult } from 'seedraft/sim';
 import {
   drive,
+  MEMBER,
   Program,
   ProgramRecorder,
   ProgramsSystem,
@@ -58,14 +59,15 @@ async function load() {
       new Program(text, ['SEEDRAFT', 'MACHINE']),
     ]),
   );
+  const hidesMembers = seedraftPrograms[MEMBER]?.includes('MACHINE.runs') === false;
   if (layout === undefined)
-    return { loaded: { config, programs, copies }, files: null, servers: null };
+    return { loaded: { config, programs, copies, hidesMembers }, files: null, servers: null };
 
   const files = projectOf(added.seedraftLocation, layout);
   const project = { ...layout, code: new ProjectCode(files, OWN_MODULES) };
   const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
   const servers = new RealServers(config, { ...project, realFolder });
-  return { loaded: { config, programs, copies, project }, files, servers };
+  return { loaded: { config, programs, copies, hidesMembers, project }, files, servers };
 }
 
 let loading: ReturnType<typeof load> | null = null;

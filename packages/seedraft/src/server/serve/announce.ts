@@ -1,0 +1,13 @@
+/**
+ * `serve` announces each node that it starts by an event of its process. The simulator listens, to
+ * find the leader and to compare the members' states. It also runs the members of other versions,
+ * so the event's name must not change.
+ */
+import type { EventEmitter } from 'node:events';
+import type { RunningNode } from 'seedraft/node';
+
+export const NODE_STARTED = 'seedraft:node-started';
+
+export function announce(node: RunningNode): void {
+  (process as EventEmitter).emit(NODE_STARTED, node);
+}
