@@ -471,7 +471,7 @@ describe('the contract of a member', () => {
     const result = runOf(echo(), { name: 'raft', faults: [{ at: '1s', transfer: 'n2' }] });
     expect(result.verdict).toBe('mistake');
     expect(result.reason).toMatch(
-      /the fault transfer means nothing to a protocol; it bears network, /,
+      /the fault transfer does not apply to a protocol; use one of network, /,
     );
   });
 

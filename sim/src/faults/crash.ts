@@ -8,7 +8,7 @@
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
-import type { MemberView } from '../plan/observer.ts';
+import { type MemberView, ROW_STEPS } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -82,6 +82,8 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
 }
 
 function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site, draw: Draw) {
+  if (world.plan.state === undefined && ROW_STEPS.some((step) => step === site)) return null;
+
   // `leader` and `random` are resolved at each step, when the situation may occur; other targets
   // are resolved now.
   const word = parameters.target;

@@ -44,6 +44,7 @@ export const oldStore = memberFault({
     times: draw.between('times', 2, 5),
   }),
   hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
+    if (world.plan.state === undefined && store !== 'log' && store !== 'witness') return null;
     const whenPossible = (action: () => void): void => {
       if (canDamage(world, member)) action();
       else world.when(() => canDamage(world, member), TIMEOUT, action);

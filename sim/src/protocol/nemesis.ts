@@ -13,6 +13,7 @@ import type { SimulatedPrograms } from '../engine/programs.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { classesOf, FAULTS, faultNamed, KNOB_CLASSES, KNOB_GROUPS } from '../faults/index.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
+import type { FaultPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 import type { ProtocolClients } from './clients.ts';
@@ -98,6 +99,12 @@ export function classesFor(peers: Peers): ReadonlySet<string> {
   return classes;
 }
 
+/** Returns the name of a parameter whose value needs a Raft member, or null. */
+function onlyForRaft(fault: string, { when, operation }: FaultPlan['parameters']): string | null {
+  if (fault === 'crash' && when !== undefined && when !== 'persist-pending') return 'when';
+  return fault === 'disk-error' && operation === 'read' ? 'operation' : null;
+}
+
 export class ProtocolNemesis extends Injector<SimProtocolMember> {
   readonly #world: ProtocolWorld;
   readonly #clients: ProtocolClients;
@@ -121,9 +128,15 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
           `own: ${parameters.name}: ${this.#world.protocol.name} declares ${declared} (faults: [...])`,
         );
       }
-      if (known.has(fault)) continue;
+      if (!known.has(fault)) {
+        throw new OwnMistake(
+          `the fault ${fault} does not apply to a protocol; use one of ${[...known].join(', ')}`,
+        );
+      }
+      const parameter = onlyForRaft(fault, parameters);
+      if (parameter === null) continue;
       throw new OwnMistake(
-        `the fault ${fault} means nothing to a protocol; it bears ${[...known].join(', ')}`,
+        `the fault ${fault} with ${parameter}: ${parameters[parameter]} does not apply to a protocol; remove ${parameter}`,
       );
     }
     super.schedule();

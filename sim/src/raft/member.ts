@@ -248,8 +248,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         replica.snapshotWritten(at, item as string, ordinal);
         return;
       case EventKind.SnapshotSealed:
-        this.store!.sealed(item as string);
-        replica.snapshotSealed(at, item as string);
+        this.#onSealed(replica, at, item as string);
         return;
       case EventKind.SnapshotRead: {
         const { id, bytes } = item as { id: string; bytes: Uint8Array };
@@ -305,6 +304,14 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       default:
         throw new Error(`no member takes an input of kind ${kind}`);
     }
+  }
+
+  #onSealed(replica: Replica, at: number, id: string): void {
+    this.store!.sealed(id);
+    replica.snapshotSealed(at, id);
+    const { snapshot } = replica.raft;
+    if (snapshot?.id !== id) return;
+    for (const observer of this.#world.observers.sealed) observer.onSealed(this, snapshot);
   }
 
   #askedBy(kind: number, item: unknown): Submission | Order {

@@ -13,6 +13,7 @@ import {
 } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { hasVersions, memberLimits, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
@@ -235,6 +236,11 @@ export class Roster {
     const machine = this.rollout?.earlierMachine(member) ?? this.createMachine();
     const rows = member.disk.openRows?.();
     const isUsed = !!rows && this.#isOnDisk(member);
+    if (isUsed && machine.disk === undefined) {
+      throw new OwnMistake(
+        `state: ${this.#world.plan.state} needs a class with a disk property; remove state from the scenario`,
+      );
+    }
     member.rows = rows ? new CheckedRows(rows, member.name, isUsed) : null;
 
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);

@@ -1,0 +1,80 @@
+/**
+ * Proves that every fault strikes in every kind of run, or is refused there: its effect is seen
+ * from outside, and is absent from the same run without it. A new fault needs a proof in faults.ts.
+ */
+import { classesOf, Randomness } from 'seedraft/sim';
+import { describe, expect, test } from 'vitest';
+import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
+import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
+import { FAULT_PROOFS, REFUSED } from './faults.ts';
+import { KINDS, play, SYSTEMS } from './kinds.ts';
+import { watch } from './seen.ts';
+
+/** Where a fault lands depends on the seed: a flipped bit may hit a byte that nothing reads. */
+const SEEDS = 40;
+
+const CLASSES = NAMED_FAULTS.filter((one) => !PROGRAM_FAULTS.includes(one)).flatMap(classesOf);
+
+function scenarioOf({ with: given = {}, before = [] }, ...faults) {
+  return {
+    ...given,
+    cluster: { voters: 3, ...given.cluster },
+    workload: { for: '1500ms', callers: 1, ...given.workload },
+    faults: [...before, ...faults.map((fault) => ({ at: '500ms', ...fault }))],
+    blackBox: false,
+    liveness: false,
+  };
+}
+
+function proofIn(kind, { protocol = {}, ...proof }) {
+  if (kind !== 'protocol') return proof;
+  return protocol === REFUSED ? { fault: proof.fault, effect: REFUSED } : { ...proof, ...protocol };
+}
+
+function expectRefusal(kind, scenario, name) {
+  const { verdict, reason, sentence } = play(SYSTEMS[kind], scenario, 1);
+  expect([verdict, reason ?? sentence]).toEqual(['mistake', expect.stringContaining(name)]);
+}
+
+const controls = new Map();
+
+function controlOf(kind, scenario, seed) {
+  const key = JSON.stringify([kind, scenario, seed]);
+  if (!controls.has(key)) controls.set(key, watch(kind, scenario, seed));
+  return controls.get(key);
+}
+
+function isSeen(kind, proof, seed) {
+  const { fault, effect, unlike = [], measure } = proof;
+  const seen = watch(kind, scenarioOf(proof, fault), seed);
+  expect(seen.result.verdict, seen.result.sentence ?? seen.result.reason).toBe('pass');
+  const differs = (other) =>
+    measure(watch(kind, scenarioOf(proof, { ...fault, ...other }), seed)) !== measure(seen);
+  return effect(seen) && unlike.every(differs);
+}
+
+test('every class of faults has a proof, and every proof a class', () => {
+  expect(Object.keys(FAULT_PROOFS).sort()).toEqual(CLASSES.toSorted());
+});
+
+describe.each(KINDS)('in a run of a %s', (kind) => {
+  test.each(Object.keys(FAULT_PROOFS))('%s', (name) => {
+    const proof = proofIn(kind, FAULT_PROOFS[name]);
+    if (proof.effect === REFUSED || (proof.needsRows && kind !== 'key-value store')) {
+      const cause = proof.effect === REFUSED ? name.split(':')[0] : 'state: disk';
+      expectRefusal(kind, scenarioOf(proof, proof.fault), cause);
+      return;
+    }
+
+    let seed = 1;
+    while (!isSeen(kind, proof, seed))
+      expect(++seed, 'its effect was not seen').toBeLessThan(SEEDS);
+    expect(proof.effect(controlOf(kind, scenarioOf(proof), seed)), 'without the fault').toBe(false);
+  });
+
+  test.each(PROGRAM_FAULTS.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
+    const drawn = fault.draw(new Randomness([1, 2, 3, 4]).draw('proof', 0));
+    const given = name === 'wall-clock-step' ? { by: '1s' } : { target: drawn.target };
+    expectRefusal(kind, scenarioOf({}, { [name]: given }), name);
+  });
+});

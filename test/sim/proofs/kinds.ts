@@ -1,0 +1,93 @@
+/** The kinds of run that the simulator plays by itself, each with a correct system to test. */
+import { defineMachine } from 'seedraft';
+import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
+import { z } from 'zod';
+import { definedSystem } from '../../../packages/seedraft/src/testbed/machine/system.ts';
+import { counters } from '../own-machines.ts';
+
+const name = z.enum(['a', 'b']);
+
+/** Its timer gives the leader a reason to write while clients are silent. */
+export const COUNTERS = {
+  state: () => ({ counts: new Map(), resetAt: undefined }),
+  commands: {
+    add: {
+      input: z.object({ name, by: z.int().min(1).max(9) }),
+      run(state, input, { time }) {
+        state.resetAt ??= time + 1500;
+        state.counts.set(input.name, (state.counts.get(input.name) ?? 0) + input.by);
+        return state.counts.get(input.name);
+      },
+    },
+  },
+  queries: { count: { input: name, run: ({ counts }, key) => counts.get(key) ?? 0 } },
+  timers: {
+    reset: {
+      at: ({ resetAt }) => resetAt,
+      run(state) {
+        state.counts.clear();
+        state.resetAt = undefined;
+      },
+    },
+  },
+};
+
+const BEAT = 50;
+
+/** Each member writes and sends its next number every 50 ms. The first one that is heard leads. */
+export function beater(ports) {
+  const heard = new Map();
+  let count = ports.records.get('c') ?? 0;
+  let leads = false;
+  const tick = (at) => {
+    count += 1;
+    leads = ![...heard].some(([other, when]) => other < ports.name && at - when < 4 * BEAT);
+    const message = { type: ports.suffers('hoarse') ? 'Croak' : 'Beat', count };
+    return {
+      send: ports.members.filter((to) => to !== ports.name).map((to) => ({ to, message })),
+      persist: { records: { a: count, b: count, c: count }, tag: count },
+      deadline: at + BEAT,
+    };
+  };
+  return {
+    state: () => ({ count, leads }),
+    step(input) {
+      if (input.type === 'Start') return { deadline: input.at + BEAT };
+      if (input.type === 'Tick') return tick(input.at);
+      if (input.type === 'Request') return { replies: [{ request: input.request.id, output: 0 }] };
+      if (input.type === 'Receive') heard.set(input.from, input.at);
+      return undefined;
+    },
+  };
+}
+
+export const beats = (changes = {}) =>
+  defineProtocol({
+    name: 'beats',
+    messages: ['Beat', 'Croak'],
+    faults: ['hoarse'],
+    mayLose: 1,
+    member: beater,
+    leads: ({ leads }) => leads,
+    workload: () => ({ next: () => ({ f: 'ask' }) }),
+    ...changes,
+  });
+
+export const definition = (changes = {}, config = {}) =>
+  definedSystem({ machine: defineMachine({ ...COUNTERS, ...changes }), ...config });
+
+/** The user's system in each kind of run. */
+export const SYSTEMS = {
+  'key-value store': undefined,
+  definition: definition(),
+  class: counters(),
+  protocol: beats(),
+};
+
+export const KINDS = Object.keys(SYSTEMS);
+
+/** Runs a scenario, given as people write it. */
+export function play(own, scenario, seed, options = {}) {
+  const defined = defineScenario({ name: 'proof', ...scenario });
+  return run(scenarioToPlan(defined, String(seed), planOptionsOf(own)), { own, ...options });
+}
