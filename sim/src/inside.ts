@@ -11,7 +11,7 @@ export { Engine, LimitReached } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';
 export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
-export { rangeOf } from './engine/result.ts';
+export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts';
 export {
   inconclusive,
   locationOf,
@@ -44,6 +44,7 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
 export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
+export { formatDuration } from './time/units.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';

@@ -1,6 +1,7 @@
 /** A small machine, and a short run with restarts and snapshots. */
-import { defineMachine, reject, simulate } from 'seedraft';
+import { defineMachine, reject } from 'seedraft';
 import { z } from 'zod';
+import { simulate } from '../tools/struck.ts';
 
 export const BOOKING = z.object({ seat: z.int().min(1).max(50), guest: z.string() });
 

@@ -15,6 +15,7 @@ import type { Engine } from './engine.ts';
 import type { Fault, FaultWorld } from './fault.ts';
 import { once } from './network.ts';
 import type { Process } from './process.ts';
+import type { MissedFault } from './result.ts';
 
 /** The largest drift of a healed clock, in ppm. */
 const HEALED_DRIFT = 1_000;
@@ -25,11 +26,20 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   readonly counts = new Map<string, number>();
   readonly #engine: Engine<P>;
   readonly #faultNamed: (name: string) => Fault | null;
+  /** The planned faults that have not struck. */
+  readonly #missed: Map<FaultPlan, MissedFault['reason']>;
+  /** The fault whose code is running, also in an action that it has postponed. */
+  #acting: FaultPlan | null = null;
 
   constructor(engine: Engine<P>, faultNamed: (name: string) => Fault | null) {
     this.#engine = engine;
     this.#faultNamed = faultNamed;
     this.plan = engine.plan;
+    this.#missed = new Map(this.plan.faults.map((planned) => [planned, 'not due']));
+  }
+
+  get missedFaults(): MissedFault[] {
+    return Array.from(this.#missed, ([{ id, fault, at }, reason]) => ({ id, fault, at, reason }));
   }
 
   abstract get current(): readonly MemberView[];
@@ -55,14 +65,17 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     const fault = this.#faultNamed(planned.fault);
     if (fault === null) throw new Error(`no fault is named ${planned.fault}`);
     const draw = this.#engine.randomness.draw('fault', planned.id);
-    const injected = fault.inject(this, planned.parameters, draw);
+    this.#missed.set(planned, 'waiting');
+    const injected = this.#actAs(planned, () => fault.inject(this, planned.parameters, draw));
     if (injected === null) {
+      this.#missed.set(planned, 'no target');
       this.#engine.note(`no target:${planned.fault}`);
       return;
     }
 
     const { sentence: message, members = [], isPending = false, heal } = injected;
     const facts = { id: planned.id, members, isPending };
+    if (!isPending) this.#missed.delete(planned);
     this.#count(injected.classes ?? [planned.fault]);
     this.#engine.reportFault(planned.fault, message, 'inject', facts);
 
@@ -74,8 +87,27 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   }
 
   report(fault: string, message: string | Text, classes: readonly string[]): void {
+    const planned = this.#acting?.fault === fault ? this.#acting : this.#latestWaiting(fault);
+    if (planned !== undefined) this.#missed.delete(planned);
     this.#count(classes);
     this.#engine.reportFault(fault, message);
+  }
+
+  /** For a report from a callback of the system. An earlier fault may have given up waiting. */
+  #latestWaiting(fault: string): FaultPlan | undefined {
+    return this.plan.faults
+      .filter((planned) => planned.fault === fault && this.#missed.get(planned) === 'waiting')
+      .sort((one, other) => other.at - one.at)[0];
+  }
+
+  #actAs<T>(planned: FaultPlan | null, action: () => T): T {
+    const before = this.#acting;
+    this.#acting = planned;
+    try {
+      return action();
+    } finally {
+      this.#acting = before;
+    }
   }
 
   #count(classes: readonly string[]): void {
@@ -190,19 +222,21 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   // --- time
 
   after(delay: Micros, action: () => void): void {
-    this.#engine.defer(delay, EventKind.Later, 0, action);
+    const planned = this.#acting;
+    this.#engine.defer(delay, EventKind.Later, 0, () => this.#actAs(planned, action));
   }
 
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void {
+    const planned = this.#acting;
     let over = false;
     this.#engine.watch(() => {
       if (over) return true;
       if (!predicate()) return false;
       over = true;
-      action();
+      this.#actAs(planned, action);
       return true;
     });
-    this.#engine.defer(within, EventKind.Later, 0, () => {
+    this.after(within, () => {
       if (over) return;
       over = true;
       otherwise?.();

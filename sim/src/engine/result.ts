@@ -1,6 +1,7 @@
 import type { Operation } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
+import type { FaultPlan } from '../plan/plan.ts';
 import type { Checkpoint } from '../time/choices.ts';
 import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
@@ -68,6 +69,12 @@ export interface RunResult {
   /** Names a real server that has answered the same requests in two ways. */
   readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;
+  /** The planned faults that did not strike, written or drawn. */
+  readonly missedFaults?: readonly MissedFault[];
+  /** For a machine of `defineMachine`: how often each command, query and timer ran. */
+  readonly handlers?: readonly HandlerCount[];
+  /** What a machine did that is a mistake in most code, but not in all. */
+  readonly warnings?: readonly string[];
   readonly rules: Readonly<Record<string, number>>;
   readonly messages: Readonly<Record<string, number>>;
   readonly sometimes: Readonly<Record<string, number>>;
@@ -78,6 +85,19 @@ export interface RunResult {
   readonly history?: readonly Operation[];
   readonly trace?: readonly string[];
   readonly digests?: readonly string[];
+}
+
+export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
+  /** `waiting`: for a moment that never came, such as a commit. `not due`: the run ended before. */
+  readonly reason: 'no target' | 'waiting' | 'not due';
+}
+
+export interface HandlerCount {
+  readonly kind: 'command' | 'query' | 'timer';
+  readonly name: string;
+  /** For a timer: its runs. An entry of the log counts once, however many members apply it. */
+  readonly accepted: number;
+  readonly rejected: number;
 }
 
 /**

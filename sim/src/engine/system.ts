@@ -65,5 +65,15 @@ export interface System {
   /** Whether settings of this class have an effect on this system. */
   supports(knob: string): boolean;
   /** Counts of faults, rules, messages and other events. */
-  counts(): Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes' | 'outcomes'>;
+  counts(): Pick<
+    RunResult,
+    | 'faults'
+    | 'rules'
+    | 'messages'
+    | 'sometimes'
+    | 'outcomes'
+    | 'missedFaults'
+    | 'handlers'
+    | 'warnings'
+  >;
 }

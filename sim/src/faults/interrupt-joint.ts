@@ -76,6 +76,7 @@ export const interruptJoint = defineFault({
     return {
       ...described(msg`joint change: ${planned.description}; its leader will crash`),
       classes: [],
+      isPending: true,
     };
   },
 });

@@ -37,6 +37,7 @@ export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
         msg`${victim} will be set back to its disk as it is now, ${parameters.age / 1000} ms later`,
       ),
       classes: [],
+      isPending: true,
     };
   },
 };

@@ -67,6 +67,7 @@ export const oldStore = memberFault({
     return {
       ...described(msg`the ${store} of ${member} will be set back by ${age / 1000} ms`),
       classes: [],
+      isPending: true,
     };
   },
 });
@@ -89,7 +90,7 @@ export const lostStore = memberFault({
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
     );
     const message = msg`${member} restarts after ${restart / 1000} ms`;
-    if (store === undefined) return { ...described(message), classes: [] };
+    if (store === undefined) return { ...described(message), classes: [], isPending: true };
     return { ...described(msg`${message}, without its ${store}`) };
   },
 });

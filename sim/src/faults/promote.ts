@@ -34,6 +34,10 @@ export const promote = defineFault({
       world.changeMembership([{ type: 'promote', id: joining.id }], 'single');
       world.report('promote', msg`the operator promotes ${joining}, which caught up`, ['promote']);
     });
-    return { ...described(msg`${joining} joins, to be promoted once it caught up`), classes: [] };
+    return {
+      ...described(msg`${joining} joins, to be promoted once it caught up`),
+      classes: [],
+      isPending: true,
+    };
   },
 });

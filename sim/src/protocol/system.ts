@@ -138,6 +138,7 @@ export class ProtocolSystem implements System {
     const { delivered } = network;
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      missedFaults: this.#nemesis.missedFaults,
       rules: {
         ...this.world.rules.checks(),
         ...(model !== undefined && { LIN: this.#checkedOperations }),

@@ -15,6 +15,7 @@ import { Rulebook } from '../properties/rulebook.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { machineBehind } from '../workloads/own-machine.ts';
 import {
+  type CheckedRun,
   type OwnSystem,
   type SampledMachine,
   type Sampling,
@@ -37,6 +38,7 @@ export class RaftSystem implements System {
   readonly trace: Trace | null;
   readonly #subject: Subject;
   readonly #own: OwnSystem | null;
+  readonly #run: CheckedRun | undefined;
   readonly #nemesis: Nemesis;
   readonly #rulebook: Rulebook;
   readonly #states: SampledStates | null = null;
@@ -55,6 +57,7 @@ export class RaftSystem implements System {
       () => this.world.roster.rollout?.isComplete ?? true,
       sampling,
     );
+    this.#run = checked;
     this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, sampling);
     this.world = new World({
       plan,
@@ -139,9 +142,11 @@ export class RaftSystem implements System {
     });
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      missedFaults: this.#nemesis.missedFaults,
       rules: { ...this.#rulebook.checks(), ...this.#live, LIN: this.#checked },
       messages,
       sometimes: this.#rulebook.sometimes(),
+      ...this.#run?.observed(),
     };
   }
 }

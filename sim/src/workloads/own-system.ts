@@ -8,6 +8,7 @@
 import type { Model } from 'seedraft/check';
 import type { Digest } from 'seedraft/codec';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
+import type { RunResult } from '../engine/result.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { Violation } from '../violations/violation.ts';
 
@@ -107,6 +108,7 @@ export interface CheckedRun extends Pick<OwnSystem, 'machine' | 'workload'> {
   readonly before?: () => StateMachine;
   /** With sampled checks: creates the machine that applies the whole log at the end. */
   readonly replay: () => SampledMachine;
+  observed(): Pick<RunResult, 'handlers' | 'warnings'>;
 }
 
 /** The code with which an earlier version of a machine stops at a snapshot of a later one. */

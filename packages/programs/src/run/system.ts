@@ -323,6 +323,7 @@ export class ProgramsSystem implements System {
   counts(): ReturnType<System['counts']> {
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
+      missedFaults: this.#nemesis.missedFaults,
       rules: {
         ...this.#always.counts,
         ...this.#eventually.counts,

@@ -15,9 +15,9 @@ import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts'
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
-import { addVerboseFlag } from '../shared/scenario-flags.ts';
+import { addUntestedFlag, addVerboseFlag, type UntestedFlag } from '../shared/scenario-flags.ts';
 
-interface MergeFlags extends PublishFlags {
+interface MergeFlags extends PublishFlags, UntestedFlag {
   readonly seeds?: string;
   readonly results?: string;
 }
@@ -37,6 +37,7 @@ export function addCorpus(program: CliCommand): void {
     .option('--seeds <N|A..B>', 'expected seeds: 1..N, or A..B (default: any range without gaps)')
     .option('--results <file>', 'write the merged results to this new file')
     .option('--junit <file>', 'also write JUnit XML')
+    .use(addUntestedFlag)
     .use(addVerboseFlag)
     .option('--json', 'print one JSON object on stdout')
     .examples(
@@ -58,7 +59,7 @@ async function mergeFiles(files: readonly string[], flags: MergeFlags): Promise<
   prepareJunit(flags);
   if (flags.results !== undefined) writeMerged(flags.results, merging.merged);
   return await publish(
-    reportOf(merging.merged, expected, await configArgsOf(merging.merged)),
+    reportOf(merging.merged, expected, await configArgsOf(merging.merged), flags),
     flags,
   );
 }
@@ -102,6 +103,7 @@ function reportOf(
   merged: Merged,
   asked: SeedRange | null,
   words: readonly string[],
+  { failOnUntested }: UntestedFlag,
 ): CampaignReport {
   const { campaign, tally, covered, wallSeconds } = merged;
   const span = { first: covered[0]?.first ?? 1, last: covered.at(-1)?.last ?? 0 };
@@ -112,7 +114,7 @@ function reportOf(
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
   const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
-  const verdict = campaignVerdict(result, tally.failures, vacuity);
+  const verdict = campaignVerdict(result, tally.failures, vacuity, failOnUntested);
 
   return {
     result,

@@ -35,7 +35,13 @@ import { interruptible } from '../interrupt.ts';
 import { note, remark, warn } from '../output.ts';
 import { parseWorkers, seedRange } from '../shared/arguments.ts';
 import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
-import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import {
+  addScenarioFlags,
+  addUntestedFlag,
+  addVerboseFlag,
+  type ScenarioFlags,
+  type UntestedFlag,
+} from '../shared/scenario-flags.ts';
 import {
   addSteeringFlags,
   assertNoConflicts,
@@ -44,7 +50,7 @@ import {
 } from '../shared/steering-flags.ts';
 import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
 
-interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
+interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags, UntestedFlag {
   readonly seeds?: string;
   readonly for?: string;
   readonly workers?: string;
@@ -90,6 +96,7 @@ export function addFuzz(program: CliCommand): void {
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
     .option('--results <file>', 'append the results as NDJSON, for `corpus merge`')
     .option('--junit <file>', 'also write JUnit XML')
+    .use(addUntestedFlag)
     .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
@@ -328,6 +335,7 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     result,
     failures.map(({ unit }) => unit),
     vacuity,
+    flags.failOnUntested,
   );
 
   const rest = { first: result.seeds.last + 1, last: seeds.last };

@@ -4,6 +4,7 @@ import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
+import { withUntested } from '../../testbed/campaign/untested.ts';
 import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
 import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
@@ -14,9 +15,15 @@ import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
 import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
-import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import {
+  addScenarioFlags,
+  addUntestedFlag,
+  addVerboseFlag,
+  type ScenarioFlags,
+  type UntestedFlag,
+} from '../shared/scenario-flags.ts';
 
-interface RunFlags extends ScenarioFlags {
+interface RunFlags extends ScenarioFlags, UntestedFlag {
   readonly seed: string;
   readonly out: string;
   readonly save?: boolean;
@@ -36,6 +43,7 @@ export function addRun(program: CliCommand): void {
     .option('--plan', 'print the plan of this seed, and do not run it')
     .option('--save', 'write a run folder even when the run passes')
     .option('--out <dir>', 'directory for the run folder', 'runs')
+    .use(addUntestedFlag)
     .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
@@ -88,7 +96,9 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   assertWritable(flags.out);
   const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(plan, { record, observers: story.observers, ...ownOf(config) });
+  const ran = run(plan, { record, observers: story.observers, ...ownOf(config) });
+  const result = withUntested(loadScenario(source), plan, ran);
+  const isIncomplete = flags.failOnUntested === true && result.untested.length > 0;
 
   const saved = saveRun({ source: source.file, plan, result, bundle: activeConfig.bundle }, flags);
   const { folder, note } = saved;
@@ -104,11 +114,21 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     : null;
 
   const subject = subjectOf(activeConfig);
-  const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };
+  const report = {
+    plan,
+    subject,
+    result,
+    story: story.lines(),
+    folder,
+    replay,
+    picture,
+    note,
+    isIncomplete,
+  };
   if (flags.json) outObject(runJson(report));
   else out(runText({ ...report, diagnosis: recording?.header.diagnosis }, flags.verbose === true));
   if (note !== null) warn(note);
-  return exitWith(verdictExit(result), note !== null);
+  return exitWith(isIncomplete ? EXIT.vacuity : verdictExit(result), note !== null);
 }
 
 interface Saved {

@@ -16,6 +16,17 @@ export function addVerboseFlag(command: CliCommand): CliCommand {
   );
 }
 
+export interface UntestedFlag {
+  readonly failOnUntested?: boolean;
+}
+
+export function addUntestedFlag(command: CliCommand): CliCommand {
+  return command.option(
+    '--fail-on-untested',
+    'exit with 14 if a written fault never struck, a command or query was never accepted, or a timer never ran',
+  );
+}
+
 export function addScenarioFlags(command: CliCommand): CliCommand {
   return command
     .option('--json', 'print one JSON object on stdout')

@@ -25,6 +25,7 @@ import {
   type UnitVerdict,
   withUnrepeatableServer,
 } from './unit.ts';
+import { exercisedBy } from './untested.ts';
 
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
@@ -67,7 +68,9 @@ export class UnitRunner {
   run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
     try {
       const plan = this.#planOf(unit, seed);
-      const result = unitResultOf(unit, plan, this.#execute(plan));
+      const ran = this.#execute(plan);
+      const exercised = exercisedBy(this.#scenarioOf(unit), plan, ran);
+      const result = { ...unitResultOf(unit, plan, ran), ...exercised };
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -136,7 +139,7 @@ export const seedOf = (work: CampaignWork, unit: number): string =>
 function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
   const { faults, rules, messages, sometimes, outcomes, finding, impossible } = result;
-  const { limits, sharedChanges } = result;
+  const { limits, sharedChanges, warnings } = result;
   const culprit = finding?.invariant ?? finding?.location ?? impossible?.f;
   const unitResult: UnitResult = {
     unit,
@@ -159,6 +162,7 @@ function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
     ...(outcomes !== undefined && { outcomes }),
     ...(limits !== undefined && { limits }),
     ...(sharedChanges !== undefined && { sharedChanges }),
+    ...(warnings !== undefined && { warnings }),
     twice: false,
     divergence: null,
   };

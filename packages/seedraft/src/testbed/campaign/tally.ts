@@ -6,6 +6,7 @@
 import { hash64, hexOf } from 'seedraft/codec';
 import { type OperationOutcomes, OutcomeSums } from '#simulator';
 import { isFailure, type UnitResult } from './unit.ts';
+import { type Exercised, ExercisedSums, type Untested, untestedOf } from './untested.ts';
 
 type Counts = Record<string, number>;
 
@@ -34,7 +35,8 @@ export const COUNTS = ['faults', 'rules', 'messages', 'sometimes', 'reasons'] as
 /** A tally as plain data, to be transferred between machines. */
 export interface TallyRecord
   extends Readonly<Record<(typeof NUMBERS)[number], number>>,
-    Readonly<Record<(typeof COUNTS)[number], Readonly<Counts>>> {
+    Readonly<Record<(typeof COUNTS)[number], Readonly<Counts>>>,
+    Exercised {
   readonly hash: string;
   readonly scenarios: Readonly<Record<string, Readonly<ScenarioCounts>>>;
   readonly failures: readonly UnitResult[];
@@ -46,6 +48,8 @@ export interface TallyRecord
   readonly outcomes?: readonly OperationOutcomes[];
   readonly limits?: readonly string[];
   readonly sharedChanges?: readonly string[];
+  /** Only for machines. */
+  readonly warnings?: readonly string[];
 }
 
 /** Number of inconclusive runs that are kept as examples: those with the lowest numbers. */
@@ -114,6 +118,8 @@ export class CampaignTally {
   readonly #outcomes = new OutcomeSums();
   readonly #limits = new Set<string>();
   readonly #sharedChanges = new Set<string>();
+  readonly #warnings = new Set<string>();
+  readonly #exercised = new ExercisedSums();
 
   take(result: UnitResult): void {
     this.add(recordOf(result));
@@ -144,6 +150,8 @@ export class CampaignTally {
     for (const one of other.outcomes ?? []) this.#outcomes.add(one);
     for (const one of other.limits ?? []) this.#limits.add(one);
     for (const one of other.sharedChanges ?? []) this.#sharedChanges.add(one);
+    for (const one of other.warnings ?? []) this.#warnings.add(one);
+    this.#exercised.add(other);
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
@@ -168,11 +176,23 @@ export class CampaignTally {
     return this.#outcomes.list();
   }
 
-  /** The limits of the simulator that programs met, and the built-in objects that they changed. */
-  get caveats(): Pick<TallyRecord, 'limits' | 'sharedChanges'> {
+  /** How often each written fault struck, and each command, query and timer ran. */
+  get exercised(): Exercised {
+    return this.#exercised.sums;
+  }
+
+  /** What no run tested. Empty after a failure, which ends a run before it gets to everything. */
+  get untested(): readonly Untested[] {
+    if (this.failures.length > 0) return [];
+    return untestedOf(this.exercised, Object.keys(this.scenarios).length > 1);
+  }
+
+  /** Where the runs may differ from those on real hosts. */
+  get caveats(): Pick<TallyRecord, 'limits' | 'sharedChanges' | 'warnings'> {
     return {
       ...(this.#limits.size > 0 && { limits: [...this.#limits].sort() }),
       ...(this.#sharedChanges.size > 0 && { sharedChanges: [...this.#sharedChanges].sort() }),
+      ...(this.#warnings.size > 0 && { warnings: [...this.#warnings].sort() }),
     };
   }
 
@@ -186,6 +206,7 @@ export class CampaignTally {
       operations: this.#operations.values(),
       ...(outcomes.length > 0 && { outcomes }),
       ...this.caveats,
+      ...this.exercised,
     };
   }
 }
@@ -218,6 +239,9 @@ function recordOf(result: UnitResult): TallyRecord {
     outcomes: result.outcomes ?? [],
     limits: result.limits ?? [],
     sharedChanges: result.sharedChanges ?? [],
+    warnings: result.warnings ?? [],
+    writtenFaults: result.writtenFaults ?? [],
+    handlers: result.handlers ?? [],
   };
 }
 

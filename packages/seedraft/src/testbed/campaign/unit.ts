@@ -5,6 +5,7 @@
  */
 import type { Divergence, RunResult } from 'seedraft/sim';
 import type { Coverage } from './coverage.ts';
+import type { Exercised } from './untested.ts';
 
 /** A campaign can also find that a run was not reproducible, or exceeded its time limit. */
 export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished';
@@ -13,7 +14,8 @@ export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished'
 export interface UnitResult
   extends Pick<RunResult, 'rule' | 'check' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
     Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'>,
-    Pick<RunResult, 'outcomes' | 'limits' | 'sharedChanges'> {
+    Pick<RunResult, 'outcomes' | 'limits' | 'sharedChanges' | 'warnings'>,
+    Exercised {
   /** Seed number times the number of scenarios, plus the position of its scenario. */
   readonly unit: number;
   readonly scenario: string;

@@ -33,6 +33,7 @@ export function campaignVerdict(
   result: Pick<CampaignResult, 'tally' | 'interrupted'>,
   failures: readonly UnitResult[],
   { isEnforced, gaps }: Vacuity,
+  failOnUntested = false,
 ): CampaignVerdict {
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
@@ -62,8 +63,13 @@ export function campaignVerdict(
     const message = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
     return { exit: EXIT.vacuity, message };
   }
+  const { length } = result.tally.untested;
+  if (failOnUntested && length > 0) return { exit: EXIT.vacuity, message: untestedMessage(length) };
   return { exit: EXIT.pass, message: 'no rule was violated' };
 }
+
+export const untestedMessage = (count: number): string =>
+  `no rule was violated, but ${count} ${count === 1 ? 'part was' : 'parts were'} not tested`;
 
 /** Returns text like `3 runs (S1, S5)`. */
 function runsAndRules(failures: readonly UnitResult[]): string {

@@ -1,5 +1,6 @@
 /** Runs one scenario in this process, for tests. */
-import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { type JudgedResult, withUntested } from '../campaign/untested.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { type Config, configOf, ownOf, planOptions } from './define.ts';
@@ -7,7 +8,8 @@ import { type Config, configOf, ownOf, planOptions } from './define.ts';
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
  * always give the same run. `scenario` is an object, a file, the name of a scenario in the config,
- * or that of a shipped one. Throws UsageError if there is no such scenario.
+ * or that of a shipped one. `untested` lists what a run that passed did not test. Throws UsageError
+ * if there is no such scenario.
  *
  * @example
  * ```ts
@@ -20,12 +22,13 @@ export function simulate(
   tested: Config | AnyDefinition,
   scenario: string | ScenarioInput,
   seed: string | number,
-): RunResult {
+): JudgedResult {
   const config = configOf(tested);
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config.scenarios ?? []) : [scenario];
   const activeConfig = { config: { ...config, scenarios }, bundle: null, words: [] };
   const [source] = findScenarios([isNamed ? scenario : scenario.name], activeConfig);
-  const plan = scenarioToPlan(loadScenario(source!), String(seed), planOptions(config));
-  return run(plan, { ...ownOf(config), record: { history: true } });
+  const parsed = loadScenario(source!);
+  const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
+  return withUntested(parsed, plan, run(plan, { ...ownOf(config), record: { history: true } }));
 }

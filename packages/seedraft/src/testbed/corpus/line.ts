@@ -97,6 +97,27 @@ const ofPrograms = {
   ...each(['limits', 'sharedChanges'] as const, z.array(z.string()).exactOptional()),
 };
 
+const exercised = {
+  writtenFaults: z
+    .array(
+      z.strictObject({
+        ...each(['scenario', 'fault'] as const, z.string()),
+        ...each(['id', 'at', 'struck', 'missed', 'notDue'] as const, count),
+      }),
+    )
+    .exactOptional(),
+  handlers: z
+    .array(
+      z.strictObject({
+        kind: z.enum(['command', 'query', 'timer']),
+        name: z.string(),
+        ...each(['accepted', 'rejected'] as const, count),
+      }),
+    )
+    .exactOptional(),
+  warnings: z.array(z.string()).exactOptional(),
+};
+
 const failure = z.strictObject({
   unit: count,
   scenario: z.string(),
@@ -116,6 +137,7 @@ const failure = z.strictObject({
   messages: counts,
   sometimes: counts,
   ...ofPrograms,
+  ...exercised,
   twice: z.boolean(),
   divergence: z.null(),
 });
@@ -135,6 +157,7 @@ const tally: z.ZodType<TallyRecord> = z.strictObject({
   simulated: z.array(count),
   operations: z.array(count),
   ...ofPrograms,
+  ...exercised,
 });
 
 const names = z.array(z.string()).readonly();

@@ -14,6 +14,7 @@ import {
 } from '#machine';
 import { NEWER_MACHINE, NO_DIGEST, type SampledMachine, type Sampling } from '#simulator';
 import { thrownBy, unreadableSnapshot } from './findings.ts';
+import type { Progress } from './progress.ts';
 import { type Reference, type Step, snapshotOf, takeStep } from './reference.ts';
 import { Positions, type Sampler } from './sampler.ts';
 import { EMPTY_READ } from './workload.ts';
@@ -21,12 +22,14 @@ import { EMPTY_READ } from './workload.ts';
 /** What the machines of a run share. */
 export interface Checks {
   readonly reference: Reference;
+  readonly progress: Progress;
   /** Null if every step is checked. */
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
 
 export class CheckedMachine implements StateMachine, SampledMachine {
   readonly #reference: Reference;
+  readonly #progress: Progress;
   readonly #sampled: Checks['sampled'];
   readonly #machine: DefinedMachine;
   /**
@@ -41,14 +44,15 @@ export class CheckedMachine implements StateMachine, SampledMachine {
   #digest: Digest | null = null;
 
   /** `earlier` is the version that this member runs, unless it runs the current one. */
-  constructor({ reference, sampled }: Checks, earlier?: Spec) {
+  constructor({ reference, progress, sampled }: Checks, earlier?: Spec) {
     this.#reference = reference;
+    this.#progress = progress;
     this.#sampled = sampled;
-    this.#current = reference.create();
+    this.#current = reference.create(progress.counting(reference.spec));
     this.#machine =
       earlier === undefined
         ? this.#current
-        : reference.guarded(() => new DefinedMachine(earlier), true);
+        : reference.guarded(() => new DefinedMachine(progress.counting(earlier)), true);
 
     this.stateDigest();
     if (earlier !== undefined) reference.assertInitial(this.#current);
@@ -61,15 +65,16 @@ export class CheckedMachine implements StateMachine, SampledMachine {
 
   apply(command: unknown, { index, time }: ApplyContext): unknown {
     const step: Step = { kind: 'command', request: command as Request, index, time };
-    const answer = this.#take(step);
-    this.#sampled?.sampler.taken(this.#positions.ofNextCommand(index), step, answer);
-    return answer;
+    return this.#change(this.#positions.ofNextCommand(index), step);
   }
 
   query(query: unknown, { index, time }: Omit<ApplyContext, 'sessionId'>): unknown {
     const request = query as Request;
     if (request[0] === EMPTY_READ.f) return encodeAnswer(null);
-    return this.#take({ kind: 'query', request, index, time });
+    const step: Step = { kind: 'query', request, index, time };
+    const answer = this.#take(step);
+    this.#progress.answered(step, answer);
+    return answer;
   }
 
   nextDeadline(): number {
@@ -79,9 +84,7 @@ export class CheckedMachine implements StateMachine, SampledMachine {
   onTime(time: number, index: number): void {
     const converted = this.#digest === null ? Infinity : this.#current.nextDeadline();
     if (Math.min(this.#machine.nextDeadline(), converted) > time) return;
-    const step: Step = { kind: 'timers', index, time };
-    this.#take(step);
-    this.#sampled?.sampler.taken(this.#positions.ofTimers(index), step, null);
+    this.#change(this.#positions.ofTimers(index), { kind: 'timers', index, time });
   }
 
   snapshot(): Iterator<unknown> {
@@ -113,6 +116,15 @@ export class CheckedMachine implements StateMachine, SampledMachine {
 
   neverGrows(command: unknown): boolean {
     return this.#machine.neverGrows(command);
+  }
+
+  #change(position: number, step: Step): Answer | null {
+    const isFirst = this.#progress.begin(position, this.#machine, step.time);
+    const answer = this.#take(step);
+    if (!isFirst) return answer;
+    this.#progress.answered(step, answer);
+    this.#sampled?.sampler.taken(position, step, answer);
+    return answer;
   }
 
   #take(step: Step): Answer | null {

@@ -88,7 +88,7 @@ export class Reference {
   }
 
   /** Creates a machine of the current version. Like all methods, it throws MachineFailure. */
-  create(): DefinedMachine {
+  create(spec = this.spec): DefinedMachine {
     this.#begin(null);
     return this.guarded(() => {
       if (this.#machine === null) {
@@ -97,7 +97,7 @@ export class Reference {
         initialStates.set(this.spec, this.#initial);
         this.#assertInvariants(this.#initial, copyOf);
       }
-      return this.#createInitial();
+      return this.#createInitial(spec);
     });
   }
 
@@ -196,8 +196,8 @@ export class Reference {
     throw new MachineFailure(this.#step?.index ?? 0, check, finding);
   }
 
-  #createInitial(): DefinedMachine {
-    const machine = new DefinedMachine(this.spec);
+  #createInitial(spec = this.spec): DefinedMachine {
+    const machine = new DefinedMachine(spec);
     if (machine.state === this.#machine!.state) this.fail(findings.sharedInitialState(null));
     if (isSame(machine.digest(), digestOfState(this.#initial))) return machine;
     this.fail(findings.sharedInitialState(differenceOf(this.#initial, machine.state, 'state')));

@@ -14,8 +14,6 @@ export class Sampler {
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
   #steps = 0;
-  /** The position of the latest step that any member has taken. */
-  #latest = 0;
 
   constructor(reference: Reference) {
     this.#reference = reference;
@@ -29,10 +27,8 @@ export class Sampler {
     return true;
   }
 
-  /** A member has taken a step that changes the state. */
+  /** The first member has taken a step that changes the state. */
   taken(position: number, step: Step, answer: Answer | null): void {
-    if (position <= this.#latest) return;
-    this.#latest = position;
     if (answer?.[1] !== undefined) this.rejections.set(position, answer);
     this.#reference.follow(step);
   }

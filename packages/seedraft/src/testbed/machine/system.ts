@@ -6,6 +6,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { CheckedMachine, type Checks, ReplayingMachine } from './checked.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
 import { adaptedModel, copyModel, inPlaceModel, specificationOf } from './model.ts';
+import { Progress } from './progress.ts';
 import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
 import { viewOf } from './view.ts';
@@ -51,11 +52,13 @@ function complete(config: DefinitionConfig): OwnSystem {
     forRun(isUpgraded, sampling) {
       const reference = new Reference(spec, earlier !== undefined);
       const sampled = sampling === undefined ? null : { sampling, sampler: new Sampler(reference) };
-      const checks: Checks = { reference, sampled };
+      const progress = new Progress(spec);
+      const checks: Checks = { reference, progress, sampled };
       return {
         machine: () => new CheckedMachine(checks),
         replay: () => new ReplayingMachine(checks),
         workload: workload(isUpgraded),
+        observed: () => ({ handlers: progress.handlers }),
         ...(earlier !== undefined && { before: () => new CheckedMachine(checks, earlier) }),
       };
     },

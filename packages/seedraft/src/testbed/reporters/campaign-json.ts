@@ -24,6 +24,8 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
     ops: tally.acknowledged,
     ...(outcomes.length > 0 && { outcomes }),
     ...tally.caveats,
+    ...tally.exercised,
+    untested: tally.untested,
     ...(withoutFaults && {
       withoutFaults: {
         verdict: withoutFaults.verdict,

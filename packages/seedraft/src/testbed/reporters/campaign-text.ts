@@ -14,6 +14,7 @@ import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
+import { exercisedLines, untestedLines } from './untested.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
@@ -67,7 +68,8 @@ function briefLines(report: CampaignReport): string[] {
     ...blocks,
     ...operationLines(report, false),
     ...(hasUndecided ? undecidedLines(report) : []),
-    ...(verdict.exit === EXIT.vacuity ? vacuityLines(vacuity) : []),
+    ...(verdict.exit === EXIT.vacuity && vacuity.isEnforced ? vacuityLines(vacuity) : []),
+    ...untestedLines(failures.length > 0 ? [] : report.result.tally.untested, false),
   ];
 }
 
@@ -110,6 +112,8 @@ function verboseLines(report: CampaignReport): string[] {
     ...operationLines(report, true),
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
+    ...exercisedLines(result.tally.exercised),
+    ...untestedLines(report.result.tally.untested, true),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
   ];
 }

@@ -20,14 +20,20 @@ const escapeData = (text: string): string =>
 const escapeProperty = (text: string): string =>
   escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 
-export function annotations({ failures, verdict }: CampaignReport): string[] {
+export function annotations({ failures, verdict, result }: CampaignReport): string[] {
   const lines = failures.slice(0, MAX_ANNOTATIONS).map(({ unit, replay }) => {
     const title = `${unit.rule ?? unit.verdict}: ${unit.scenario}, seed ${unit.seed}`;
     const text = `${unit.sentence ?? 'no reason was given'}\nReplay it: ${replay}`;
     return `::error title=${escapeProperty(title)}::${escapeData(text)}`;
   });
-  if (lines.length > 0 || verdict.exit === EXIT.pass) return lines;
-  return [`::error title=seedraft::${escapeData(verdict.message)}`];
+  if (lines.length > 0) return lines;
+  const untested = result.tally.untested.map(({ sentence }) => sentence).join('\n');
+  return [
+    ...(verdict.exit === EXIT.pass
+      ? []
+      : [`::error title=seedraft::${escapeData(verdict.message)}`]),
+    ...(untested === '' ? [] : [`::warning title=not tested::${escapeData(untested)}`]),
+  ];
 }
 
 const escapeCell = (text: string): string =>
@@ -60,6 +66,8 @@ export function stepSummary(report: CampaignReport): string {
   if (vacuity.isEnforced && vacuity.gaps.length > 0) {
     lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));
   }
+  const untested = tally.untested.map(({ sentence }) => `- ${escapeCell(sentence)}`);
+  if (untested.length > 0) lines.push('', 'Not tested:', '', ...untested);
   return `${lines.join('\n')}\n`;
 }
 

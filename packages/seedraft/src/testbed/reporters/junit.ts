@@ -1,7 +1,7 @@
 /**
  * Reports a campaign as JUnit XML for CI systems: a test suite for each scenario, with one test for
  * all runs that passed, one for each failure, and a skipped one for inconclusive runs. Results of
- * the whole campaign have a suite of their own.
+ * the whole campaign have a suite of their own, with a skipped test for each untested part.
  */
 import { create, type XMLElement } from 'xmlbuilder';
 import { EXIT } from '../../support/exit-codes.ts';
@@ -9,6 +9,7 @@ import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { ScenarioCounts } from '../campaign/tally.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
+import { untestedText } from './untested.ts';
 
 const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g');
 
@@ -76,18 +77,25 @@ function addCampaignSuite(
 ): void {
   const hasFailed =
     CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
+  const { untested } = result.tally;
   const node = root.ele('testsuite', {
     name: 'campaign',
-    tests: 1,
+    tests: 1 + untested.length,
     failures: hasFailed ? 1 : 0,
     errors: 0,
-    skipped: 0,
+    skipped: untested.length,
   });
   const test = node.ele('testcase', {
     classname: 'seedraft.campaign',
     name: `campaign hash ${result.tally.hash}`,
   });
+  for (const part of untested) {
+    node
+      .ele('testcase', { classname: 'seedraft.campaign', name: untestedText(part) })
+      .ele('skipped', { message: part.sentence });
+  }
   if (!hasFailed) return;
-  const text = vacuity.isEnforced ? vacuity.gaps.join('\n') : '';
+  const gaps = vacuity.isEnforced ? vacuity.gaps : [];
+  const text = [...gaps, ...untested.map(untestedText)].join('\n');
   test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
 }

@@ -1,4 +1,4 @@
-/** What only runs of programs report: how their operations ended, and what was not simulated. */
+/** How the operations of programs ended, and what was not simulated. */
 import pc from 'picocolors';
 import type { RunResult } from 'seedraft/sim';
 import type { OperationOutcomes } from '#simulator';
@@ -38,12 +38,16 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
 export function caveatLines({
   limits = [],
   sharedChanges = [],
-}: Pick<RunResult, 'limits' | 'sharedChanges'>): string[] {
+  warnings = [],
+}: Pick<RunResult, 'limits' | 'sharedChanges' | 'warnings'>): string[] {
   const shortened = (all: readonly string[]): string[] =>
     all.length <= CAVEATS_SHOWN
       ? [...all]
       : [...all.slice(0, CAVEATS_SHOWN), `${all.length - CAVEATS_SHOWN} more (--json)`];
   const changes = `programs changed built-in objects, which all machines of a run share: ${shortened(sharedChanges).join(', ')}`;
-  const texts = [...shortened(limits), ...(sharedChanges.length > 0 ? [changes] : [])];
+  const texts = [
+    ...shortened([...limits, ...warnings]),
+    ...(sharedChanges.length > 0 ? [changes] : []),
+  ];
   return texts.map((text) => `${pc.yellow('note:')} ${sanitizeLine(text)}`);
 }

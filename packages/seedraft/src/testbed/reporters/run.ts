@@ -4,16 +4,21 @@ import pc from 'picocolors';
 import type { Plan, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
+import type { JudgedResult } from '../campaign/untested.ts';
 import { checkJson } from '../rules.ts';
 import { type Cause, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
+import { exercisedLines, untestedLines } from './untested.ts';
 
 export interface RunReport {
   readonly plan: Plan;
   /** Name of the tested system. */
   readonly subject: string;
-  readonly result: RunResult;
+  /** A replay has no scenario, and so does not know what was left untested. */
+  readonly result: RunResult & Partial<JudgedResult>;
+  /** The run passed, but `--fail-on-untested` makes it a failure. */
+  readonly isIncomplete?: boolean;
   readonly story: readonly string[];
   readonly folder: string | null;
   readonly replay: string;
@@ -66,7 +71,8 @@ export function runText(report: RunReport, isVerbose: boolean): string {
   return wrap([trace + text, ...caveatLines(result)].join('\n'));
 }
 
-function passText({ plan, subject, result, folder }: RunReport, isVerbose: boolean): string {
+function passText(report: RunReport, isVerbose: boolean): string {
+  const { plan, subject, result, folder, isIncomplete } = report;
   const { events, simulatedMicros, operations, rules, sentence, hash } = result;
   const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
   const counts = [
@@ -76,10 +82,12 @@ function passText({ plan, subject, result, folder }: RunReport, isVerbose: boole
     ...(isVerbose ? [plural(checks, 'rule check')] : []),
   ];
   return [
-    `${pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
+    `${isIncomplete ? pc.red('FAIL') : pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
     ...(sentence === null || isVerbose ? [`  ${counts.join(', ')}`] : []),
     ...outcomeLines(result.outcomes ?? [], isVerbose),
     ...(sentence === null ? [] : [`  ${sanitizeBlock(sentence)}`]),
+    ...(isVerbose ? exercisedLines(result).map((line) => `  ${line}`) : []),
+    ...untestedLines(result.untested ?? [], isVerbose),
     ...(isVerbose ? [`hash ${hash}`] : []),
     ...(folder === null ? [] : [`run folder ${shellWord(folder)}`]),
   ].join('\n');

@@ -3,16 +3,21 @@
  * that it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { sanitizeLine } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
+import { isFailure } from '../campaign/unit.ts';
+import { type Exercised, ExercisedSums, exercisedBy, untestedOf } from '../campaign/untested.ts';
 import { type Config, configOf, ownOf, planOptions, systemOf } from '../config/define.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
+import { caveatLines } from '../reporters/outcomes.ts';
 import { recordStory } from '../reporters/story.ts';
+import { untestedText } from '../reporters/untested.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
-import { assertPass, type FailureDetails } from './failure-message.ts';
+import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
 
 export interface ScenarioRunOptions {
   /** Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default 10. */
@@ -21,6 +26,11 @@ export interface ScenarioRunOptions {
   readonly root?: string;
   /** A config, or a machine of `defineMachine`. Default: the built-in key-value store. */
   readonly config?: Config | AnyDefinition;
+  /**
+   * Adds a test that fails if no seed tested a written fault, a command, a query or a timer.
+   * Default: they are named in a warning, once all seeds have run.
+   */
+  readonly failOnUntested?: boolean;
 }
 
 /** A test for any test runner. */
@@ -45,21 +55,28 @@ export function scenarioTests(
   scenario: string | ScenarioInput,
   options: ScenarioRunOptions = {},
 ): readonly ScenarioTest[] {
-  return scenarioRuns(scenario, options).flatMap(({ file, seeds }) =>
-    seeds.map(({ seed, execute }) => ({
+  return scenarioRuns(scenario, options).flatMap(({ file, seeds, assertTested }) => [
+    ...seeds.map(({ seed, execute }) => ({
       name: `${file}, seed ${seed}`,
       run: () => {
         const { result, details } = execute();
         assertPass(result, details);
       },
     })),
-  );
+    ...(options.failOnUntested
+      ? [{ name: `${file}, ${NOTHING_UNTESTED}`, run: assertTested }]
+      : []),
+  ]);
 }
 
 export interface ScenarioRuns {
   readonly file: string;
   readonly seeds: readonly SeedRun[];
+  /** Throws SimulationFailure if a part was not tested. Runs the seeds that a filter left out. */
+  readonly assertTested: () => void;
 }
+
+export const NOTHING_UNTESTED = 'leaves nothing untested';
 
 export interface SeedRun {
   readonly seed: string;
@@ -70,19 +87,24 @@ const DEFAULT_SEEDS = 10;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
-  { seeds = DEFAULT_SEEDS, root = '', config: tested }: ScenarioRunOptions,
+  { seeds = DEFAULT_SEEDS, root = '', config: tested, failOnUntested }: ScenarioRunOptions,
 ): readonly ScenarioRuns[] {
   const config = configOf(tested);
   const range = rangeOf(seeds);
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;
     const parsed = loadScenario(source);
+    const results = new Map<string, SeedResult>();
     const runs = Array.from({ length: seedsIn(range) }, (_, index): SeedRun => {
       const seed = seedText(root, range.first + index);
       const execute: SeedRun['execute'] = () => {
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
         const story = recordStory();
         const result = run(plan, { ...ownOf(config), observers: story.observers });
+        const { verdict, warnings = [] } = result;
+        results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });
+        if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
+
         const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
         const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
         return {
@@ -92,8 +114,29 @@ export function scenarioRuns(
       };
       return { seed, execute };
     });
-    return { file, seeds: runs };
+    const assertTested = (): void => {
+      for (const { seed, execute } of runs) if (!results.has(seed)) execute();
+      const lines = untestedIn([...results.values()]);
+      if (lines.length > 0) throw new SimulationFailure(lines.join('\n'));
+    };
+    return { file, seeds: runs, assertTested };
   });
+}
+
+type SeedResult = Exercised & Required<Pick<RunResult, 'verdict' | 'warnings'>>;
+
+/** A seed that failed has a failing test of its own, and ended before it got to everything. */
+function untestedIn(results: readonly SeedResult[]): string[] {
+  if (results.some(isFailure)) return [];
+  const all = new ExercisedSums();
+  for (const result of results) all.add(result);
+  return untestedOf(all.sums).map(untestedText);
+}
+
+function warnOf(file: string, results: readonly SeedResult[], namesUntested: boolean): void {
+  const warnings = [...new Set(results.flatMap((result) => result.warnings))];
+  const lines = [...(namesUntested ? untestedIn(results) : []), ...caveatLines({ warnings })];
+  for (const line of lines) console.warn(`${sanitizeLine(file)}: ${line}`);
 }
 
 function rangeOf(seeds: number | string): SeedRange {

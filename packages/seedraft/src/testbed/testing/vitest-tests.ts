@@ -5,7 +5,12 @@
 import type { ScenarioInput } from 'seedraft/sim';
 import { afterAll, describe, test } from 'vitest';
 import { assertPass } from './failure-message.ts';
-import { type ScenarioRunOptions, type SeedRun, scenarioRuns } from './scenario-tests.ts';
+import {
+  NOTHING_UNTESTED,
+  type ScenarioRunOptions,
+  type SeedRun,
+  scenarioRuns,
+} from './scenario-tests.ts';
 
 export interface ScenarioTestOptions extends ScenarioRunOptions {
   /** Time limit for one seed, ms. Default 60,000. */
@@ -30,8 +35,12 @@ export function testScenario(
   scenario: string | ScenarioInput,
   { timeout = TIMEOUT, ...options }: ScenarioTestOptions = {},
 ): void {
-  for (const { file, seeds } of scenarioRuns(scenario, options)) {
-    describe(file, () => declareTests(seeds, timeout));
+  for (const { file, seeds, assertTested } of scenarioRuns(scenario, options)) {
+    describe(file, () => {
+      declareTests(seeds, timeout);
+      const limit = { timeout: timeout * seeds.length };
+      if (options.failOnUntested) test(NOTHING_UNTESTED, limit, assertTested);
+    });
   }
 }
 

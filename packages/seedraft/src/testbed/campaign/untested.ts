@@ -1,0 +1,121 @@
+/**
+ * What a run or a campaign did not test: written faults that never struck, commands and queries
+ * that were never accepted, and timers that never ran. Runs give counts, which add up in any order,
+ * and a part is untested if its sum is zero.
+ */
+import type { Plan, RunResult, Scenario } from 'seedraft/sim';
+import { formatDuration, type HandlerCount, isSoloSeed, type MissedFault } from '#simulator';
+
+/** A fault that is written in a scenario, with the runs in which it struck and those it missed. */
+export interface FaultCount extends Pick<MissedFault, 'id' | 'fault' | 'at'> {
+  readonly scenario: string;
+  readonly struck: number;
+  readonly missed: number;
+  /** Of the missed ones: the runs that ended before its time. */
+  readonly notDue: number;
+}
+
+export interface Exercised {
+  readonly writtenFaults?: readonly FaultCount[];
+  readonly handlers?: readonly HandlerCount[];
+}
+
+/** A part of a scenario or a machine about which a verdict says nothing. */
+export interface Untested {
+  readonly kind: 'fault' | HandlerCount['kind'];
+  readonly name: string;
+  /** For example `the command redeem was never accepted (482 rejected)`. */
+  readonly sentence: string;
+}
+
+/** The counts of one run. A plan begins with the written faults, except that of a solo seed. */
+export function exercisedBy(scenario: Scenario, plan: Plan, result: RunResult): Exercised {
+  const { handlers, missedFaults = [] } = result;
+  const written = isSoloSeed(plan.seed) ? [] : plan.faults.slice(0, scenario.faults.length);
+  const endedEarly = result.verdict !== 'pass' || plan.expect !== 'pass';
+  const writtenFaults = written.flatMap(({ id, fault, at }): FaultCount[] => {
+    const reason = missedFaults.find((one) => one.id === id)?.reason;
+    if (endedEarly && (reason === 'not due' || reason === 'waiting')) return [];
+    const missed = Number(reason !== undefined);
+    const notDue = Number(reason === 'not due');
+    return [{ scenario: plan.scenario, id, fault, at, struck: 1 - missed, missed, notDue }];
+  });
+  // A run that expects a violation ends with it, and is not meant to reach every handler.
+  const hasHandlers = handlers !== undefined && plan.expect === 'pass';
+  return { ...(written.length > 0 && { writtenFaults }), ...(hasHandlers && { handlers }) };
+}
+
+const byText = (one: string, other: string): number => Number(one > other) - Number(one < other);
+
+export class ExercisedSums {
+  readonly #faults = new Map<string, FaultCount>();
+  readonly #handlers = new Map<string, HandlerCount>();
+
+  add({ writtenFaults = [], handlers = [] }: Exercised): void {
+    for (const one of writtenFaults) {
+      const key = `${one.scenario} ${one.id} ${one.fault} ${one.at}`;
+      this.#faults.set(key, sumOf(one, this.#faults.get(key), ['struck', 'missed', 'notDue']));
+    }
+    for (const one of handlers) {
+      const key = `${one.kind} ${one.name}`;
+      this.#handlers.set(key, sumOf(one, this.#handlers.get(key), ['accepted', 'rejected']));
+    }
+  }
+
+  get sums(): Exercised {
+    const writtenFaults = [...this.#faults.values()].sort(
+      (one, other) => byText(one.scenario, other.scenario) || one.id - other.id,
+    );
+    const handlers = [...this.#handlers]
+      .sort(([one], [other]) => byText(one, other))
+      .map(([, one]) => one);
+    return {
+      ...(writtenFaults.length > 0 && { writtenFaults }),
+      ...(handlers.length > 0 && { handlers }),
+    };
+  }
+}
+
+function sumOf<Key extends string, Count extends Readonly<Record<Key, number>>>(
+  one: Count,
+  other: Count | undefined,
+  keys: readonly Key[],
+): Count {
+  return {
+    ...one,
+    ...Object.fromEntries(keys.map((key) => [key, one[key] + (other?.[key] ?? 0)])),
+  };
+}
+
+/** With `namesScenario`, a fault's sentence says in which scenario it is written. */
+export function untestedOf(
+  { writtenFaults = [], handlers = [] }: Exercised,
+  namesScenario = false,
+): Untested[] {
+  const faults = writtenFaults.filter(({ struck }) => struck === 0);
+  return [
+    ...faults.map((one) => untestedFault(one, namesScenario)),
+    ...handlers.filter(({ accepted }) => accepted === 0).map(untestedHandler),
+  ];
+}
+
+function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
+  const { scenario, fault, at, missed, notDue } = count;
+  const where = namesScenario ? ` in ${scenario}` : '';
+  const why = notDue === missed ? 'the workload ended before' : 'it had no target';
+  const sentence = `the fault ${fault} at ${formatDuration(at)}${where} never struck: ${why}`;
+  return { kind: 'fault', name: fault, sentence };
+}
+
+function untestedHandler({ kind, name, rejected }: HandlerCount): Untested {
+  const called = rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)`;
+  return { kind, name, sentence: `the ${kind} ${name} ${kind === 'timer' ? 'never ran' : called}` };
+}
+
+/** A result with what its run did not test. A run that did not pass claims nothing, so has none. */
+export type JudgedResult = RunResult & { readonly untested: readonly Untested[] };
+
+export function withUntested(scenario: Scenario, plan: Plan, result: RunResult): JudgedResult {
+  const isPass = result.verdict === 'pass';
+  return { ...result, untested: isPass ? untestedOf(exercisedBy(scenario, plan, result)) : [] };
+}

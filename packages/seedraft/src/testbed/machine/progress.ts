@@ -1,0 +1,68 @@
+/**
+ * The progress of a run as a whole: how often each handler has run, and the latest state. Members
+ * apply the same entries, so only the first to take a step counts it.
+ */
+import type { Answer, DefinedMachine, Spec } from '#machine';
+import type { HandlerCount } from '#simulator';
+import type { Step } from './reference.ts';
+
+type Count = { -readonly [Key in keyof HandlerCount]: HandlerCount[Key] };
+
+export class Progress {
+  /** The machine of the member that is furthest ahead, and its cluster time. */
+  latest: { readonly machine: DefinedMachine; readonly time: number } | null = null;
+  readonly #operations = new Map<string, Count>();
+  readonly #timers = new Map<string, Count>();
+  #position = 0;
+  /** False while a member takes a step that another has taken before. */
+  #isNew = true;
+
+  constructor({ commands, queries, timers }: Spec) {
+    const counts = { accepted: 0, rejected: 0 };
+    for (const name of commands.keys())
+      this.#operations.set(name, { kind: 'command', name, ...counts });
+    for (const name of queries.keys())
+      this.#operations.set(name, { kind: 'query', name, ...counts });
+    for (const name of timers.keys()) this.#timers.set(name, { kind: 'timer', name, ...counts });
+  }
+
+  get handlers(): HandlerCount[] {
+    return [...this.#operations.values(), ...this.#timers.values()].map((one) => ({ ...one }));
+  }
+
+  /** Undefined for an operation that only the earlier version has. */
+  countOf(operation: string): HandlerCount | undefined {
+    return this.#operations.get(operation);
+  }
+
+  runsOf(timer: string): number {
+    return this.#timers.get(timer)?.accepted ?? 0;
+  }
+
+  /** The definition for a member, whose timers count their runs. */
+  counting(spec: Spec): Spec {
+    const timers = Array.from(spec.timers, ([name, { at, run }]) => {
+      const count = this.#timers.get(name);
+      const counted: typeof run = (state, context) => {
+        if (count !== undefined && this.#isNew) count.accepted += 1;
+        run(state, context);
+      };
+      return [name, { at, run: counted }] as const;
+    });
+    return { ...spec, timers: new Map(timers) };
+  }
+
+  /** A member is about to change its state. Returns whether it is the first to take this step. */
+  begin(position: number, machine: DefinedMachine, time: number): boolean {
+    this.#isNew = position > this.#position;
+    if (!this.#isNew) return false;
+    this.#position = position;
+    this.latest = { machine, time };
+    return true;
+  }
+
+  answered(step: Step, answer: Answer | null): void {
+    const count = 'request' in step ? this.#operations.get(step.request[0]) : undefined;
+    if (count !== undefined) count[answer?.[1] === undefined ? 'accepted' : 'rejected'] += 1;
+  }
+}

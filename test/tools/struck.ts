@@ -1,0 +1,10 @@
+/** `simulate` for the project's tests: a run that passes without a written fault proves nothing. */
+import { simulate as simulateAny } from 'seedraft';
+
+/** Throws if the run passed although a fault that the scenario names never struck. */
+export const simulate: typeof simulateAny = (config, scenario, seed) => {
+  const result = simulateAny(config, scenario, seed);
+  const missed = result.untested.filter(({ kind }) => kind === 'fault');
+  if (missed.length === 0) return result;
+  throw new Error(`seed ${seed}: ${missed.map(({ sentence }) => sentence).join('; ')}`);
+};
