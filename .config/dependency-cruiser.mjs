@@ -40,7 +40,7 @@ const PACKAGES = {
   api: ['@types/node', 'wasmoon-lua5.1', 'ws'],
   client: ['@types/node'],
   node: ['@types/node'],
-  machine: ['cbor-x'],
+  machine: ['@types/node', 'cbor-x'],
   programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild', 'resolve.exports'],
   seedraft: [
     '@aws-sdk/client-s3',
@@ -68,7 +68,8 @@ const LAYERS = {
   'packages/node/src':
     'runtime net storage settings driver peers clients join node-environment.ts health',
   'packages/store/src': 'format leveldb-reader backup rows log recovery level',
-  'packages/replica/src': 'contract sessions rows state member.ts membership snapshots clients',
+  'packages/replica/src':
+    'contract sessions rows state member.ts membership snapshots guards clients',
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',

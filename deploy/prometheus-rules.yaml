@@ -61,7 +61,7 @@ groups:
           description: The first line of its /readyz says what it waits for.
       - alert: SeedraftProblem
         expr: |
-          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT"}
+          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|STATE_DIVERGED"}
             * on (job, instance) group_left (raft_cluster, name) seedraft_member_info
         for: 5m
         labels: { severity: warning }
@@ -75,6 +75,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: *problem
+      - alert: SeedraftStateDiverged
+        expr: |
+          max by (raft_cluster, subject) (
+            seedraft_problem{code="STATE_DIVERGED"}
+              * on (job, instance) group_left (raft_cluster) seedraft_member_info
+          )
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.raft_cluster }}: the state of member {{ $labels.subject }} differs from another member's"
+          description: A member that a majority contradicts has stopped; otherwise clients may read different data. `seedraft status` gives the remedy.
       - alert: SeedraftFollowerBehind
         expr: |
           seedraft_raft_follower_lag_entries

@@ -9,11 +9,25 @@ import {
   encodeState,
   encodeValue,
 } from '../../packages/machine/src/values/cbor.ts';
-import { digestOfState } from '../../packages/machine/src/values/digest.ts';
+import { digestOfState, unorderedDigest } from '../../packages/machine/src/values/digest.ts';
 import { fromJson, toJson } from '../../packages/machine/src/values/json.ts';
+import { sizeOf } from '../../packages/machine/src/values/size.ts';
 import { assertStorable, UnstorableError } from '../../packages/machine/src/values/storable.ts';
 
+const awkward = fc.string({
+  unit: fc.constantFrom('a', '\ud83d', '\ude00', '\ufeff', 'x'.repeat(70)),
+});
+const KEYS = ['$date', '$object', '__proto__', 'toJSON', '7', 'constructor', 'hasOwnProperty'];
+
 const anything = fc.anything({
+  values: [
+    fc.boolean(),
+    fc.maxSafeInteger(),
+    fc.double(),
+    fc.string({ unit: 'binary' }),
+    awkward,
+    fc.constantFrom(null, undefined),
+  ],
   withBigInt: true,
   withDate: true,
   withMap: true,
@@ -22,7 +36,7 @@ const anything = fc.anything({
   withSparseArray: true,
   withNullPrototype: true,
   stringUnit: 'binary',
-  key: fc.oneof(fc.string(), fc.constantFrom('$date', '$object', '__proto__', 'toJSON', '7')),
+  key: fc.oneof(fc.string(), awkward, fc.constantFrom(...KEYS)),
 });
 
 function isStorable(value) {
@@ -61,6 +75,61 @@ test('values that a handler can tell apart have different digests', () => {
   ].flat();
   const digests = new Set(values.map((value) => JSON.stringify(digestOfState(value))));
   expect(digests.size).toBe(values.length);
+  // Only the two objects with the same keys are equal here.
+  const unordered = new Set(values.map((value) => JSON.stringify(unorderedDigest(value))));
+  expect(unordered.size).toBe(values.length - 1);
+});
+
+test('the unordered digest ignores the order of keys and entries, and nothing else', () => {
+  const state = (list, pairs) => [list, new Map(pairs), new Set(pairs), Object.fromEntries(pairs)];
+  const pairs = Object.entries({ a: 1, b: 2 });
+  const digest = unorderedDigest(state([1, 2], pairs));
+  expect(unorderedDigest(state([1, 2], pairs.toReversed()))).toEqual(digest);
+  expect(unorderedDigest(state([2, 1], pairs))).not.toEqual(digest);
+  expect(unorderedDigest({ a: 2, b: 1 })).not.toEqual(unorderedDigest({ a: 1, b: 2 }));
+  expect(unorderedDigest({ a: cyclic, b: cyclic })).toBeNull();
+});
+
+test.each([
+  ['arrays', (inner) => [inner]],
+  ['sets', (inner) => new Set([inner])],
+  ['maps', (inner) => new Map([[1, inner]])],
+  ['objects with an escaped key', (inner) => ({ '\ud800': inner })],
+])('the deepest input of %s fits into a state and a result, as deep again', (_, wrap) => {
+  const wrapped = (value, depth) => (depth === 0 ? value : wrap(wrapped(value, depth - 1)));
+  const input = decodeValue(encodeValue(wrapped('\udc00', 256), 'input'), 'input');
+  expect(() => encodeValue(wrap(input), 'input')).toThrow(/256 levels/);
+
+  const state = wrapped(input, 256);
+  expect(digestOfState(decodeState(encodeState(state)))).toEqual(digestOfState(state));
+  const result = decodeValue(encodeValue(state, 'result'), 'result');
+  expect(unorderedDigest(result)).toEqual(unorderedDigest(state));
+});
+
+test('typed arrays that share bytes still do after a restore', () => {
+  const bytes = new Uint8Array(64).map((_, at) => at);
+  const state = {
+    alone: bytes.subarray(0, 3),
+    some: bytes.subarray(11, 40),
+    floats: new Float64Array(bytes.buffer, 32, 2),
+    last: new Uint16Array(bytes.buffer, 46, 2),
+  };
+  const copy = decodeState(encodeState(state));
+  deepStrictEqual(copy, state);
+  for (const one of [state, copy]) one.floats.fill(-1.5);
+  deepStrictEqual(copy, state);
+});
+
+test('an object that is referred to 2^60 times is visited once', () => {
+  let state = { n: 1 };
+  for (let level = 0; level < 60; level += 1) state = { left: state, right: state };
+  const copy = decodeState(encodeState(state));
+  expect(copy.left).toBe(copy.right);
+  expect(digestOfState(copy)).toEqual(digestOfState(state));
+  expect(digestOfState(copy.left)).not.toEqual(digestOfState(state));
+  expect(unorderedDigest(copy)).toEqual(unorderedDigest(state));
+  expect(sizeOf(state).bytes).toBeLessThan(2000);
+  expect(() => encodeValue(state, 'result')).toThrow(/larger than 64 MiB/);
 });
 
 test('an object that a state holds twice is one object after a restore', () => {
@@ -78,15 +147,14 @@ test('decoded bytes do not alias their source', () => {
 
 const cyclic = { list: [] };
 cyclic.list.push(cyclic);
-const nested = (depth) => (depth === 0 ? 0 : [nested(depth - 1)]);
+const nested = (depth, leaf = 0) => (depth === 0 ? leaf : [nested(depth - 1, leaf)]);
+const deep = nested(300);
 
 test.each([
   [{ a: new (class Seat {})() }, 'state.a', /instance of Seat/],
   [{ 'a b': new Map([['k', () => {}]]) }, 'state["a b"].get("k")', /function/],
   [[new Set([1, Symbol()])], 'state[0].values()[1]', /symbol/],
-  [{ a: '😀'.slice(0, 1) }, 'state.a', /surrogate/],
-  [{ a: '\ufeffa' }, 'state.a', /byte order mark/],
-  [{ a: JSON.parse('{"__proto__": 1}') }, 'state.a', /__proto__/],
+  [{ a: Object.assign(new Uint8Array(2), { b: 1 }) }, 'state.a', /properties/],
   [{ a: Object.create(null) }, 'state.a', /no prototype/],
   [{ a: new Array(2) }, 'state.a[0]', /hole/],
   [{ a: 'a'.match(/a/) }, 'state.a', /properties/],
@@ -95,7 +163,8 @@ test.each([
   [{ a: 1n << 9000n }, 'state.a', /8192 bits/],
   [Object.defineProperty({}, 'a', { get: () => 1, enumerable: true }), 'state.a', /accessor/],
   [cyclic, 'state.list[0]', /contains itself/],
-  [nested(300), `state${'[0]'.repeat(256)}`, /256 levels/],
+  [nested(600), `state${'[0]'.repeat(512)}`, /512 levels/],
+  [{ a: deep, b: nested(300, deep) }, `state.b${'[0]'.repeat(300)}`, /512 levels/],
 ])('refuses what would not come back equal: %#', (state, path, reason) => {
   const message = expect.stringMatching(reason);
   expect(() => encodeState(state)).toThrow(expect.objectContaining({ path, message }));

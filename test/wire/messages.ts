@@ -197,6 +197,13 @@ const body = fc.oneof(
     peerAddress: text,
     clientAddress: text,
   }),
+  fc.record({
+    ...of('StateDigest'),
+    term: fc.constant(0 as const),
+    index: fc.nat(),
+    version: fc.nat(0xffff_ffff),
+    digest: fc.stringMatching(/^([0-9a-f]{16})?$/),
+  }),
 );
 
 export const peerMessage: fc.Arbitrary<MemberMessage> = fc

@@ -29,7 +29,7 @@ const framed = (value: unknown) => encodeFrame(FRAME_KIND.peer, encode(value));
 const opened = (bytes: Uint8Array) => decodeFrame(bytes) as Frame;
 
 describe('peer messages', () => {
-  test('all sixteen message types survive a round trip', () => {
+  test('all seventeen message types survive a round trip', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(peerMessage, (message) => {
@@ -44,7 +44,7 @@ describe('peer messages', () => {
   test('version 1 is the same, except that it has no promise, no loss and no About', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
-        if (message.type === 'About') {
+        if (message.type === 'About' || message.type === 'StateDigest') {
           expect(() => encodePeer(message, 1)).toThrow(InvariantError);
           expect(decodePeer(encodePeer(message), MAX_PAYLOAD_BYTES, 1)).toMatchObject({
             ok: false,
@@ -73,6 +73,13 @@ describe('peer messages', () => {
     const limit = { bytes: Number.MAX_SAFE_INTEGER, heapBytes: 0 };
     for (const one of [limit, { ...limit, isFull: true }]) {
       const message = { ...about, limit: one };
+      expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
+    }
+    const machine = { version: 2, commands: ['add', 'clear'] };
+    for (const message of [
+      { ...about, machine },
+      { ...about, limit, machine },
+    ]) {
       expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
     }
     const negative = { ...about, limit: { bytes: -1, heapBytes: 0 } };

@@ -9,6 +9,7 @@ import {
   fromJson,
   RejectedError,
   toJson,
+  UnsendableResult,
   UnstorableError,
 } from '#machine';
 import type { Gateway, GatewayRequest } from './gateway.ts';
@@ -126,6 +127,10 @@ function success(result: unknown): HttpAnswer {
 function answerToThrown(thrown: unknown): HttpAnswer {
   if (thrown instanceof Failure) return error(thrown.status, thrown.code, thrown.message);
   if (thrown instanceof UnstorableError) return error(400, 'INVALID_INPUT', thrown.message);
+  if (thrown instanceof UnsendableResult) {
+    const { code, message, outcome } = thrown;
+    return json(500, { error: { code, message, outcome } });
+  }
   if (!(thrown instanceof RejectedError)) throw thrown;
 
   const { code, message, details } = thrown as RejectedError;

@@ -43,6 +43,8 @@ export class KvMachine implements StateMachine {
   readonly #keys = new Keyspace();
   readonly #answers: Answers;
   readonly disk: MachineOnDisk;
+  /** @internal False for a subclass, which is a user's machine. */
+  readonly isKeyValueStore: boolean = this.constructor === KvMachine;
 
   constructor(options: KvOptions = {}) {
     const { chunkBytes = CHUNK_BYTES, answerBytes = MAX_ANSWER_BYTES, disk } = options;

@@ -17,12 +17,14 @@ export {
   isRequest,
   type Request,
   resultOf,
+  UnsendableResult,
 } from './protocol.ts';
 export { RejectedError, Rejection, reject } from './rejection.ts';
 export { parseInput, type Schema } from './schema.ts';
-export { SnapshotError, writerOf } from './snapshot.ts';
+export { assertRestorable, SnapshotError, writerOf } from './snapshot.ts';
 export { type Operation, type Spec, specOf } from './spec.ts';
 export type { HandlerContext, Input, ParsedInput, Rejections, Result, Timer } from './types.ts';
+export type { Validation } from './validation.ts';
 export { decodeState, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';

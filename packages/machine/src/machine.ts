@@ -1,27 +1,32 @@
 /** The StateMachine of a definition. */
 import type { Digest } from 'seedraft/codec';
-import type { MachineInfo, StateMachine } from 'seedraft/replica';
+import {
+  type ApplyContext,
+  type Definition,
+  type MachineInfo,
+  MemberStopped,
+  type StateMachine,
+} from 'seedraft/replica';
+import { MeasuredSize } from './measured-size.ts';
 import {
   type Answer,
   checkedBy,
+  digestOfAnswers,
   encodeAnswer,
-  inputOf,
+  encodeAnswerOrFailure,
   isRequest,
   type Request,
+  unsendable,
 } from './protocol.ts';
 import { Rejection, reject } from './rejection.ts';
-import { invalid, type Parsed, parseInput } from './schema.ts';
-import { chunksOf, readSnapshot } from './snapshot.ts';
-import type { Operation, Spec } from './spec.ts';
+import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
+import type { Spec } from './spec.ts';
 import type { HandlerContext, Timer } from './types.ts';
-import { encodeState } from './values/cbor.ts';
-import { digestOfState } from './values/digest.ts';
+import { type Call, callOf, type Validation, validate, validatedCall } from './validation.ts';
+import { digestOfState, unorderedDigest } from './values/digest.ts';
 
 /** Timers that run this often without moving on would hang the member. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
-/** What a command is assumed to add to the state, beside its input. */
-const BYTES_PER_COMMAND = 16;
-const MIN_UNMEASURED_BYTES = 64 * 1024;
 
 export class DefinedMachine<State extends object = object> implements StateMachine {
   readonly #spec: Spec;
@@ -30,18 +35,17 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   #next: { readonly name: string; readonly timer: Timer<object>; readonly at: number } | null =
     null;
   #digest: Digest | null = null;
-  /** Size of the state's encoding when it was last measured. */
-  #size = 0;
-  /** Estimate of how much the state has changed since then, in bytes. */
-  #unmeasured = 0;
-  /** The state was reported as full, so the next command may end that. */
-  #isFull = false;
+  #size = new MeasuredSize();
+  /** Below feature level 3 a timer gets its deadline as the time, even if that has passed. */
+  #mayTimeDecrease = true;
+  #isMigrated = false;
 
   constructor(spec: Spec) {
     this.#spec = spec;
     this.#state = stateFrom('state()', spec.state());
     this.#changed();
     this.onTime(0);
+    this.#mayTimeDecrease = false;
   }
 
   /** The state on this member. It must not be changed. */
@@ -60,25 +64,74 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     return { name, version, commands: [...commands.keys()], queries: [...queries.keys()] };
   }
 
-  apply(command: unknown, { time }: HandlerContext): Answer {
-    const answer = this.#run(this.#spec.commands, command, time);
+  /** @internal */
+  get definedMachine(): Definition {
+    return {
+      setLevel: (level) => {
+        this.#mayTimeDecrease = level < 3;
+      },
+      validate: (command, whoLacks) => validate(this.#spec.commands, command, whoLacks),
+      apply: (command, context, validation) => {
+        const call = this.callOf(command, context, validation as Validation | undefined);
+        return this.#apply(command, call, context.time, encodeAnswerOrFailure);
+      },
+      unsendable,
+      digestOfState: () => unorderedDigest(this.#state),
+      digestOfResult: digestOfAnswers,
+      measure: () => this.#size.want(),
+      isMigrated: () => this.#isMigrated,
+    };
+  }
 
-    const input = isRequest(command) ? (command[1]?.length ?? 0) : 0;
-    this.#unmeasured += this.#isFull ? Infinity : BYTES_PER_COMMAND + input;
-    this.#isFull = false;
+  /**
+   * @internal What a committed command asks for. Throws MemberStopped if it was valid when it was
+   * proposed, and is not for this code.
+   */
+  callOf(command: unknown, { index }: ApplyContext, validation?: Validation): Call | Rejection {
+    const { commands, version } = this.#spec;
+    if (validation === undefined) return callOf(commands, command, false);
+    if (typeof validation === 'object') return reject(...validation);
+
+    const call = validatedCall(commands, command as Request, validation);
+    if (!(call instanceof Rejection)) return call;
+    throw new MemberStopped(
+      'ENTRY_UNREADABLE',
+      `entry ${index} holds the command ${(command as Request)[0]}, which was valid when it was proposed, and version ${version} of this machine rejects it (${call.code}: ${call.details}). ` +
+        'Start this member with code that accepts it, such as that of the other members; its data is unchanged.',
+    );
+  }
+
+  apply(command: unknown, { time }: HandlerContext): Answer {
+    return this.#apply(command, callOf(this.#spec.commands, command), time, encodeAnswer);
+  }
+
+  #apply(
+    command: unknown,
+    call: Call | Rejection,
+    time: number,
+    encode: typeof encodeAnswer,
+  ): Answer {
+    const answer = encode(this.#run(call, { time }));
+    this.#size.noteChange(isRequest(command) ? (command[1]?.length ?? 0) : 0);
     this.#changed();
-    this.onTime(time);
+    this.#runTimers(time, time);
     return answer;
   }
 
-  query(query: unknown, { time }: HandlerContext): Answer {
+  query(query: unknown, context: HandlerContext): Answer {
+    const { commands, queries } = this.#spec;
     const checked = checkedBy(query);
-    const command = checked && this.#spec.commands.get(checked[0]);
-    if (checked === undefined || command === undefined) {
-      return this.#run(this.#spec.queries, query, time);
+    if (checked !== undefined && commands.has(checked[0])) {
+      const call = callOf(commands, checked);
+      return encodeAnswer(call instanceof Rejection ? call : undefined);
     }
-    const parsed = parseRequest(command, checked);
-    return encodeAnswer(parsed.ok ? undefined : reject('INVALID_INPUT', parsed.message));
+    // The member keeps `time` up to date only for the queries that read it.
+    const lazy = {
+      get time(): number {
+        return context.time;
+      },
+    };
+    return encodeAnswer(this.#run(callOf(queries, query), lazy));
   }
 
   /** Clocks show whole milliseconds, so a member would wait for a fraction without end. */
@@ -86,14 +139,19 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     return Math.ceil(this.#next?.at ?? Infinity);
   }
 
+  onTime(time: number): void {
+    this.#runTimers(-Infinity, time);
+  }
+
   /**
    * Timers run in the order of their deadlines, and see those as the time. So the state does not
-   * depend on when the log happens to advance the time.
+   * depend on when the log happens to advance the time. A deadline that had passed when a command
+   * (at `since`) or a timer set it counts from then.
    */
-  onTime(time: number): void {
+  #runTimers(since: number, until: number): void {
     let reached = -Infinity;
     let runs = 0;
-    while (this.#next !== null && this.#next.at <= time) {
+    while (this.#next !== null && this.#next.at <= until) {
       const { name, timer, at } = this.#next;
       runs = at > reached ? 1 : runs + 1;
       reached = Math.max(reached, at);
@@ -101,21 +159,25 @@ export class DefinedMachine<State extends object = object> implements StateMachi
         throw new Error(`the timer ${name} stays due: its run must change what its at returns`);
       }
 
-      timer.run(this.#state, { time: at });
-      this.#unmeasured += BYTES_PER_COMMAND;
+      timer.run(this.#state, { time: this.#mayTimeDecrease ? at : Math.max(since, reached) });
+      this.#size.noteChange(0);
       this.#changed();
     }
   }
 
   snapshot(): Iterator<unknown> {
-    return chunksOf(this.#spec, this.#encode());
+    const chunks = chunksOf(this.#spec, this.#state, this.#size.last.heapBytes);
+    this.#isMigrated = false;
+    return chunks;
   }
 
   restore(chunks: Iterable<unknown>): void {
-    const { state, size } = readSnapshot(this.#spec, chunks);
-    this.#state = stateFrom('migrate', state);
-    this.#size = size;
-    this.#unmeasured = 0;
+    const snapshot = readSnapshot(this.#spec, chunks);
+    // The heap may not have room for both states.
+    this.#state = {} as State;
+    this.#state = stateFrom('migrate', snapshot.state());
+    this.#isMigrated = snapshot.version < this.#spec.version;
+    this.#size = new MeasuredSize();
     this.#changed();
   }
 
@@ -124,33 +186,33 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     return this.#digest;
   }
 
-  /** Measures again once commands may have added a quarter, so the cost per command is constant. */
   size(): number {
-    if (this.#unmeasured > Math.max(MIN_UNMEASURED_BYTES, this.#size / 4)) this.#encode();
-    return this.#size;
+    return this.#size.of(this.#state).bytes;
   }
 
-  /** The replica asks this only while the state is full. */
+  heapBytes(): number {
+    return this.#size.of(this.#state).heapBytes;
+  }
+
+  heapBytesOfChunk(chunk: unknown): number {
+    return heapBytesIn(chunk);
+  }
+
+  /** The replica asks this only while the state is full, which the next change may end. */
   neverGrows(command: unknown): boolean {
-    this.#isFull = true;
-    return isRequest(command) && this.#spec.commands.get(command[0])?.neverGrows === true;
+    const neverGrows = isRequest(command) && this.#spec.commands.get(command[0])?.neverGrows;
+    this.#size.want();
+    return neverGrows === true;
   }
 
-  #run(operations: ReadonlyMap<string, Operation>, request: unknown, time: number): Answer {
-    const operation = isRequest(request) ? operations.get(request[0]) : undefined;
-    if (operation === undefined) {
-      const known = [...operations.keys()].join(', ') || 'none';
-      return encodeAnswer(reject('UNKNOWN_OPERATION', `the machine has: ${known}`));
-    }
-
-    const parsed = parseRequest(operation, request as Request);
-    if (!parsed.ok) return encodeAnswer(reject('INVALID_INPUT', parsed.message));
-
+  /** Returns what the handler returned. */
+  #run(call: Call | Rejection, context: HandlerContext): unknown {
+    if (call instanceof Rejection) return call;
     try {
-      return encodeAnswer(operation.run(this.#state, parsed.value, { time }));
+      return call.operation.run(this.#state, call.input, context);
     } catch (thrown) {
       // `throw reject(...)` leaves nested functions; only `return` gives the caller its type.
-      if (thrown instanceof Rejection) return encodeAnswer(thrown);
+      if (thrown instanceof Rejection) return thrown;
       throw thrown;
     }
   }
@@ -165,21 +227,6 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       }
       if (at < (this.#next?.at ?? Infinity)) this.#next = { name, timer, at };
     }
-  }
-
-  #encode(): Uint8Array {
-    const bytes = encodeState(this.#state);
-    this.#size = bytes.length;
-    this.#unmeasured = 0;
-    return bytes;
-  }
-}
-
-function parseRequest({ input: schema }: Operation, request: Request): Parsed {
-  try {
-    return parseInput(schema, inputOf(request));
-  } catch (thrown) {
-    return invalid((thrown as Error).message);
   }
 }
 

@@ -3,15 +3,28 @@
  *
  * - request: `[name]` or `[name, input]`
  * - check: `{ check: request }`, a query that only validates the input of a command
- * - answer: `[result]` or `[details, code]`
+ * - answer: `[result]`, `[details, code]`, or `[message, code, true]` for a command that was
+ *   applied and whose result cannot be sent
  *
  * Input, result and details are bytes (values/cbor.ts).
  */
+import { Hash64, isWellFormed } from 'seedraft/codec';
 import { RejectedError, Rejection } from './rejection.ts';
-import { decodeValue, encodeValue } from './values/cbor.ts';
+import { decodeValue, decodeWritten, encodeValue } from './values/cbor.ts';
+import { unorderedDigest } from './values/digest.ts';
+import { UnstorableError } from './values/storable.ts';
 
 export type Request = readonly [name: string, input?: Uint8Array];
-export type Answer = readonly [value: Uint8Array, code?: string];
+export type Answer = readonly [value: Uint8Array, code?: string, isApplied?: true];
+
+const UNSENDABLE = 'RESULT_UNSENDABLE';
+
+/** A command has taken effect, but its caller cannot get the result. */
+export class UnsendableResult extends Error {
+  override readonly name = 'UnsendableResult';
+  readonly code = UNSENDABLE;
+  readonly outcome = 'applied';
+}
 
 /** Throws UnstorableError. */
 export function encodeRequest(name: string, input: unknown): Request {
@@ -32,32 +45,72 @@ export function checkedBy(query: unknown): Request | undefined {
 }
 
 /** Throws if the bytes hold no storable value. */
-export function inputOf([, input]: Request): unknown {
-  return input === undefined ? undefined : decodeValue(input, 'input');
+export function inputOf([, input]: Request, mayEscape = true): unknown {
+  return input === undefined ? undefined : decodeValue(input, 'input', mayEscape);
 }
 
 /** Encodes what a handler returned. Throws UnstorableError. */
 export function encodeAnswer(returned: unknown): Answer {
   return returned instanceof Rejection
-    ? [encodeValue(returned.details, 'details'), returned.code]
+    ? [encodeValue(returned.details, 'details'), wellFormed(returned.code)]
     : [encodeValue(returned, 'result')];
 }
 
+/** A code is a string of the log, not a value of the machine. */
+const wellFormed = (code: string): string =>
+  isWellFormed(code) ? code : code.replace(/\p{Cs}/gu, '\ufffd');
+
+/** For a member, which must go on. A promise still throws, since it may change the state later. */
+export function encodeAnswerOrFailure(returned: unknown): Answer {
+  try {
+    return encodeAnswer(returned);
+  } catch (thrown) {
+    if (!(thrown instanceof UnstorableError) || returned instanceof Promise) throw thrown;
+    const message = thrown.message.slice(-MAX_MESSAGE_LENGTH);
+    if (returned instanceof Rejection) return encodeAnswer(new Rejection(returned.code, message));
+    return unsendable(message);
+  }
+}
+
+const MAX_MESSAGE_LENGTH = 1000;
+
+export function unsendable(reason: string): Answer {
+  return [encodeValue(reason, 'details'), UNSENDABLE, true];
+}
+
+/**
+ * Hashes an answer, or those of a batch, by what an upgrade must keep: neither the order of keys
+ * nor the messages of schemas.
+ */
+export function digestOfAnswers(answers: unknown): number {
+  const hash = new Hash64();
+  for (const [bytes, code = ''] of (isAnswer(answers) ? [answers] : answers) as Answer[]) {
+    hash.text(code);
+    if (code === 'UNKNOWN_OPERATION' || code === 'INVALID_INPUT' || code === UNSENDABLE) continue;
+    hash.word(unorderedDigest(decodeWritten(bytes))!.lo);
+  }
+  return hash.lo;
+}
+
+const isAnswer = (value: unknown): value is Answer =>
+  Array.isArray(value) && value[0] instanceof Uint8Array;
+
 /** Returns what the handler returned: its result, or a Rejection. */
 export function decodeAnswer(answer: unknown): unknown {
-  if (!Array.isArray(answer) || !(answer[0] instanceof Uint8Array)) {
+  if (!isAnswer(answer)) {
     throw new TypeError(
       'the cluster does not run a machine of defineMachine: start its members with --machine FILE',
     );
   }
-  const [bytes, code] = answer as unknown as Answer;
+  const [bytes, code] = answer;
   const value = decodeValue(bytes, 'result');
   return code === undefined ? value : new Rejection(code, value);
 }
 
-/** Returns the result of an operation, or throws RejectedError. */
+/** Returns the result of an operation, or throws RejectedError or UnsendableResult. */
 export function resultOf(name: string, answer: unknown): unknown {
   const returned = decodeAnswer(answer);
-  if (returned instanceof Rejection) throw new RejectedError(name, returned);
-  return returned;
+  if (!(returned instanceof Rejection)) return returned;
+  if ((answer as Answer)[2] !== true) throw new RejectedError(name, returned);
+  throw new UnsendableResult(`${name} was applied, but ${returned.details}`);
 }

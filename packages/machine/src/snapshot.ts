@@ -1,39 +1,59 @@
 /**
  * The snapshot of a defined machine. The first chunk is `['seedraft-machine', format, name,
- * version]`, and the others are the bytes of the state (values/cbor.ts).
+ * version, heapBytes]`, and the others are the bytes of the state (values/cbor.ts).
  */
 import type { Spec } from './spec.ts';
-import { decodeState } from './values/cbor.ts';
+import { decodeState, encodeStateWithFormat } from './values/cbor.ts';
+import { unwrapReferences } from './values/wrapped-references.ts';
 
 const MARK = 'seedraft-machine';
-const FORMAT = 1;
+const FORMATS: readonly unknown[] = [1, 2];
 const CHUNK_BYTES = 64 * 1024;
 
 /** A definition cannot open a snapshot that another one wrote. */
 export class SnapshotError extends Error {}
 
-export function* chunksOf({ name, version }: Spec, state: Uint8Array): Generator<unknown> {
-  yield [MARK, FORMAT, name, version];
-  for (let at = 0; at < state.length; at += CHUNK_BYTES) yield state.subarray(at, at + CHUNK_BYTES);
+/** Encodes the state at once. Throws UnstorableError. */
+export function chunksOf(spec: Spec, state: object, heapBytes: number): Iterator<unknown> {
+  const { bytes, format } = encodeStateWithFormat(state);
+  const chunks: unknown[] = [[MARK, format, spec.name, spec.version, heapBytes]];
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    chunks.push(bytes.subarray(at, at + CHUNK_BYTES));
+  }
+  return chunks.values();
 }
 
-/** Returns the state, migrated if an earlier version wrote it, and the size of its encoding. */
+/** The first chunk stands for the whole state. That of 0.3.0 does not tell. */
+export function heapBytesIn(chunk: unknown): number {
+  return Array.isArray(chunk) ? (chunk[4] ?? 0) : 0;
+}
+
+/** `state` decodes the state, and migrates it if an earlier `version` wrote it. */
 export function readSnapshot(
   spec: Spec,
   [head, ...parts]: Iterable<unknown>,
-): { readonly state: unknown; readonly size: number } {
+): { readonly version: number; state(): unknown } {
   const version = versionIn(spec, head);
+  const state = (): unknown => {
+    const written = decodeState(joined(parts as Uint8Array[]));
+    return version === spec.version ? written : spec.migrate!(written, version);
+  };
+  return { version, state };
+}
 
-  const size = (parts as Uint8Array[]).reduce((sum, part) => sum + part.length, 0);
-  const bytes = new Uint8Array(size);
+/** Throws AmbiguousReferences unless the state in these chunks can be restored. */
+export function assertRestorable([, ...parts]: Iterable<unknown>): void {
+  unwrapReferences(joined(parts as Uint8Array[]));
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
-  for (const part of parts as Uint8Array[]) {
+  for (const part of parts) {
     bytes.set(part, at);
     at += part.length;
   }
-
-  const state = decodeState(bytes);
-  return { state: version === spec.version ? state : spec.migrate!(state, version), size };
+  return bytes;
 }
 
 /** The machine that wrote a snapshot with this first chunk, or null if it was no definition. */
@@ -50,7 +70,7 @@ function versionIn(spec: Spec, head: unknown): number {
       'the snapshot is not of defineMachine: start the machine that wrote it',
     );
   }
-  if (format !== FORMAT)
+  if (!FORMATS.includes(format))
     throw new SnapshotError(`the snapshot has format ${format}: upgrade seedraft`);
   if (name !== null && name !== spec.name) {
     throw new SnapshotError(`the snapshot is of the machine ${name}: start that machine`);

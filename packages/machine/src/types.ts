@@ -4,7 +4,10 @@ import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts'
 import type { Schema } from './schema.ts';
 
 export interface HandlerContext {
-  /** Cluster time in milliseconds. It is the same on every member, unlike `Date.now()`. */
+  /**
+   * Cluster time: the milliseconds for which the cluster has run, counted from 0. It is no date. It
+   * is the same on every member, and never decreases.
+   */
   readonly time: number;
 }
 
@@ -31,7 +34,10 @@ export type Handlers<State, Schemas> = {
 export interface Timer<State> {
   /** When `run` is due, or undefined for never. Called after every command. */
   readonly at: (state: State) => number | undefined;
-  /** Changes the state so that `at` moves on. `time` is what `at` returned. */
+  /**
+   * Changes the state so that `at` moves on. `time` is what `at` returned, unless that had passed
+   * by then.
+   */
   readonly run: (state: State, context: HandlerContext) => void;
 }
 

@@ -24,6 +24,7 @@ import { HostClock } from './runtime/clock.ts';
 import { type EventLog, eventLog } from './runtime/events.ts';
 import { Problems } from './runtime/problems.ts';
 import { Turn } from './runtime/turn.ts';
+import { limitsOfDefinition } from './settings/memory-limits.ts';
 import {
   type JoinRequest,
   joinRequestOf,
@@ -68,8 +69,10 @@ export class NodeEnvironment {
 
   constructor(options: NodeOptions, settings: Settings) {
     this.options = options;
-    this.settings = settings;
     this.machine = typeof options.machine === 'function' ? options.machine() : options.machine;
+    this.settings = this.machine?.machineInfo
+      ? { ...settings, ...limitsOfDefinition(settings) }
+      : settings;
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
     const { directory, durability = 'default', state = 'memory' } = options;

@@ -20,9 +20,11 @@ import type { Notify } from './clients/clients.ts';
 import { LocalRequests } from './clients/local-requests.ts';
 import { describeBootstrap } from './driver/bootstrap-progress.ts';
 import { describeDamage } from './health/damage.ts';
+import { withRemedy } from './health/machine-guards.ts';
 import { Monitor } from './health/monitor.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
-import { digestOf, metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
+import { metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
+import { StatusDigest } from './health/status-digest.ts';
 import { becomeVoter } from './join/become-voter.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
@@ -60,6 +62,7 @@ export class Member implements RunningNode {
   readonly #resources: ResourceWatch;
   readonly #monitor: Monitor;
   readonly #move: StateMove;
+  readonly #statusDigest: StatusDigest;
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   #resolveLoaded: () => void = () => {};
   #resolveStopped: (reason: StopReason) => void = () => {};
@@ -75,6 +78,7 @@ export class Member implements RunningNode {
     this.clusterId = clusterId;
     this.#environment = environment;
     this.#storage = storage;
+    this.#statusDigest = new StatusDigest(environment);
     this.#startedAt = clock.now();
     this.stopped = new Promise((resolve) => {
       this.#resolveStopped = resolve;
@@ -135,7 +139,8 @@ export class Member implements RunningNode {
         for (const notify of this.#changeListeners) notify(role);
       },
       onRestored: () => this.#resolveLoaded(),
-      onFatalError: (thrown) => this.fail(stopReasonOf(thrown), thrown),
+      onFatalError: (thrown) =>
+        this.fail(withRemedy(stopReasonOf(thrown), this.#replica, this.#environment), thrown),
     });
   }
 
@@ -172,7 +177,7 @@ export class Member implements RunningNode {
   status({ digest = true } = {}): MemberStatus {
     const { options, clock, problems, machine } = this.#environment;
     const uptime = clock.now() - this.#startedAt;
-    const stateDigest = digest ? digestOf(this.#replica, problems) : '';
+    const stateDigest = digest ? this.#statusDigest.of(this.#replica) : '';
     return {
       ...statusOf(
         this.#storage.identity,
@@ -301,6 +306,10 @@ export class Member implements RunningNode {
     log({ type: 'Stopping', step: 'waiting for open requests of clients' });
     this.#environment.clientListener?.close();
     await clock.waitFor(this.#wiring.clients.drain(), remaining() * STEP_SHARE);
+    if (!this.#isStopped && this.#takesLastSnapshot()) {
+      log({ type: 'Stopping', step: 'taking a snapshot' });
+      await clock.waitFor(this.request({ type: 'Snapshot' }), remaining() * STEP_SHARE);
+    }
     if (this.#isStopped) return;
 
     this.#halt();
@@ -311,6 +320,22 @@ export class Member implements RunningNode {
     const reason = { code: 'STOPPED', sentence: 'Shut down cleanly.' };
     log({ type: 'Stopped', ...reason, report: '' });
     this.#resolveStopped(reason);
+  }
+
+  /**
+   * With a snapshot the next start replays nothing, so it may run corrected code. But the first
+   * snapshot of a new version would end the way back to the old one, and stop a member that still
+   * runs it.
+   */
+  #takesLastSnapshot(): boolean {
+    const { isKeyValueStore, definedMachine, machineInfo } = this.#environment.machine;
+    if (isKeyValueStore || definedMachine?.isMigrated()) return false;
+    const { raft, peers } = this.#replica;
+    // Members before 0.4.0 do not announce their version.
+    const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
+    return raft.configuration.members.every(
+      ({ id }) => id === this.id || versionOf(id) >= (machineInfo?.version ?? 1),
+    );
   }
 
   /**

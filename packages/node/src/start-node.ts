@@ -9,7 +9,7 @@ import { openMember } from './join/open-member.ts';
 import { Member } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
 import type { RunningNode } from './running-node.ts';
-import { stopReasonOf } from './runtime/fatal-error.ts';
+import { earlierDivergence, stopReasonOf } from './runtime/fatal-error.ts';
 import { type NodeOptions, resolveOptions, type Settings } from './settings/options.ts';
 import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage.ts';
 
@@ -74,6 +74,9 @@ class StartingNode {
     const isUnreadable =
       opened.recovered.rows !== undefined && environment.machine.disk === undefined;
     if (isUnreadable) return IS_ON_DISK;
+    const diverged = earlierDivergence(environment.options.directory, opened.identity.incarnation);
+    if (diverged !== null)
+      return { outcome: 'refused', code: 'STATE_DIVERGED', sentence: diverged };
     if (signal?.aborted) return INTERRUPTED;
     const refusal = await environment.listen();
     if (refusal !== null) return signal?.aborted ? INTERRUPTED : refusal;

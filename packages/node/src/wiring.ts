@@ -5,16 +5,19 @@ import { type Event, type MemberId, memberOf } from 'seedraft/core';
 import type { ReplicaOptions } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections } from './clients/clients.ts';
-import { blamed } from './driver/blamed-machine.ts';
-import { ReplicaDriver } from './driver/driver.ts';
+import { ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
+import { servedMachine } from './driver/served-machine.ts';
+import { stuckWatch } from './health/machine-guards.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
 import { VERSION } from './runtime/version.ts';
+import { startWatchdog } from './runtime/watchdog.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
 import type { LeasePromise } from './storage/lease-promise.ts';
+import { ReplayFile } from './storage/replay-file.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 
 /** What the parts need from their member. None of the functions is called during construction. */
@@ -107,15 +110,30 @@ export class Wiring {
       replica: () => this.driver.replica,
       status,
       whyNoLeader,
+      definition: environment.machine.definedMachine,
       entries: (range) => entriesOf(this.driver.replica.raft.log, range),
       ask: (request, asker, tag) => this.driver.request(request, asker, tag),
     });
+  }
+
+  #guardsOfUsersMachine({
+    environment,
+    storage: { identity, recovered },
+  }: WiringContext): Pick<ReplicaDriverOptions, 'replayLog' | 'watched'> {
+    if (environment.machine.isKeyValueStore) return {};
+    startWatchdog();
+    const snapshotIndex = recovered.core.snapshot?.lastIncludedIndex ?? 0;
+    return {
+      replayLog: new ReplayFile(environment.options.directory, identity.incarnation, snapshotIndex),
+      watched: stuckWatch(environment, () => this.driver.replica),
+    };
   }
 
   #createDriver(context: WiringContext): ReplicaDriver {
     const { clock, inbox, log, turn } = context.environment;
     return new ReplicaDriver({
       ...replicaOptions(context),
+      ...this.#guardsOfUsersMachine(context),
       clock,
       inbox,
       log: (event) => {
@@ -141,9 +159,11 @@ export class Wiring {
   }
 }
 
-function replicaOptions(context: WiringContext): Omit<ReplicaOptions, 'at' | 'transport'> {
+function replicaOptions(
+  context: WiringContext,
+): Omit<ReplicaOptions, 'at' | 'transport' | 'replayLog'> {
   const { environment, leasePromise, seed } = context;
-  const { options, settings, machine } = environment;
+  const { options, settings } = environment;
   const { identity, recovered, store, rows } = context.storage;
   const isOnDisk = options.state === 'disk';
 
@@ -152,7 +172,9 @@ function replicaOptions(context: WiringContext): Omit<ReplicaOptions, 'at' | 'tr
     raft: leasePromise.raft,
     recovered: leasePromise.recall(recovered),
     seed,
-    machine: blamed(machine),
+    machine: servedMachine(environment),
+    comparesStates: true,
+    skipEntries: options.skipEntries ?? [],
     store,
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
     snapshot: settings.snapshot,

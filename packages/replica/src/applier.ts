@@ -51,6 +51,7 @@ export class Applier {
   /** Called when a snapshot has replaced the state. */
   onRestored(): void {
     this.#clients.onRestored();
+    this.#components.comparison.onRestored();
     this.onStateChanged();
     if (this.#isReady()) this.#apply(this.#backlog);
   }
@@ -109,7 +110,7 @@ export class Applier {
    * log order, and the requests that wait for them are answered.
    */
   #apply(entries: Iterable<Entry>): void {
-    const { member, jump } = this.#components;
+    const { member, jump, replay, comparison } = this.#components;
     const { state, tracer } = member;
     for (const entry of entries) {
       // A snapshot that arrived since the commit already contains this entry.
@@ -121,6 +122,9 @@ export class Applier {
 
       const traced = outcome.refused === null ? outcome.value : outcome;
       tracer?.onApply?.(entry, traced, state.digest());
+      replay?.checkResult(entry, outcome);
+      if (entry.index === comparison.awaitedIndex) comparison.report();
+      if (state.isSkipped(entry)) this.#snapshots.dropApplied();
       this.#snapshots.noteApplied(entry);
       jump.noteApplied(entry);
       this.#clients.onApplied(entry, outcome);

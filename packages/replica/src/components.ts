@@ -14,6 +14,8 @@ import type {
   Tracer,
   Transport,
 } from './contract/ports.ts';
+import { ReplayCheck } from './guards/replay-check.ts';
+import { StateComparison } from './guards/state-comparison.ts';
 import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
@@ -67,6 +69,10 @@ export interface ReplicaOptions extends ClientLimits {
   readonly raiseLevelAfter?: number;
   /** The highest feature level of this build; lower values simulate an older one. */
   readonly highestLevel?: number;
+  /** @internal Members compare the digests of their states. Default: false. */
+  readonly comparesStates?: boolean;
+  /** @internal The ids of entries whose commands are not run. */
+  readonly skipEntries?: readonly string[];
 }
 
 export interface Components {
@@ -80,6 +86,8 @@ export interface Components {
   readonly clients: Clients;
   readonly bootstrap: Bootstrap;
   readonly tasks: PeriodicTasks;
+  readonly replay: ReplayCheck | null;
+  readonly comparison: StateComparison;
 }
 
 export function createComponents(options: ReplicaOptions): Components {
@@ -89,21 +97,36 @@ export function createComponents(options: ReplicaOptions): Components {
   const raft = new Raft({ id, config, recovered: recovered.core, seed, at });
   const facts = options.facts?.(raft.configuration);
   const peers = new KnownPeers(id, highestLevel, facts, () => raft.configuration);
+  const { machine, replayLog } = options;
+  if (machine.machineInfo !== undefined) peers.setMachine(machine.machineInfo);
   const member = createMember(options, raft, highestLevel);
 
   const jump = new IndexJump(member, recovered);
   const snapshots = createSnapshots(options, member, jump);
 
-  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter);
+  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter, recovered);
   raiseLevel.reconsider(at);
   const timestamps = new Timestamps(member, peers);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
   const limits = new StateLimits(member, peers, limit);
-  const clients = new Clients(member, snapshots, options, raiseLevel, timestamps, limits, jump);
+  const clients = new Clients(
+    member,
+    snapshots,
+    options,
+    raiseLevel,
+    timestamps,
+    limits,
+    jump,
+    peers,
+  );
 
   const bootstrap = new Bootstrap(id, recovered, config.heartbeatInterval, at, member);
   const { incarnation } = recovered;
   const tasks = new PeriodicTasks(member, snapshots, bootstrap, incarnation, raiseLevel, jump);
+
+  const replay = replayLog === undefined ? null : new ReplayCheck(member, machine, replayLog);
+  const isComparing = options.comparesStates === true;
+  const comparison = new StateComparison(member, machine, peers, snapshots, replay, isComparing);
 
   return {
     member,
@@ -116,6 +139,8 @@ export function createComponents(options: ReplicaOptions): Components {
     clients,
     bootstrap,
     tasks,
+    replay,
+    comparison,
   };
 }
 
@@ -130,6 +155,7 @@ function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number)
   const member = new Member(raft, config, state, transport, store, tracer, at);
 
   if (options.capacity !== undefined) state.capacity = options.capacity;
+  state.skipped = options.skipEntries ?? [];
   state.isBootstrapDoubted = snapshot === null && !member.hasInitialConfiguration;
   if (disk !== null && saved !== null) state.resume(recovered.rows!, at);
   return member;

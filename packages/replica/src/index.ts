@@ -44,11 +44,15 @@ export {
   TICK,
 } from './contract/envelope.ts';
 /** @internal */
-export { HIGHEST_LEVEL } from './contract/levels.ts';
+export { HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';
 /** @internal */
 export type { Received, Sent } from './contract/machine-types.ts';
 /** @internal */
 export { levelOfSnapshot, machineChunksIn } from './contract/snapshot-stream.ts';
+/** @internal */
+export { SnapshotRefused } from './contract/stopped.ts';
+/** @internal */
+export type { Difference } from './guards/state-comparison.ts';
 /** @internal */
 export { MIN_JUMP } from './membership/index-jump.ts';
 /** @internal */

@@ -116,13 +116,14 @@ export class Loop {
   }
 
   #tick(input: Tick): void {
-    const { bootstrap, tasks } = this.#components;
+    const { bootstrap, tasks, comparison } = this.#components;
     if (bootstrap.isUnderWay) {
       if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
       return;
     }
     this.#step(input);
     tasks.runDue(input.at);
+    comparison.runDue(input.at);
   }
 
   /**

@@ -9,11 +9,13 @@
 import type { Entry, MemberId, Raft } from 'seedraft/core';
 import { Applier } from './applier.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
-import type { Meet } from './contract/messages.ts';
+import { entryId } from './contract/envelope.ts';
+import type { Meet, StateDigest } from './contract/messages.ts';
 import type { MemberMessage } from './contract/ports.ts';
 import type { AskedRequest, ClientRequest } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
 import { writeFailed } from './contract/stopped.ts';
+import type { Difference } from './guards/state-comparison.ts';
 import { Loop } from './loop.ts';
 import type { BootstrapStatus } from './membership/bootstrap.ts';
 import type { KnownPeers } from './membership/known-peers.ts';
@@ -98,8 +100,28 @@ export class Replica {
 
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
-    const { bootstrap, tasks } = this.#components;
-    return bootstrap.isUnderWay ? bootstrap.dueAt : Math.min(this.raft.deadline, tasks.dueAt);
+    const { bootstrap, tasks, comparison } = this.#components;
+    if (bootstrap.isUnderWay) return bootstrap.dueAt;
+    return Math.min(this.raft.deadline, tasks.dueAt, comparison.dueAt);
+  }
+
+  /** @internal The members whose state differed from this one's when they were last compared. */
+  get differences(): readonly Difference[] {
+    return this.#components.comparison.differences;
+  }
+
+  /** @internal The last index at which another member had the same state, or 0. */
+  get comparedIndex(): number {
+    return this.#components.comparison.agreedIndex;
+  }
+
+  /**
+   * @internal What the state machine is running, or was when it threw: the id of an entry, a
+   * command or query, or both.
+   */
+  get running(): { readonly entry: string | null; readonly operation: unknown } {
+    const { runningEntry, runningOperation: operation } = this.#state;
+    return { entry: runningEntry && entryId(runningEntry), operation };
   }
 
   /** The digest of state machine, sessions and cluster time at appliedIndex. */
@@ -129,9 +151,18 @@ export class Replica {
 
     // Members that have already bootstrapped do not need this one's vote.
     if (bootstrap.isUnderWay) return;
+    if (message.type === 'StateDigest') {
+      this.#onDigest(at, incarnation, message);
+      return;
+    }
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
     this.#loop.enter({ type: 'Receive', at, rpc: message });
+  }
+
+  #onDigest(at: number, incarnation: string, message: StateDigest): void {
+    if (!this.peers.isBound(message.from, incarnation)) return;
+    this.#loop.run(at, () => this.#components.comparison.receive(message));
   }
 
   #onMeet(at: number, incarnation: string, meet: Meet): void {

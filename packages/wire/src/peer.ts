@@ -1,8 +1,8 @@
 /**
- * The peer protocol: the fourteen messages of the core, and the replica's Meet and About, as tuples
- * [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after the handshake
- * (handshake.ts). packages/wire/PROTOCOL.md lists all fields. Tuples take half the bytes of maps,
- * and two versions that disagree about one fail loudly.
+ * The peer protocol: the fourteen messages of the core, and the replica's Meet, About and
+ * StateDigest, as tuples [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after
+ * the handshake (handshake.ts). packages/wire/PROTOCOL.md lists all fields. Tuples take half the
+ * bytes of maps, and two versions that disagree about one fail loudly.
  *
  * Whatever the bytes, a decoded message is well-typed and possible: safe integers, ids > 0, entries
  * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a
@@ -49,6 +49,7 @@ export const PEER_TYPES = [
   'ForwardProposalReply',
   'Meet',
   'About',
+  'StateDigest',
 ] as const satisfies readonly MemberMessage['type'][];
 
 const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as Readonly<
@@ -111,7 +112,9 @@ function putPeer(m: MemberMessage): void {
 }
 
 function putPeerV1(m: MemberMessage): void {
-  if (m.type === 'About') throw new InvariantError('local', 'wire version 1 has no About');
+  if (m.type === 'About' || m.type === 'StateDigest') {
+    throw new InvariantError('local', `wire version 1 has no ${m.type}`);
+  }
   if (m.type === 'AppendEntriesReply') putAppendReplyV1(m, 11);
   else if (m.type === 'AppendEntries') putAppendV1(m, 9);
   else if (m.type === 'InstallSnapshot') putValue(installTuple(m).slice(0, 9));
@@ -200,6 +203,8 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
       return [n, from, to, term, m.held, m.asks];
     case 'About':
       return aboutTuple(m);
+    case 'StateDigest':
+      return [n, from, to, term, m.index, m.version, m.digest];
   }
 }
 
@@ -217,9 +222,10 @@ function aboutTuple(m: About): unknown[] {
     peerAddress,
     clientAddress,
   ];
-  const { limit } = m;
-  if (limit === undefined) return tuple;
-  return [...tuple, [limit.bytes, limit.heapBytes, limit.isFull === true]];
+  const { limit, machine } = m;
+  if (limit === undefined && machine === undefined) return tuple;
+  const limited = [...tuple, limit ? [limit.bytes, limit.heapBytes, limit.isFull === true] : null];
+  return machine === undefined ? limited : [...limited, [machine.version, machine.commands]];
 }
 
 function installTuple(m: InstallSnapshot): unknown[] {
@@ -235,10 +241,10 @@ function installTuple(m: InstallSnapshot): unknown[] {
 // --- reading
 
 /**
- * Length of the tuple for each type, without `repairUntil` and `limit`; version 1 has other types
- * and lengths.
+ * Length of the tuple for each type, without `repairUntil`, `limit` and `machine`; version 1 has
+ * other types and lengths.
  */
-const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10];
+const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10, 7];
 const LENGTHS_V1: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
@@ -252,8 +258,10 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const length = lengths[number - 1];
   if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
 
-  const mayBeLonger = type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'About';
-  const isLonger = mayBeLonger && lengths === LENGTHS && all.length === length + 1;
+  const extra = all.length - length;
+  const optional =
+    type === 'About' ? 2 : Number(type === 'AppendEntries' || type === 'InstallSnapshot');
+  const isLonger = extra > 0 && extra <= optional && lengths === LENGTHS;
   const t = isLonger ? all : field.tuple(value, length, type);
 
   const from = field.identity(t[1], 'from');
@@ -323,7 +331,18 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
     }
     case 'About':
       return readAbout(t, from, to, term);
+    case 'StateDigest':
+      return readDigest(t, from, to, term);
   }
+}
+
+function readDigest(t: readonly unknown[], from: number, to: number, term: number): MemberMessage {
+  if (term !== 0) field.refuse('a StateDigest has no term');
+  const index = field.natural(t[4], 'index');
+  const version = field.uint32(t[5], 'version');
+  const digest = field.text(t[6], 'digest');
+  if (!/^([0-9a-f]{16})?$/.test(digest)) field.refuse('a digest is not 16 hex digits');
+  return { type: 'StateDigest', from, to, term: 0, index, version, digest };
 }
 
 function readAbout(t: readonly unknown[], from: number, to: number, term: number): About {
@@ -341,7 +360,16 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
     name: field.text(t[7], 'name'),
     peerAddress: field.text(t[8], 'peerAddress'),
     clientAddress: field.text(t[9], 'clientAddress'),
-    ...(t.length > 10 && { limit: readLimit(t[10]) }),
+    ...((t.length === 11 || t[10] != null) && { limit: readLimit(t[10]) }),
+    ...(t.length > 11 && { machine: readMachine(t[11]) }),
+  };
+}
+
+function readMachine(value: unknown): NonNullable<About['machine']> {
+  const [version, commands] = field.tuple(value, 2, 'machine');
+  return {
+    version: field.identity(version, 'machine'),
+    commands: field.list(commands, 'commands').map((name) => field.text(name, 'a command')),
   };
 }
 

@@ -52,11 +52,20 @@ export interface MemberStatus {
   readonly firstIndex: Index;
   readonly snapshotIndex: Index;
   readonly clusterTime: number;
-  /** 16 hex digits, over state machine, sessions and cluster time at appliedIndex. */
+  /**
+   * 16 hex digits, over state machine, sessions and cluster time at appliedIndex. Empty if it would
+   * pause the member: a definition hashes its whole state.
+   */
   readonly stateDigest: string;
   readonly stateBytes: number;
   /** Present if the member runs a machine of `defineMachine`. */
   readonly machine?: MachineInfo;
+  /**
+   * The last index at which another member had the same state; 0 if none. Undefined before 0.4.0.
+   */
+  readonly comparedIndex?: number;
+  /** What can make a user's machine differ between hosts. Undefined before 0.4.0. */
+  readonly host?: { readonly node: string; readonly timeZone: string; readonly locale: string };
   /** Describes damage to this member's data. Null if there is none. */
   readonly damaged: string | null;
   /**

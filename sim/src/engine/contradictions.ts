@@ -67,6 +67,7 @@ const CHANGES: Partial<Readonly<Record<Type, readonly Change[]>>> = {
   ForwardProposal: [(m) => m.with(6, 0x1_0000_0000)],
   Meet: [termless],
   About: [termless],
+  StateDigest: [termless],
 };
 
 /** Makes a message contradict itself; `word` chooses how. Returns null if it cannot. */

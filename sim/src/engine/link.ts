@@ -35,7 +35,14 @@ export const PEER_TYPES = [
 ] as const satisfies readonly PeerMessage['type'][];
 
 /** All message types of a cluster. New types go at the end. */
-export const LINK_TYPES = [...PEER_TYPES, 'ClientRequest', 'ClientReply', 'Meet', 'About'] as const;
+export const LINK_TYPES = [
+  ...PEER_TYPES,
+  'ClientRequest',
+  'ClientReply',
+  'Meet',
+  'About',
+  'StateDigest',
+] as const;
 
 const typeNumbers = new Map<string, number>(LINK_TYPES.map((type, number) => [type, number]));
 

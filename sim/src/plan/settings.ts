@@ -35,6 +35,15 @@ export function hasVersions({ mixed }: Settings): boolean {
   return mixed?.some(({ level }) => level !== undefined) ?? false;
 }
 
+/** The feature level of 0.1.0, whose members speak version 1 of the peer protocol. */
+export const OLDEST_LEVEL = 1;
+
+/** The level of the version to which members are upgraded: the newest that the plan names. */
+export function newestLevel({ mixed }: Settings): number {
+  const levels = mixed?.map(({ level = HIGHEST_LEVEL }) => level) ?? [HIGHEST_LEVEL];
+  return Math.max(OLDEST_LEVEL + 1, ...levels);
+}
+
 export function longestTimeout(plan: Settings): number {
   return Math.max(...everySetting(plan).map(({ electionTimeoutMax }) => electionTimeoutMax));
 }

@@ -22,11 +22,13 @@ import {
   type MemberMessage,
   type ReadMode,
   type RecoveredMember,
+  type ReplayRecord,
   type Replica,
   type Row,
   type StateMachine,
   type Tracer,
   type Transport,
+  VALIDATION_LEVEL,
 } from 'seedraft/replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk, DiskHost } from '../disk/disk.ts';
@@ -35,6 +37,7 @@ import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
 import type { Digest, MemberView, RowStep } from '../plan/observer.ts';
+import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
@@ -91,6 +94,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   metDamage = false;
   /** After a rollback of the disk: the last index that the member had acknowledged. */
   forgotten = 0;
+  /** What a replay must repeat. A real member keeps it in a file. */
+  replayRecords: ReplayRecord[] = [];
   boots = 0;
   settings: RaftConfig;
   /**
@@ -207,6 +212,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       const message = flight.message as MemberMessage;
       const { incarnation } = flight;
       world.network.recycle(flight);
+      // It was sent to an earlier process of this member, and a real one closes the connection.
+      if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
       replica.receive(at, incarnation, this.#inOwnVersion(message));
     } else if (kind === EventKind.Tick) {
       replica.tick(at);
@@ -353,7 +360,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   }
 
   #inOwnVersion(message: MemberMessage): MemberMessage {
-    return this.level < HIGHEST_LEVEL ? throughOldWire(message) : message;
+    return this.level === OLDEST_LEVEL ? throughOldWire(message) : message;
   }
 
   reply(requestId: number, reply: ClientReply): void {

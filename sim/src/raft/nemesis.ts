@@ -5,13 +5,13 @@
  */
 
 import type { MemberChange, MemberId } from 'seedraft/core';
-import { type ClientRequest, HIGHEST_LEVEL, type MemberMessage } from 'seedraft/replica';
+import type { ClientRequest, MemberMessage } from 'seedraft/replica';
 import type { Clients } from '../clients/clients.ts';
 import type { Fault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
-import { hasVersions } from '../plan/settings.ts';
+import { hasVersions, newestLevel } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
@@ -199,7 +199,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     // older version lacks.
     member.isUpgraded = true;
     if (this.#world.roster.rollout?.install(member)) this.crash(id, 'kept');
-    if (member.level < HIGHEST_LEVEL) this.crash(id, 'kept');
+    if (member.level < newestLevel(this.#world.plan)) this.crash(id, 'kept');
     if (member.replica === null) {
       if (this.#world.roster.boot(member)) return true;
       this.lose(member);

@@ -5,17 +5,17 @@
 
 import { type Configuration, EMPTY_CONFIGURATION, type Index, type MemberId } from 'seedraft/core';
 import {
-  HIGHEST_LEVEL,
   MemberStopped,
   type RecoveredMember,
   Replica,
   type StateMachine,
+  VALIDATION_LEVEL,
 } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
-import { hasVersions, memberLimits, settingsAt } from '../plan/settings.ts';
+import { hasVersions, memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
@@ -23,6 +23,7 @@ import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { CheckedRows } from './checked-rows.ts';
 import { CheckedStore } from './checked-store.ts';
+import { GUARD_CODES, guardsOf, hasGuards } from './guards.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import type { Rollout } from './rollout.ts';
 import { Versions } from './versions.ts';
@@ -94,7 +95,8 @@ export class Roster {
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
     this.#clockOrigin = -earliest;
     this.bootstrap = bootstrapConfiguration(world.plan, world.randomness);
-    this.#versions = hasVersions(world.plan) ? new Versions(world, this.members) : null;
+    const isAnnounced = hasVersions(world.plan) || hasGuards(world.plan);
+    this.#versions = isAnnounced ? new Versions(world, this.members) : null;
   }
 
   /** Boots the planned members. */
@@ -156,6 +158,7 @@ export class Roster {
   format(member: SimMember, bootstrap: RecoveredMember): void {
     member.incarnation = bootstrap.incarnation;
     member.forgotten = 0;
+    member.replayRecords = [];
     member.disk = this.#disk({
       host: member,
       knobs: this.#world.plan.disk,
@@ -244,13 +247,14 @@ export class Roster {
     member.rows = rows ? new CheckedRows(rows, member.name, isUsed) : null;
 
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
-    member.level = member.isUpgraded ? HIGHEST_LEVEL : level;
+    member.level = member.isUpgraded ? newestLevel(this.#world.plan) : level;
     const recovered = withPromise(recovery.member, member.earlierPromise(raft));
     member.boots += 1;
     member.settings = raft;
     member.startedAt = this.#world.now;
     member.store = new CheckedStore(member.disk, member, this.#world.plan);
 
+    const isGuarded = hasGuards(this.#world.plan) && member.level >= VALIDATION_LEVEL;
     const replica = new Replica({
       id: member.id,
       raft,
@@ -265,7 +269,8 @@ export class Roster {
       tracer: member,
       ...memberLimits(this.#world.plan),
       highestLevel: member.level,
-      raiseLevelAfter: this.#versions === null ? Infinity : raft.electionTimeoutMax,
+      raiseLevelAfter: hasVersions(this.#world.plan) ? raft.electionTimeoutMax : Infinity,
+      ...(isGuarded && guardsOf(machine, member.replayRecords)),
     });
     this.#world.acting = null;
     if (!member.hasAmnesia) {
@@ -293,7 +298,7 @@ export class Roster {
    * that its version lacks. In the second case it is restarted with the new version.
    */
   mayStop(member: SimMember, thrown: unknown): thrown is MemberStopped {
-    if (!(thrown instanceof MemberStopped)) return false;
+    if (!(thrown instanceof MemberStopped) || GUARD_CODES.includes(thrown.code)) return false;
     if (this.rollout?.excuses(member, thrown)) return true;
     if (!this.#versions?.isOutdated(member, thrown)) return member.diskFaultState.allowsStop;
     member.isUpgraded = true;

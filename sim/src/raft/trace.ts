@@ -147,6 +147,8 @@ function formatFields(message: MemberMessage): string {
       return ` held=${message.held.slice(0, 8) || 'nothing'}${message.asks ? ' asks' : ''}`;
     case 'About':
       return ` level=${message.level} version=${message.version}`;
+    case 'StateDigest':
+      return ` index=${message.index} ${message.digest || 'asks'}`;
     case 'TimeoutNow':
       return '';
   }

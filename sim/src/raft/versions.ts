@@ -1,18 +1,14 @@
 /**
  * Members of an older version beside new ones. An older member runs the current code, but reads no
- * entry above its feature level, and only sends and reads what version 1 of the peer protocol
- * contains: no lease promise, no introduction. Members know each other's versions from the moment
- * they start.
+ * entry above its feature level. At level 1 it only sends and reads what version 1 of the peer
+ * protocol contains: no lease promise, no introduction. Members know each other's versions from the
+ * moment they start.
  */
 
 import type { Configuration, MemberId, Message } from 'seedraft/core';
-import {
-  aboutOldMember,
-  HIGHEST_LEVEL,
-  type MemberMessage,
-  type MemberStopped,
-} from 'seedraft/replica';
+import { aboutOldMember, type MemberMessage, type MemberStopped } from 'seedraft/replica';
 import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES } from 'seedraft/wire';
+import { OLDEST_LEVEL } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import type { SimMember } from './member.ts';
 import type { World } from './world.ts';
@@ -23,10 +19,8 @@ const LEVEL_AT = 1;
 export class Versions {
   readonly #world: Pick<World, 'note' | 'now'>;
   readonly #members: readonly SimMember[];
-  /** The time when the first entry was proposed that requires a higher level. */
-  #raisedAt: Micros = Infinity;
-  /** The members in the configuration at that time. */
-  #counted: readonly MemberId[] = [];
+  /** When an entry first required each higher level, and the members in the configuration then. */
+  readonly #raises: { level: number; at: Micros; counted: readonly MemberId[] }[] = [];
 
   constructor(world: Pick<World, 'note' | 'now'>, members: readonly SimMember[]) {
     this.#world = world;
@@ -50,10 +44,10 @@ export class Versions {
   }
 
   noteProposals(message: Message, { members }: Configuration): void {
-    if (this.#raisedAt < Infinity || message.type !== 'Propose') return;
-    if (!message.proposals.some(({ data }) => data[LEVEL_AT]! > 1)) return;
-    this.#raisedAt = this.#world.now;
-    this.#counted = members.map(({ id }) => id);
+    if (message.type !== 'Propose') return;
+    const level = Math.max(...message.proposals.map(({ data }) => data[LEVEL_AT]!));
+    if (level <= (this.#raises.at(-1)?.level ?? OLDEST_LEVEL)) return;
+    this.#raises.push({ level, at: this.#world.now, counted: members.map(({ id }) => id) });
     this.#world.note('level:raised');
   }
 
@@ -62,13 +56,14 @@ export class Versions {
    * running before, it would have held the level back.
    */
   isOutdated(member: SimMember, { code }: MemberStopped): boolean {
-    const isLate = member.startedAt >= this.#raisedAt || !this.#counted.includes(member.id);
-    return member.level < HIGHEST_LEVEL && isLate && code === 'NEWER_FORMAT';
+    const raise = this.#raises.find(({ level }) => level > member.level);
+    if (raise === undefined || code !== 'NEWER_FORMAT') return false;
+    return member.startedAt >= raise.at || !raise.counted.includes(member.id);
   }
 }
 
 function introduce(from: SimMember, to: SimMember): void {
-  const isOld = Math.min(from.level, to.level) < HIGHEST_LEVEL;
+  const isOld = Math.min(from.level, to.level) === OLDEST_LEVEL;
   const about = isOld
     ? aboutOldMember(from.id, to.id, '')
     : from.replica!.peers.introduction(to.id);

@@ -61,6 +61,7 @@ describe('where a setting comes from', () => {
       '<origin>': 'http://localhost:3000',
       '<url>': 'http://127.0.0.1:9000',
       '<n>': '7',
+      '<index:checksum,...>': '17:9f3a11c2',
       '<time>': '3s',
       '<size>': '5MiB',
     };

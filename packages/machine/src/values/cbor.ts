@@ -5,7 +5,9 @@
 import { Decoder, Encoder } from 'cbor-x/index-no-eval';
 import { copyBytes } from 'seedraft/codec';
 import { isSafeCbor } from './scan.ts';
-import { assertStorable } from './storable.ts';
+import { assertStorable, type Traits, UnstorableError } from './storable.ts';
+import { overlapping, withTags } from './tags.ts';
+import { unwrapReferences } from './wrapped-references.ts';
 
 const OPTIONS = {
   useRecords: false,
@@ -23,57 +25,79 @@ interface BoundedDecoder {
   decode(source: Uint8Array, end: number): unknown;
 }
 
-class Codec {
-  readonly #compact: Encoder;
-  /** Keeps -0, which the compact encoder writes as 0. */
-  readonly #floats: Encoder;
-  readonly #decoder: Decoder;
+const compact = new Encoder(OPTIONS);
+/** Keeps -0, which the compact encoder writes as 0. */
+const floats = new Encoder({ ...OPTIONS, alwaysUseFloat: true });
+const decoder = new Decoder(OPTIONS);
 
-  constructor(keepsReferences: boolean) {
-    const options = { ...OPTIONS, structuredClone: keepsReferences };
-    this.#compact = new Encoder(options);
-    this.#floats = new Encoder({ ...options, alwaysUseFloat: true });
-    this.#decoder = new Decoder(options);
-  }
+/**
+ * More than a reply may have. It bounds the work for a small value that refers to its parts very
+ * often.
+ */
+const MAX_VALUE_LENGTH = 64 * 1024 * 1024;
+/** cbor-x writes at most 2 GiB, and CBOR's lengths of 32 bits would wrap at twice that. */
+const MAX_STATE_LENGTH = 2 ** 31;
 
-  encode(value: unknown, root: string): Uint8Array {
-    const { hasNegativeZero } = assertStorable(value, root);
-    // A copy, since the encoder returns a view of its own buffer.
-    return copyBytes((hasNegativeZero ? this.#floats : this.#compact).encode(value));
-  }
-
-  decode(bytes: Uint8Array): unknown {
-    if (bytes.length <= scratch.length) {
-      scratch.set(bytes);
-      return (this.#decoder as BoundedDecoder).decode(scratch, bytes.length);
-    }
-    // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
-    return this.#decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
-  }
+function encode(value: unknown, { hasNegativeZero }: Traits): Uint8Array {
+  // A copy, since the encoder returns a view of its own buffer.
+  return copyBytes((hasNegativeZero ? floats : compact).encode(value));
 }
 
-const values = new Codec(false);
-const states = new Codec(true);
+/** Decodes bytes that this module has encoded. */
+export function decodeWritten(bytes: Uint8Array): unknown {
+  if (bytes.length <= scratch.length) {
+    scratch.set(bytes);
+    return (decoder as BoundedDecoder).decode(scratch, bytes.length);
+  }
+  // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
+  return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
+}
 
 /** Encodes an input or a result. Throws UnstorableError, whose path begins with `root`. */
 export function encodeValue(value: unknown, root: string): Uint8Array {
-  return values.encode(value, root);
+  const traits = assertStorable(value, root);
+  if (traits.expandedLength > MAX_VALUE_LENGTH) {
+    throw new UnstorableError(root, 'it is larger than 64 MiB. Split it into parts');
+  }
+  return encode(traits.needsEscapes ? withTags(value) : value, traits);
 }
 
-/** Decodes bytes from any source. Throws unless they hold a storable value. */
-export function decodeValue(bytes: Uint8Array, root: string): unknown {
+/**
+ * Decodes bytes from any source. Throws unless they hold a storable value. `mayEscape` is false for
+ * entries that 0.3.0 may apply too, which knows no escapes.
+ */
+export function decodeValue(bytes: Uint8Array, root: string, mayEscape = true): unknown {
   if (!isSafeCbor(bytes)) throw new TypeError(`${root} is not the CBOR of a storable value`);
-  const value = values.decode(bytes);
-  assertStorable(value, root);
-  return value;
+  const value = decodeWritten(bytes);
+  if (!assertStorable(value, root).needsEscapes || mayEscape) return value;
+  throw new TypeError(
+    `${root} holds half of a surrogate pair, a leading byte order mark or the key __proto__. These need feature level 3: npx seedraft level raise`,
+  );
 }
 
 /** Encodes a state. An object that it holds in two places comes back as one object. */
 export function encodeState(state: unknown): Uint8Array {
-  return states.encode(state, 'state');
+  return encodeStateWithFormat(state).bytes;
 }
 
-/** Decodes what `encodeState` wrote; snapshots have checksums, so the bytes are trusted. */
+/**
+ * The format is the lowest that can hold the state, so that 0.3.0 opens all that it could write.
+ */
+export function encodeStateWithFormat(state: unknown): { bytes: Uint8Array; format: 1 | 2 } {
+  const traits = assertStorable(state, 'state');
+  if (traits.length >= MAX_STATE_LENGTH) {
+    throw new UnstorableError('state', 'it is larger than 2 GiB. Delete data');
+  }
+  const views = overlapping(traits.typedArrays);
+  const format = traits.needsEscapes || views.size > 0 ? 2 : 1;
+  const isPlain = format === 1 && traits.shared.size === 0;
+  return { bytes: encode(isPlain ? state : withTags(state, traits.shared, views), traits), format };
+}
+
+/**
+ * Decodes what `encodeState` wrote; snapshots have checksums, so the bytes are trusted. Throws
+ * AmbiguousReferences.
+ */
 export function decodeState(bytes: Uint8Array): unknown {
-  return states.decode(bytes);
+  return decodeWritten(unwrapReferences(bytes));
 }

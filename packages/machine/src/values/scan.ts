@@ -3,6 +3,7 @@
  * recurses without a limit, and knows tags that build regular expressions and cycles.
  */
 import { MAX_BIGINT_BYTES, MAX_DEPTH } from './storable.ts';
+import { RECORD_TAG, TEXT_TAG } from './tags.ts';
 
 const BYTES = 2;
 const TEXT = 3;
@@ -24,8 +25,8 @@ export function isSafeCbor(bytes: Uint8Array): boolean {
 
 /** Returns the position after the item that begins at `from`, or -1 if it is not safe. */
 function endOfItem(bytes: Uint8Array, from: number, depth: number, maxBytes: number): number {
-  // A level of a value takes two here if it has a tag.
-  if (from >= bytes.length || depth > 2 * MAX_DEPTH) return -1;
+  // A level of a value takes two here if it has a tag, and so does a string.
+  if (from >= bytes.length || depth > 2 * MAX_DEPTH + 1) return -1;
   const major = bytes[from]! >> 5;
   const short = bytes[from]! & 31;
   if (short > 27) return -1;
@@ -58,7 +59,8 @@ function endOfItem(bytes: Uint8Array, from: number, depth: number, maxBytes: num
 /** Whether an item of this major type may follow the tag. */
 function isContentOf(tag: number, major: number): boolean {
   if (isBigintTag(tag) || isTypedArrayTag(tag)) return major === BYTES;
-  if (tag === SET_TAG) return major === ARRAY;
+  if (tag === TEXT_TAG) return major === BYTES;
+  if (tag === SET_TAG || tag === RECORD_TAG) return major === ARRAY;
   if (tag === MAP_TAG) return major === MAP;
   return tag === DATE_TAG && (major <= 1 || major === SIMPLE);
 }

@@ -2,10 +2,13 @@
  * Decides which values a state, an input or a result may hold: those that come back equal from
  * their encoding. Any other would make a member that restored a snapshot differ from the rest.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { isWellFormed } from 'seedraft/codec';
 
 /** Keeps the recursion of every walk far from the limit of the stack, which varies by host. */
-export const MAX_DEPTH = 256;
+export const MAX_DEPTH = 512;
+/** Leaves room for the levels that a state or a result puts around an input. */
+const MAX_INPUT_DEPTH = 256;
 /** cbor-x takes quadratic time for a bigint. */
 export const MAX_BIGINT_BYTES = 1024;
 const BIGINT_LIMIT = 1n << BigInt(8 * MAX_BIGINT_BYTES);
@@ -43,82 +46,200 @@ export class UnstorableError extends TypeError {
 
 /** What an encoder must know of a value. */
 export interface Traits {
-  hasNegativeZero: boolean;
+  readonly hasNegativeZero: boolean;
+  /** It holds a string or a key for which `needsEscape` or `needsEscapeAsKey` is true. */
+  readonly needsEscapes: boolean;
+  /** The objects that it holds more than once. */
+  readonly shared: ReadonlySet<object>;
+  readonly typedArrays: readonly ArrayBufferView[];
+  /** The number of its values and of the units of its strings and typed arrays. */
+  readonly length: number;
+  /** The same if each reference to an object were a copy of it. This can be exponential. */
+  readonly expandedLength: number;
 }
+
+/** UTF-8 has no half of a surrogate pair, and decoders drop a leading byte order mark. */
+export function needsEscape(text: string): boolean {
+  return text.charCodeAt(0) === BYTE_ORDER_MARK || !isWellFormed(text);
+}
+
+/** cbor-x renames the key `__proto__`. */
+export const needsEscapeAsKey = (key: string): boolean => key === '__proto__' || needsEscape(key);
 
 /** The path is collected on the way back, so that valid values cost no strings. */
 interface Problem {
   readonly reason: string;
-  readonly steps: { readonly owner: object; readonly step: string }[];
+  readonly steps: string[];
 }
 
-/** Throws UnstorableError, whose path begins with `root`, unless the value is storable. */
+/**
+ * Throws UnstorableError, whose path begins with `root`, unless the value is storable. Anything but
+ * a `state`, a `result` and `details` counts as an input.
+ */
 export function assertStorable(value: unknown, root: string): Traits {
-  const traits = { hasNegativeZero: false };
-  const problem = problemIn(value, 0, traits);
-  if (problem === null) return traits;
-
-  const steps = problem.steps.reverse();
-  const owners = steps.map(({ owner }) => owner);
-  const cycleAt = owners.findIndex((owner, at) => owners.indexOf(owner) < at);
-  const shown = cycleAt < 0 ? steps : steps.slice(0, cycleAt);
-  const reason = cycleAt < 0 ? problem.reason : 'it contains itself. Refer to it by an id';
-  throw new UnstorableError(root + shown.map(({ step }) => step).join(''), reason);
+  const walk = new Walk(root);
+  const problem = walk.problemIn(value, 0);
+  if (problem === null) return walk;
+  throw new UnstorableError(root + problem.steps.reverse().join(''), problem.reason);
 }
 
 const refuse = (reason: string): Problem => ({ reason, steps: [] });
 
-function inside(problem: Problem, owner: object, step: string): Problem {
-  problem.steps.push({ owner, step });
+function inside(problem: Problem, step: string): Problem {
+  problem.steps.push(step);
   return problem;
 }
 
-function problemIn(value: unknown, depth: number, traits: Traits): Problem | null {
-  switch (typeof value) {
-    case 'string':
-      return problemInString(value);
-    case 'number':
-      if (Object.is(value, -0)) traits.hasNegativeZero = true;
+/** An object's levels and its expanded length are kept in one number, which costs no allocation. */
+const LEVELS = 1024;
+const MAX_EXPANDED_LENGTH = 2 ** 40;
+const BEING_VISITED = -1;
+
+/** Visits each object once. */
+class Walk implements Traits {
+  hasNegativeZero = false;
+  needsEscapes = false;
+  readonly shared = new Set<object>();
+  readonly typedArrays: ArrayBufferView[] = [];
+  length = 0;
+  /** What repeated references add to the length. */
+  #repeated = 0;
+  readonly #maxDepth: number;
+  readonly #isState: boolean;
+  readonly #visited = new Map<object, number>();
+  /** The deepest level below the object being visited. */
+  #deepest = 0;
+
+  constructor(root: string) {
+    this.#isState = root === 'state';
+    this.#maxDepth = ['state', 'result', 'details'].includes(root) ? MAX_DEPTH : MAX_INPUT_DEPTH;
+  }
+
+  get expandedLength(): number {
+    return this.length + this.#repeated;
+  }
+
+  problemIn(value: unknown, depth: number): Problem | null {
+    this.length += 1;
+    switch (typeof value) {
+      case 'string':
+        this.length += value.length;
+        this.needsEscapes ||= needsEscape(value);
+        return null;
+      case 'number':
+        if (Object.is(value, -0)) this.hasNegativeZero = true;
+        return null;
+      case 'bigint':
+        if (-BIGINT_LIMIT < value && value < BIGINT_LIMIT) return null;
+        return refuse(`it has more than ${8 * MAX_BIGINT_BYTES} bits`);
+      case 'function':
+      case 'symbol':
+        return refuse(`it is a ${typeof value}. Store a name for it`);
+      case 'object':
+        return value === null ? null : this.#visit(value, depth);
+      default:
+        return null;
+    }
+  }
+
+  #visit(object: object, depth: number): Problem | null {
+    const known = this.#visited.get(object);
+    if (known === BEING_VISITED) return refuse('it contains itself. Refer to it by an id');
+    const reached = depth + (known === undefined ? 1 : known % LEVELS);
+    if (reached > this.#maxDepth) {
+      return refuse(`it is nested more than ${this.#maxDepth} levels deep`);
+    }
+    const deepest = Math.max(this.#deepest, reached);
+    if (known !== undefined) {
+      this.shared.add(object);
+      this.#repeated += Math.floor(known / LEVELS);
+      this.#deepest = deepest;
       return null;
-    case 'bigint':
-      if (-BIGINT_LIMIT < value && value < BIGINT_LIMIT) return null;
-      return refuse(`it has more than ${8 * MAX_BIGINT_BYTES} bits`);
-    case 'function':
-    case 'symbol':
-      return refuse(`it is a ${typeof value}. Store a name for it`);
-    case 'object':
-      if (value === null) return null;
-      if (depth >= MAX_DEPTH) return refuse(`it is nested more than ${MAX_DEPTH} levels deep`);
-      return problemInObject(value, depth + 1, traits);
-    default:
-      return null;
-  }
-}
+    }
 
-function problemInString(text: string): Problem | null {
-  if (!isWellFormed(text)) {
-    return refuse('it holds half of a surrogate pair. Call toWellFormed() on it');
+    const before = this.length + this.#repeated;
+    this.#visited.set(object, BEING_VISITED);
+    this.#deepest = reached;
+    const problem = this.#problemInObject(object, reached);
+    const expanded = Math.min(this.length + this.#repeated - before, MAX_EXPANDED_LENGTH);
+    this.#visited.set(object, expanded * LEVELS + this.#deepest - depth);
+    this.#deepest = Math.max(this.#deepest, deepest);
+    return problem;
   }
-  // cbor-x decodes long strings with a TextDecoder, which drops the mark.
-  if (text.charCodeAt(0) === BYTE_ORDER_MARK) {
-    return refuse('it begins with a byte order mark. Call trimStart() on it');
-  }
-  return null;
-}
 
-function problemInObject(value: object, depth: number, traits: Traits): Problem | null {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === Object.prototype) return problemInRecord(value, depth, traits);
-  if (prototype === Array.prototype) return problemInArray(value as unknown[], depth, traits);
-  if (TYPED_PROTOTYPES.has(prototype)) return null;
+  #problemInObject(value: object, depth: number): Problem | null {
+    const prototype: unknown = Object.getPrototypeOf(value);
+    if (prototype === Object.prototype) return this.#problemInRecord(value, depth);
+    if (prototype === Array.prototype) return this.#problemInArray(value as unknown[], depth);
+    if (TYPED_PROTOTYPES.has(prototype)) return this.#problemInTypedArray(value as Uint8Array);
 
-  if (![Map.prototype, Set.prototype, Date.prototype].includes(prototype as never)) {
-    return refuse(describeForeign(value));
+    if (![Map.prototype, Set.prototype, Date.prototype].includes(prototype as never)) {
+      return refuse(describeForeign(value));
+    }
+    if (Reflect.ownKeys(value).length > 0) return refuse('its own properties would be lost');
+    if (value instanceof Map) return this.#problemInMap(value, depth);
+    if (value instanceof Set) return this.#problemInSet(value, depth);
+    return problemInDate((value as Date).getTime());
   }
-  if (Reflect.ownKeys(value).length > 0) return refuse('its own properties would be lost');
-  if (value instanceof Map) return problemInMap(value, depth, traits);
-  if (value instanceof Set) return problemInSet(value, depth, traits);
-  return problemInDate((value as Date).getTime());
+
+  #problemInTypedArray(array: Uint8Array): Problem | null {
+    this.length += array.byteLength;
+    if (!this.#isState) return null;
+    this.typedArrays.push(array);
+    // `Object.keys` would make a string of each index.
+    const hasProperties = !isDeepStrictEqual(array, array.subarray());
+    return hasProperties ? refuse('its properties beside the elements would be lost') : null;
+  }
+
+  #problemInRecord(record: object, depth: number): Problem | null {
+    for (const key of Reflect.ownKeys(record)) {
+      if (typeof key === 'symbol') return refuse('one of its keys is a symbol');
+      this.length += key.length;
+      this.needsEscapes ||= needsEscapeAsKey(key);
+
+      const property = Object.getOwnPropertyDescriptor(record, key)!;
+      const problem =
+        property.enumerable && 'value' in property
+          ? this.problemIn(property.value, depth)
+          : refuse('it is an accessor or not enumerable. Use a plain property');
+      if (problem !== null) return inside(problem, propertyStep(key));
+    }
+    return null;
+  }
+
+  #problemInArray(array: unknown[], depth: number): Problem | null {
+    for (let at = 0; at < array.length; at += 1) {
+      const problem =
+        array[at] === undefined && !(at in array)
+          ? refuse('it is a hole in the array. Use fill(), or a Map')
+          : this.problemIn(array[at], depth);
+      if (problem !== null) return inside(problem, `[${at}]`);
+    }
+    const hasProperties = Object.keys(array).length !== array.length;
+    return hasProperties ? refuse('its properties beside the elements would be lost') : null;
+  }
+
+  #problemInMap(map: Map<unknown, unknown>, depth: number): Problem | null {
+    let at = 0;
+    for (const [key, value] of map) {
+      const inKey = this.problemIn(key, depth);
+      if (inKey !== null) return inside(inKey, `.keys()[${at}]`);
+      const inValue = this.problemIn(value, depth);
+      if (inValue !== null) return inside(inValue, entryStep(key, at));
+      at += 1;
+    }
+    return null;
+  }
+
+  #problemInSet(set: Set<unknown>, depth: number): Problem | null {
+    let at = 0;
+    for (const value of set) {
+      const problem = this.problemIn(value, depth);
+      if (problem !== null) return inside(problem, `.values()[${at}]`);
+      at += 1;
+    }
+    return null;
+  }
 }
 
 function problemInDate(time: number): Problem | null {
@@ -137,55 +258,6 @@ function describeForeign(value: object): string {
   if (value instanceof Promise) return 'it is a promise. Handlers must be synchronous';
   if (value instanceof Uint8Array) return `it is a ${name}. Use new Uint8Array(value)`;
   return `it is an instance of ${name}, and would lose its class. Use a plain object`;
-}
-
-function problemInRecord(record: object, depth: number, traits: Traits): Problem | null {
-  for (const key of Reflect.ownKeys(record)) {
-    if (typeof key === 'symbol') return refuse('one of its keys is a symbol');
-    if (key === '__proto__') return refuse('one of its keys is __proto__. Use a Map');
-
-    const property = Object.getOwnPropertyDescriptor(record, key)!;
-    const problem =
-      property.enumerable && 'value' in property
-        ? (problemInString(key) ?? problemIn(property.value, depth, traits))
-        : refuse('it is an accessor or not enumerable. Use a plain property');
-    if (problem !== null) return inside(problem, record, propertyStep(key));
-  }
-  return null;
-}
-
-function problemInArray(array: unknown[], depth: number, traits: Traits): Problem | null {
-  for (let at = 0; at < array.length; at += 1) {
-    const problem =
-      array[at] === undefined && !(at in array)
-        ? refuse('it is a hole in the array. Use fill(), or a Map')
-        : problemIn(array[at], depth, traits);
-    if (problem !== null) return inside(problem, array, `[${at}]`);
-  }
-  const hasProperties = Object.keys(array).length !== array.length;
-  return hasProperties ? refuse('its properties beside the elements would be lost') : null;
-}
-
-function problemInMap(map: Map<unknown, unknown>, depth: number, traits: Traits): Problem | null {
-  let at = 0;
-  for (const [key, value] of map) {
-    const inKey = problemIn(key, depth, traits);
-    if (inKey !== null) return inside(inKey, map, `.keys()[${at}]`);
-    const inValue = problemIn(value, depth, traits);
-    if (inValue !== null) return inside(inValue, map, entryStep(key, at));
-    at += 1;
-  }
-  return null;
-}
-
-function problemInSet(set: Set<unknown>, depth: number, traits: Traits): Problem | null {
-  let at = 0;
-  for (const value of set) {
-    const problem = problemIn(value, depth, traits);
-    if (problem !== null) return inside(problem, set, `.values()[${at}]`);
-    at += 1;
-  }
-  return null;
 }
 
 export function propertyStep(key: string): string {

@@ -5,7 +5,7 @@
  * others.
  */
 import type { Socket } from 'node:net';
-import { CodecError } from 'seedraft/codec';
+import { CodecError, encode } from 'seedraft/codec';
 import {
   type ClientRefusalCode,
   type ClientReply,
@@ -35,6 +35,8 @@ import type { ClientRole } from '../settings/options.ts';
 import { BackupStream } from './backup-stream.ts';
 import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
+
+const TOO_LARGE = 'its result is larger than the 16 MiB of a reply';
 
 const WRITES: readonly RequestFrame['request']['type'][] = [
   'OpenSession',
@@ -102,8 +104,7 @@ export class ClientConnection implements SocketOwner, Asker {
     const type = this.#open.get(requestId);
     if (type === undefined || this.#socket.isClosing) return;
     this.#open.delete(requestId);
-    const isRead = type === 'Query' || type === 'Backup';
-    this.#reply(requestId, reply, isRead ? this.#refused('MACHINE_ERROR') : unknownOutcome(reply));
+    this.#reply(requestId, reply, type);
     if (this.#isDraining) this.#endIfDrained();
   }
 
@@ -292,14 +293,30 @@ export class ClientConnection implements SocketOwner, Asker {
 
   // --- replies
 
-  /** Sends a reply, or `fallback` if the result cannot be encoded or is too large for a frame. */
-  #reply(
-    requestId: number,
-    reply: ClientReply,
-    fallback: ClientReply = this.#refused('MACHINE_ERROR'),
-  ): void {
+  #reply(requestId: number, reply: ClientReply, type?: RequestFrame['request']['type']): void {
     const frame = encodeOrNull(this.#frameOf(requestId, reply));
-    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, fallback)));
+    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, this.#unsendable(reply, type))));
+  }
+
+  /** Replaces a reply whose result cannot be encoded, or is too large for a frame. */
+  #unsendable(reply: ClientReply, type = 'Query'): ClientReply {
+    if (type === 'Query' || type === 'Backup') {
+      const reason = `The query was answered, but ${TOO_LARGE}, or holds a value that cannot be encoded. Ask for it in parts.`;
+      return { type: 'Refused', code: 'MACHINE_ERROR', leader: this.#context.leader(), reason };
+    }
+    const { definition } = this.#context;
+    if (definition === undefined || reply.type !== 'Ok') return unknownOutcome(reply);
+    const failure = definition.unsendable(TOO_LARGE);
+    if (type !== 'Batch') return { ...reply, value: failure };
+
+    let left = MAX_PAYLOAD_BYTES / 2;
+    const value = (reply.value as unknown[]).map((result) => {
+      const { length } = encode(result);
+      if (length > left) return failure;
+      left -= length;
+      return result;
+    });
+    return { ...reply, value };
   }
 
   #frameOf(requestId: number, reply: ClientReply): ClientFrame {

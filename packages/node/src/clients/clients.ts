@@ -3,7 +3,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Entry, MemberId } from 'seedraft/core';
-import type { AskedRequest, Replica } from 'seedraft/replica';
+import type { AskedRequest, Definition, Replica } from 'seedraft/replica';
 import { encodeClient } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
 import { type SocketContext, turnAway } from '../net/frame-socket.ts';
@@ -41,6 +41,7 @@ export interface ClientContext {
   endBackup(): void;
   onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
+  readonly definition?: Definition | undefined;
 }
 
 export interface ClientMetrics {

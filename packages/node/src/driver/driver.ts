@@ -18,6 +18,8 @@ import {
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';
+import { beginTurn, endTurn, type Watched } from '../runtime/watchdog.ts';
+import type { ReplayFile } from '../storage/replay-file.ts';
 import { describeBootstrap } from './bootstrap-progress.ts';
 import { FlightRecorder } from './flight-recorder.ts';
 import type { Input, StoreInbox } from './store-inbox.ts';
@@ -65,6 +67,9 @@ export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tr
   readonly log: EventLog;
   /** Requests a turn. */
   readonly wake: () => void;
+  /** Both are present for a user's machine. */
+  readonly replayLog?: ReplayFile;
+  readonly watched?: Watched;
 };
 
 export class ReplicaDriver implements Transport, Tracer {
@@ -86,6 +91,8 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #host: ReplicaDriverHost;
   readonly #log: EventLog;
   readonly #wake: () => void;
+  readonly #replayLog: ReplayFile | undefined;
+  readonly #watched: Watched | undefined;
   readonly #pending = new Map<number, Pending>();
   readonly #issued: { readonly seq: number; readonly at: number }[] = [];
   #messages: Input[] = [];
@@ -107,6 +114,8 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host = host;
     this.#log = log;
     this.#wake = wake;
+    this.#replayLog = options.replayLog;
+    this.#watched = options.watched;
 
     this.#disk = new StoreOutbox(options.store, () => !this.#isFollowing);
     this.replica = new Replica({
@@ -160,6 +169,7 @@ export class ReplicaDriver implements Transport, Tracer {
     if (this.#isStopped) return;
     this.#turnStartedAt = performance.now();
     this.metrics.turns += 1;
+    if (this.#watched !== undefined) beginTurn(this.#watched);
     try {
       this.#deliver(this.#inbox.take());
       this.#notePersisted(this.#inbox.persistedSeq);
@@ -173,9 +183,16 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#noteConfiguration();
       this.#noteLeader();
       this.#clock.arm(this.replica.deadline);
+      this.#record();
     } catch (thrown) {
       this.#fail(thrown);
+    } finally {
+      endTurn();
     }
+  }
+
+  #record(): void {
+    this.#replayLog?.flush(this.replica.raft.snapshot?.lastIncludedIndex ?? 0);
   }
 
   /** Starts the writes of the turn, after its messages were sent. */
@@ -197,6 +214,8 @@ export class ReplicaDriver implements Transport, Tracer {
   /** Stops the driver. Further inputs are ignored. */
   stop(): void {
     this.#isStopped = true;
+    this.#record();
+    this.#replayLog?.close();
     this.#clock.stop();
   }
 
@@ -281,6 +300,11 @@ export class ReplicaDriver implements Transport, Tracer {
       if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;
       this.#log({ type: 'Raft', event });
     }
+  }
+
+  onQueryError(thrown: unknown): void {
+    const cause = thrown instanceof Error ? thrown.stack : thrown;
+    this.#log({ type: 'MachineFailed', sentence: `A query failed: ${String(cause)}` });
   }
 
   onRestore(): void {

@@ -13,6 +13,7 @@ import type { Cancel } from '../runtime/clock.ts';
 import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
 import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
+import { describeDifferences, describeLargeState } from './machine-guards.ts';
 import { describeTooOld } from './upgrade.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
@@ -51,6 +52,8 @@ export class Monitor {
     problems.watch('NO_LEADER', () => leaderless.check(this.#clusterView()));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
+    problems.watch('STATE_DIVERGED', () => describeDifferences(replica));
+    problems.watch('STATE_LARGE', () => describeLargeState(environment));
     problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
 
     this.#scheduleCheckpoint();

@@ -1,6 +1,5 @@
 /** The status and the metrics of a member. */
 
-import { hexOf } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import type { Replica, StateMachine } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
@@ -9,7 +8,6 @@ import { describeBootstrap } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import type { SocketMetrics } from '../net/frame-socket.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { Problems } from '../runtime/problems.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
 import type { ResourceMetrics } from './resources.ts';
@@ -53,6 +51,8 @@ export function statusOf(
     stateDigest,
     stateBytes: machine.size?.() ?? 0,
     ...(machineInfo && { machine: machineInfo }),
+    comparedIndex: replica.comparedIndex,
+    host: hostFacts(),
     damaged,
     founding: describeBootstrap(replica.bootstrap, replica.raft.configuration),
     configuration: raft.configuration,
@@ -70,22 +70,14 @@ export function statusOf(
   };
 }
 
-/**
- * The digest for `status`, or '' if the state machine cannot compute it. That is reported as a
- * problem, since looking at a cluster must not stop it.
- */
-export function digestOf(replica: Replica, problems: Problems): string {
-  try {
-    const { hi, lo } = replica.digest();
-    problems.clear('STATE_UNSTORABLE', '');
-    return hexOf(hi) + hexOf(lo);
-  } catch {
-    // The error names keys of the state, and problems are shown to anyone.
-    const message =
-      'The state holds a value that cannot be stored. The next snapshot stops this member, and logs which value it is: correct the state machine, and restart.';
-    problems.raise('STATE_UNSTORABLE', '', message);
-    return '';
+let host: MemberStatus['host'];
+
+function hostFacts(): NonNullable<MemberStatus['host']> {
+  if (host === undefined) {
+    const { timeZone = 'unknown', locale } = new Intl.DateTimeFormat().resolvedOptions();
+    host = { node: process.versions.node, timeZone, locale };
   }
+  return host;
 }
 
 const MAX_ENTRIES = 1000;

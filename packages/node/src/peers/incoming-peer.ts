@@ -1,7 +1,7 @@
 /** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
 import type { MemberId } from 'seedraft/core';
-import { aboutOldMember } from 'seedraft/replica';
+import { type About, aboutOldMember } from 'seedraft/replica';
 import {
   encodeRefusal,
   FRAME_KIND,
@@ -29,8 +29,8 @@ export class IncomingPeer implements SocketOwner {
   peer: Handshake | null = null;
   /** The random id of the peer's process. It is '' until announced, and for members of 0.1.0. */
   process = '';
-  /** Whether the peer's version accepts an About with a limit. 0.2.0 would close the connection. */
-  readsLimit = false;
+  /** The peer's announcement, which tells what its version can read. */
+  about: About | null = null;
   /** True once messages from this connection are accepted. */
   #isEstablished = false;
   /** Called when the peer answers a liveness probe. */

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from 'seedraft/core';
-import type { About, MemberMessage } from 'seedraft/replica';
+import { type About, type MemberMessage, VALIDATION_LEVEL } from 'seedraft/replica';
 import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from 'seedraft/wire';
 import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
@@ -122,11 +122,7 @@ export class Peers {
       ...parts,
       metrics: this.metrics,
       encoder: new PeerEncoder(),
-      about: (to) => {
-        const about = this.#host.about(to);
-        const { limit: _, ...withoutLimit } = about;
-        return this.#readsLimit(to) ? about : withoutLimit;
-      },
+      about: (to) => this.#readable(this.#host.about(to)),
       opened: () => this.#shareMovedAddresses(),
       addressesOf: (id) => this.#addressesOf(id),
       down: (id) => this.#host.onDown(id),
@@ -154,13 +150,14 @@ export class Peers {
     for (const incoming of this.#incoming.values()) incoming.reauthorize();
   }
 
-  #readsLimit(id: MemberId): boolean {
-    return this.#incoming.get(id)?.readsLimit === true;
+  #readable(about: About): About {
+    return readable(about, this.#incoming.get(about.to)?.about ?? null);
   }
 
-  send(message: MemberMessage): void {
+  send(sent: MemberMessage): void {
+    const message = sent.type === 'About' ? this.#readable(sent) : sent;
     // An About is sent again only to update its limit.
-    if (message.type === 'About' && !this.#readsLimit(message.to)) return;
+    if (message.type === 'About' && message.limit === undefined) return;
     // The message is for a temporary peer that has disconnected, and whose address is unknown.
     if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
       this.metrics.messagesDropped += 1;
@@ -258,11 +255,12 @@ export class Peers {
 
   #establish(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
     if (about !== null) this.#host.receive(peer.incarnation, about);
-    if (about !== null && !incoming.readsLimit && hasLimits(about.version)) {
-      incoming.readsLimit = true;
+    if (about !== null && incoming.about === null) {
+      incoming.about = about;
       // A link that opens later sends it as its first message.
       const link = this.#links.get(peer.id);
-      if (link?.isOpen) link.send(this.#host.about(peer.id));
+      const own = readable(this.#host.about(peer.id), about);
+      if (link?.isOpen && own.limit !== undefined) link.send(own);
     }
 
     this.#handshaking.delete(incoming);
@@ -441,4 +439,11 @@ function find(configuration: Configuration, id: MemberId) {
 function hasLimits(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 0 || minor >= 3;
+}
+
+/** Leaves out the fields at which the receiver's version would close the connection. */
+function readable(about: About, receiver: About | null): About {
+  if (receiver !== null && receiver.level >= VALIDATION_LEVEL) return about;
+  const { limit, machine: _, ...rest } = about;
+  return limit !== undefined && hasLimits(receiver?.version ?? '') ? { ...rest, limit } : rest;
 }

@@ -42,6 +42,8 @@ type EventBody =
       readonly subject: string;
       readonly sentence: string;
     }
+  /** A query threw, or a snapshot could not be taken. The member goes on. */
+  | { readonly type: 'MachineFailed'; readonly sentence: string }
   | { readonly type: 'Raft'; readonly event: Event }
   | { readonly type: 'PeerConnected'; readonly id: MemberId; readonly address: string }
   | {
@@ -108,6 +110,7 @@ const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeE
   NameUnresolved: 'warn',
   StateMove: 'info',
   ProblemCleared: 'info',
+  MachineFailed: 'warn',
   Raft: 'info',
   PeerConnected: 'info',
   PeerDisconnected: 'info',

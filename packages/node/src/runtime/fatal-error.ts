@@ -2,7 +2,7 @@
  * Reports a member's fatal error with a code, a message, and a file that helps to find the cause.
  * Never touches the data.
  */
-import { renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { InvariantError } from 'seedraft/core';
 import { MachineError, MemberStopped } from 'seedraft/replica';
@@ -19,7 +19,7 @@ export function stopReasonOf(thrown: unknown): StopReason {
   if (thrown instanceof MachineError) {
     return {
       code: 'MACHINE_ERROR',
-      sentence: `The state machine broke its contract, and would do so again after a restart: ${message}. Correct it on every member, then restart.`,
+      sentence: `The state machine broke its contract, and would do so again after a restart: ${message}. Correct it on every member, so that earlier commands keep their outcome, and restart.`,
     };
   }
   if (thrown instanceof InvariantError) {
@@ -55,5 +55,22 @@ export function writeReport(directory: string, report: Record<string, unknown>):
   } catch {
     // The disk may be the reason for the stop.
     return '';
+  }
+}
+
+/**
+ * Why this member may not start: it has stopped with a state that differs from the others', which
+ * it would serve again, or hand on as a leader.
+ */
+export function earlierDivergence(directory: string, incarnation: string): string | null {
+  try {
+    const { code, sentence, status } = JSON.parse(
+      readFileSync(path.join(directory, REPORT_FILE), 'utf8'),
+    );
+    const isDiverged = code === 'STATE_DIVERGED' && status.incarnation === incarnation;
+    return isDiverged ? `This member has stopped before, because ${sentence}` : null;
+  } catch {
+    // There is no report, or it is incomplete.
+    return null;
   }
 }

@@ -77,6 +77,15 @@ export const PROBLEMS = {
     worse: 'STATE_LIMIT',
   },
   STATE_UNSTORABLE: { level: 'error', meaning: 'the state holds a value that cannot be stored' },
+  STATE_LARGE: {
+    level: 'warn',
+    meaning: 'the state is too large for a definition to run without pauses',
+  },
+  STATE_DIVERGED: {
+    level: 'error',
+    meaning: 'another member has another state at the same entry',
+  },
+  MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },
   // Members that start together find each other within a second.
   FOUNDING: {
@@ -93,7 +102,7 @@ const POLL_INTERVAL_MS = 1000;
 
 interface Watched {
   readonly code: ProblemCode;
-  readonly check: () => string | null;
+  readonly check: () => string | null | ReadonlyMap<string, string>;
 }
 
 export class Problems {
@@ -148,9 +157,9 @@ export class Problems {
 
   /**
    * Polls `check` about once a second and whenever the list is read. It returns the problem's
-   * message, or null if there is no problem.
+   * message, null if there is no problem, or a message for each subject.
    */
-  watch(code: ProblemCode, check: () => string | null): void {
+  watch(code: ProblemCode, check: Watched['check']): void {
     this.#watched.push({ code, check });
     if (this.#watched.length === 1) this.#schedulePoll();
   }
@@ -175,11 +184,19 @@ export class Problems {
 
   #check(): void {
     for (const { code, check } of this.#watched) {
-      const message = check();
-      if (message === null) this.clear(code, '');
-      else this.raise(code, '', message);
+      const found = check();
+      if (found === null) this.clear(code, '');
+      else if (typeof found === 'string') this.raise(code, '', found);
+      else this.#replace(code, found);
     }
     this.#logDue();
+  }
+
+  #replace(code: ProblemCode, messages: ReadonlyMap<string, string>): void {
+    for (const known of this.#all.values()) {
+      if (known.code === code && !messages.has(known.subject)) this.clear(code, known.subject);
+    }
+    for (const [subject, message] of messages) this.raise(code, subject, message);
   }
 
   #logDue(): void {

@@ -49,6 +49,19 @@ export function stateLimits(
 }
 
 /**
+ * A definition's snapshot is one buffer of at most 2 GiB, and is made with a Map of its objects,
+ * which holds 2^24.
+ */
+export function limitsOfDefinition(
+  limits: Omit<StateLimits, 'storedBytes'>,
+): Omit<StateLimits, 'storedBytes'> {
+  return {
+    maxStateBytes: Math.min(limits.maxStateBytes, 1024 * MIB),
+    maxHeapBytes: Math.min(limits.maxHeapBytes, 1024 * MIB),
+  };
+}
+
+/**
  * The largest state that this process can load at all. It is well above the limits for writes,
  * because a member that exceeds those must still start, so that data can be deleted.
  */

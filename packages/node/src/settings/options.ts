@@ -175,6 +175,11 @@ export interface NodeOptions {
    * Default: only on request.
    */
   readonly raiseLevelAfter?: number;
+  /**
+   * Entries whose commands are not run, as `INDEX:CHECKSUM`. A member that stops at an entry names
+   * it so. Every member needs the same list.
+   */
+  readonly skipEntries?: readonly string[];
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
   readonly credentials?: Credentials;
@@ -204,6 +209,7 @@ export interface Settings {
 }
 
 const MIN_SECRET_LENGTH = 16;
+const ENTRY_ID = /^[1-9]\d*:[0-9a-f]{8}$/;
 
 /** Applies the defaults. Returns the settings, or one message for each invalid option. */
 export function resolveOptions(options: NodeOptions): Settings | readonly string[] {
@@ -273,6 +279,13 @@ function validate(options: NodeOptions, credentials: Credentials, limits: NodeLi
   if (options.peerListen === null && options.advertise?.peer === undefined) {
     errors.push(
       'Without a port for members (peerListen is null), advertise.peer must name the address that they dial.',
+    );
+  }
+
+  const invalid = options.skipEntries?.find((one) => !ENTRY_ID.test(one));
+  if (invalid !== undefined) {
+    errors.push(
+      `skipEntries: "${invalid}" names no entry. Copy it from the message of the member that stopped, such as 17:9f3a11c2.`,
     );
   }
 

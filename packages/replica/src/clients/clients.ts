@@ -17,7 +17,7 @@ import type {
   TransferOutcome,
 } from 'seedraft/core';
 import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
-import type { ReadMode } from '../contract/ports.ts';
+import type { ReadMode, ReplayLog } from '../contract/ports.ts';
 import {
   type AskedRequest,
   type ClientRefusalCode,
@@ -27,13 +27,15 @@ import {
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Capture } from '../state/capture.ts';
-import type { Outcome } from '../state/state.ts';
+import { describe, type Outcome } from '../state/state.ts';
 import { whyInvalid } from './invalid-change.ts';
 import { whyMalformed } from './malformed-change.ts';
 import { Proposals } from './proposals.ts';
+import { QueryTime } from './query-time.ts';
 import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
 import type { StateLimits } from './state-limits.ts';
 import type { Timestamps } from './timestamps.ts';
@@ -48,10 +50,20 @@ export interface ClientLimits {
   readonly maxHeapBytes?: number;
   /** Above this number of open requests, new ones are refused (`OVERLOADED`). */
   readonly maxOpenRequests: number;
+  /** @internal With it, the member stops if a replay differs from what it has recorded. */
+  readonly replayLog?: ReplayLog;
 }
 
 /** A placeholder reply, meaning that the rows for a read are loaded. */
 const READY: ClientReply = { type: 'Ok', index: 0, value: null };
+
+/** A placeholder reply, meaning that a read waits for cluster time to advance. */
+const LATER: ClientReply = { type: 'Ok', index: 0, value: null };
+const MAX_REASON_LENGTH = 1000;
+
+const UNSTORABLE = {
+  reason: "The state holds a value that cannot be stored; the member's log names it.",
+};
 
 const DISK_FULL =
   'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
@@ -64,6 +76,8 @@ export class Clients {
   readonly #timestamps: Timestamps;
   readonly #stateLimits: StateLimits;
   readonly #jump: IndexJump;
+  readonly #peers: KnownPeers;
+  readonly #queryTime: QueryTime;
   readonly #proposals = new Proposals();
   /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
   readonly #beyondLimitOf = new Map<number, MemberId>();
@@ -88,6 +102,7 @@ export class Clients {
     timestamps: Timestamps,
     stateLimits: StateLimits,
     jump: IndexJump,
+    peers: KnownPeers,
   ) {
     this.#member = member;
     this.#snapshots = snapshots;
@@ -96,6 +111,8 @@ export class Clients {
     this.#timestamps = timestamps;
     this.#stateLimits = stateLimits;
     this.#jump = jump;
+    this.#peers = peers;
+    this.#queryTime = new QueryTime(member);
   }
 
   /**
@@ -152,7 +169,7 @@ export class Clients {
       const reply = this.#serve(read);
       this.#held = reply === null ? read : null;
       if (reply === null) return;
-      this.#answer(read.requestId, reply);
+      if (reply !== LATER) this.#answer(read.requestId, reply);
     }
   }
 
@@ -163,7 +180,7 @@ export class Clients {
     const reply = this.#serve(held);
     if (reply === null) return;
     this.#held = null;
-    this.#answer(held.requestId, reply);
+    if (reply !== LATER) this.#answer(held.requestId, reply);
   }
 
   /** Answers requests for the whole state, which has now been saved up to `index`. */
@@ -297,9 +314,11 @@ export class Clients {
     request: CommandRequest,
     proposals: Proposal[],
   ): ClientReply | null {
-    const { state, config, isLeader } = this.#member;
+    const { state, raft, config, isLeader } = this.#member;
     const time = this.#timestamps.forRequest(at);
-    const data = encodeRequest(request, time ?? 0);
+    const validations = state.definition && this.#validate(request);
+    if (validations === null) return this.#refusal(raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
+    const data = encodeRequest(request, time ?? 0, validations);
     if (data === null) return this.#refusal('BAD_REQUEST');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
 
@@ -314,6 +333,17 @@ export class Clients {
     const voter = isLeader ? 0 : limits.fullVoter();
     if (voter !== 0 && limits.mayGrow(commandsOf(request))) this.#beyondLimitOf.set(id, voter);
     return null;
+  }
+
+  /** Returns undefined if the entry records no validations, and null if that is not known yet. */
+  #validate(request: CommandRequest): readonly unknown[] | undefined | null {
+    const { state } = this.#member;
+    const commands = commandsOf(request);
+    if (!Array.isArray(commands) || commands.length === 0) return undefined;
+    const validates = this.#raiseLevel.validates();
+    if (validates !== true) return validates === null ? null : undefined;
+    const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
+    return commands.map((command) => state.definition!.validate(command, whoLacks));
   }
 
   #raise(at: number, requestId: number, proposals: Proposal[]): ClientReply | null {
@@ -360,7 +390,8 @@ export class Clients {
   }
 
   /** Computes the reply to a read. Returns null while its rows are being loaded. */
-  #serve({ requestId, mode, readIndex, query }: OpenRead): ClientReply | null {
+  #serve(read: OpenRead): ClientReply | null {
+    const { requestId, mode, readIndex, query } = read;
     const { state, tracer, config } = this.#member;
     const isWhole = query === WHOLE_STATE;
     // There is no state that could be restored.
@@ -370,11 +401,14 @@ export class Clients {
       if (waits !== READY) return waits;
     }
 
-    tracer?.onRead?.(requestId, mode, readIndex, state.index);
-    return this.#catchQueryError(() => {
+    const reply = this.#catchQueryError(() => {
       const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
       return { type: 'Ok', index: state.index, value };
     });
+    const mayTick = !isWhole && state.hasReadTime && !this.#jump.isPending;
+    if (mayTick && this.#queryTime.defers(read)) return LATER;
+    tracer?.onRead?.(requestId, mode, readIndex, state.index);
+    return reply;
   }
 
   #catchQueryError(answer: () => ClientReply | null): ClientReply | null {
@@ -384,7 +418,12 @@ export class Clients {
       // A returned promise is an error of the state machine, and stops the member. Any other throw
       // may be the fault of the query, which changed nothing.
       if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
-      return this.#refusal('MACHINE_ERROR');
+      this.#member.tracer?.onQueryError?.(thrown);
+      const cause = describe(thrown)
+        .slice(0, MAX_REASON_LENGTH)
+        .replace(/\p{Cs}/gu, '?');
+      const reason = `The state machine failed on this query, and nothing was changed: ${cause}`;
+      return { type: 'Refused', code: 'MACHINE_ERROR', leader: this.#member.raft.leader, reason };
     }
   }
 
@@ -394,13 +433,36 @@ export class Clients {
       const { index, isComplete } = this.#member.state;
       if (!snapshots.isReady || !isComplete) return this.#refusal('NOT_READY');
       if (snapshots.base?.lastIncludedIndex === index) return takenReply(snapshots.base);
+      // The code of a user's machine may change after this, and must not meet the entries again.
+      if (this.#limits.replayLog !== undefined) snapshots.dropApplied();
       snapshots.take();
+      if (!snapshots.isTaking) return { ...this.#refusal('MACHINE_ERROR'), ...UNSTORABLE };
     }
     this.#snapshotRequests.push(requestId);
     return null;
   }
 
+  /** Continues the reads that waited for a tick. */
+  #onTick(reads: readonly OpenRead[], result: ProposalOutcome): void {
+    for (const read of reads) {
+      if (result.outcome === 'committed') {
+        read.readIndex = result.index;
+        this.#reads.wait(read);
+      } else {
+        const code = result.outcome === 'rejected' ? result.code : 'NOT_READY';
+        this.#answer(read.requestId, this.#refusal(code));
+      }
+    }
+    this.serveReads();
+  }
+
   #onProposalReply(id: number, result: ProposalOutcome): void {
+    const reads = this.#queryTime.ended(id);
+    if (reads !== null) {
+      this.#onTick(reads, result);
+      return;
+    }
+
     const { raft, state } = this.#member;
     const { commitIndex, leader } = raft;
     const answer = this.#proposals.decided(id, result, state.index, commitIndex, leader);

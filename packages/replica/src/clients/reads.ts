@@ -16,6 +16,8 @@ export interface OpenRead {
   readonly query: unknown;
   /** The index to wait for; 0 until the core has found it. */
   readIndex: Index;
+  /** True once it has waited for an entry that brings cluster time up to date. */
+  hasTicked?: true;
 }
 
 const NONE: readonly OpenRead[] = [];

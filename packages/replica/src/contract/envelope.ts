@@ -1,8 +1,9 @@
 /**
  * The contents of a command entry: the client's command, its session, and the cluster time at which
  * it was appended. It is a tuple [version, kind, time, sessionId, sequence, firstIncomplete, body],
- * encoded once by the proposer; a leader replaces only the time of a forwarded one. The CRC32C is
- * computed before the core receives the bytes, and verified before they are changed or applied.
+ * with `validations` after it from feature level 3. It is encoded once by the proposer; a leader
+ * replaces only the time of a forwarded one. The CRC32C is computed before the core receives the
+ * bytes, and verified before they are changed or applied.
  */
 import {
   allocate,
@@ -17,7 +18,7 @@ import {
   hexOf,
 } from 'seedraft/codec';
 import { type Entry, InvariantError } from 'seedraft/core';
-import { HIGHEST_LEVEL } from './levels.ts';
+import { HIGHEST_LEVEL, VALIDATION_LEVEL } from './levels.ts';
 import type { ClientRequest } from './request.ts';
 import { MemberStopped } from './stopped.ts';
 
@@ -59,6 +60,8 @@ export interface Envelope {
   readonly sequence: number;
   readonly firstIncomplete: number;
   readonly body: unknown;
+  /** What `Definition.validate` returned for each command. The entry raises the feature level. */
+  readonly validations?: readonly unknown[] | undefined;
 }
 
 /** Requests that become entries of the log. */
@@ -71,7 +74,11 @@ export type CommandRequest = Extract<
  * Encodes a request as an entry. Returns null (BAD_REQUEST) if a number is out of range or a value
  * cannot be encoded.
  */
-export function encodeRequest(request: CommandRequest, time: number): Uint8Array | null {
+export function encodeRequest(
+  request: CommandRequest,
+  time: number,
+  validations?: readonly unknown[],
+): Uint8Array | null {
   switch (request.type) {
     case 'OpenSession':
       if (!isPositive(request.timeout)) return null;
@@ -80,10 +87,10 @@ export function encodeRequest(request: CommandRequest, time: number): Uint8Array
       if (!isPositive(request.sessionId)) return null;
       return encodeEnvelope(CLOSE_SESSION, time, request.sessionId, 0, 0, null);
     case 'Command':
-      return encodeCommand(COMMAND, time, request, request.command);
+      return encodeCommand(COMMAND, time, request, request.command, validations);
     case 'Batch':
       if (!Array.isArray(request.commands)) return null;
-      return encodeCommand(BATCH, time, request, request.commands);
+      return encodeCommand(BATCH, time, request, request.commands, validations);
     default:
       return null;
   }
@@ -94,13 +101,14 @@ function encodeCommand(
   time: number,
   request: Extract<CommandRequest, { sequence: number }>,
   body: unknown,
+  validations: readonly unknown[] | undefined,
 ): Uint8Array | null {
   const { sessionId, sequence, firstIncomplete } = request;
-  if (sessionId === 0) return encodeEnvelope(kind, time, 0, 0, 0, body);
+  if (sessionId === 0) return encodeEnvelope(kind, time, 0, 0, 0, body, validations);
   if (!isPositive(sessionId) || !isPositive(sequence)) return null;
   // A client never repeats a request after it has the result.
   if (!Number.isSafeInteger(firstIncomplete) || firstIncomplete > sequence) return null;
-  return encodeEnvelope(kind, time, sessionId, sequence, firstIncomplete, body);
+  return encodeEnvelope(kind, time, sessionId, sequence, firstIncomplete, body, validations);
 }
 
 function isPositive(value: number): boolean {
@@ -115,9 +123,13 @@ export function encodeEnvelope(
   sequence: number,
   firstIncomplete: number,
   body: unknown,
+  validations?: readonly unknown[],
 ): Uint8Array | null {
+  const version = validations === undefined ? VERSION : VALIDATION_LEVEL;
+  const tuple = [version, kind, time, sessionId, sequence, firstIncomplete, body];
+  if (validations !== undefined) tuple.push(validations);
   try {
-    return encode([VERSION, kind, time, sessionId, sequence, firstIncomplete, body]);
+    return encode(tuple);
   } catch (thrown) {
     if (thrown instanceof CodecError) return null;
     throw thrown;
@@ -197,6 +209,7 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
     sequence: tuple[4] as number,
     firstIncomplete: tuple[5] as number,
     body: tuple[6],
+    validations: tuple[7] as unknown[] | undefined,
   };
 }
 
@@ -210,4 +223,9 @@ export function commandsIn({ kind, data }: Pick<Entry, 'kind' | 'data'>): readon
   const { 1: envelope, 6: body } = decoded.value as unknown[];
   if (envelope === COMMAND) return [body];
   return envelope === BATCH && Array.isArray(body) ? body : [];
+}
+
+/** Names an entry for an operator. The checksum keeps a name from fitting another cluster's log. */
+export function entryId({ index, checksum }: Entry): string {
+  return `${index}:${hexOf(checksum)}`;
 }

@@ -12,7 +12,16 @@ export const LEVELS = [
     brings:
       'the level itself, in the log and in snapshots; a demoted member stays a learner until it is promoted, also with `autoPromote`',
   },
+  {
+    level: 3,
+    since: '0.4.0',
+    brings:
+      'for a definition: entries record which commands were valid, so a member stops at one that it cannot read; a command that a voter lacks is rejected; inputs may hold any string; `time` never decreases in timers',
+  },
 ] as const;
 
 /** The highest level that this build supports. */
 export const HIGHEST_LEVEL: number = LEVELS.length;
+
+/** From this level on, entries of a definition record how their commands were validated. */
+export const VALIDATION_LEVEL = 3;

@@ -1,5 +1,5 @@
 /** Messages between members that are not part of Raft. */
-import type { MemberId } from 'seedraft/core';
+import type { Index, MemberId } from 'seedraft/core';
 
 /** A bootstrap message between initial members. Its term is 0, since Raft does not use it. */
 export interface Meet {
@@ -26,6 +26,8 @@ export interface ProcessFacts {
   readonly clientAddress: string;
   /** The state limit, announced again when it changes. Members before 0.3.0 omit it. */
   readonly limit?: StateLimit;
+  /** Present for a definition. Only members that support feature level 3 exchange it. */
+  readonly machine?: { readonly version: number; readonly commands: readonly string[] };
 }
 
 /** A member is at its limit when `machine.size` or `machine.heapBytes` exceeds these. */
@@ -44,4 +46,20 @@ export interface About extends ProcessFacts {
   readonly term: 0;
   /** The highest feature level that its build supports. */
   readonly level: number;
+}
+
+/**
+ * The digest of a member's state at an index, or the leader's request for it. It is sent only to
+ * members that support feature level 3, whatever the cluster's level is.
+ */
+export interface StateDigest {
+  readonly type: 'StateDigest';
+  readonly from: MemberId;
+  readonly to: MemberId;
+  readonly term: 0;
+  readonly index: Index;
+  /** 32 bits for the version of the machine. Only digests of one version can be compared. */
+  readonly version: number;
+  /** 16 hex digits, or '' in a request. */
+  readonly digest: string;
 }

@@ -14,12 +14,12 @@ import type {
   Recovered,
   SnapshotMetadata,
 } from 'seedraft/core';
-import type { About, Meet } from './messages.ts';
+import type { About, Meet, StateDigest } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 
 /** All messages between members: those of Raft, of the bootstrap, and announcements. */
-export type MemberMessage = PeerMessage | Meet | About;
+export type MemberMessage = PeerMessage | Meet | About | StateDigest;
 
 /** Connection to peers and clients. Sending may fail silently; Raft repeats messages. */
 export interface Transport {
@@ -189,7 +189,8 @@ export interface StateMachine<
   apply(command: Command, context: ApplyContext): Result;
   /**
    * Answers a read without changing the state. `time` is the cluster time of the last applied
-   * entry.
+   * entry. If a query reads it and is not stale, the member first brings it up to date, and calls
+   * this again.
    */
   query(query: Query, context: { readonly index: Index; readonly time: number }): Answer;
   /**
@@ -243,6 +244,49 @@ export interface StateMachine<
   readonly disk?: MachineOnDisk;
   /** @internal Present in the machines of `defineMachine`. */
   readonly machineInfo?: MachineInfo;
+  /** @internal Present in the machines of `defineMachine`. */
+  readonly definedMachine?: Definition;
+  /** @internal True for the key-value store, whose results are the same in every version. */
+  readonly isKeyValueStore?: boolean;
+}
+
+/** @internal What a member needs to guard a machine of `defineMachine`. */
+export interface Definition {
+  /** Called with the cluster's feature level before any entry, and whenever it changes. */
+  setLevel(level: number): void;
+  /**
+   * Returns what the entry is to record about a command. `whoLacks` describes a voter whose version
+   * lacks a command, or returns null.
+   */
+  validate(command: unknown, whoLacks: (name: string) => string | null): unknown;
+  /** Replaces `StateMachine.apply`. `validation` is undefined in an entry that has none. */
+  apply(command: unknown, context: ApplyContext, validation: unknown): unknown;
+  /** The result that replaces one that cannot be sent. */
+  unsendable(reason: string): unknown;
+  /** Equal on healthy members of one version, however they came by their state. Null: unknown. */
+  digestOfState(): { readonly hi: number; readonly lo: number } | null;
+  /** 32 bits for the result of a command or of a batch, which an upgrade must keep. */
+  digestOfResult(result: unknown): number;
+  /** Makes the next `size` exact. */
+  measure(): void;
+  /** Whether the latest snapshot is of an earlier version of the machine. */
+  isMigrated(): boolean;
+}
+
+/** @internal The hash of a result or of the state at an index, which a replay must repeat. */
+export interface ReplayRecord {
+  readonly kind: 'result' | 'state';
+  readonly index: Index;
+  /** The checksum of the entry, or the version of the machine. Both have 32 bits, like `hash`. */
+  readonly subject: number;
+  readonly hash: number;
+}
+
+/** @internal Keeps records across restarts. It may lose the newest in a power loss. */
+export interface ReplayLog {
+  /** Those of earlier starts, oldest first. */
+  take(): Iterable<ReplayRecord>;
+  add(record: ReplayRecord): void;
 }
 
 /** Describes a machine of `defineMachine`. */
@@ -282,6 +326,8 @@ export interface Tracer {
    * reads: 0).
    */
   onRead?(requestId: number, mode: ReadMode, readIndex: Index, appliedIndex: Index): void;
+  /** A query threw, which fails only that query. */
+  onQueryError?(thrown: unknown): void;
   /**
    * Called when a session's command ran, when a repeated one was answered from the session table,
    * when a session expired (sequence 0), and when a command (sequence > 0) named an unknown or

@@ -37,6 +37,9 @@ export class MachineError extends Error {
   }
 }
 
+/** The state cannot be encoded as it is. The member goes on without this snapshot. */
+export class SnapshotRefused extends Error {}
+
 export function stoppedBefore(id: MemberId, cause: unknown): MemberStopped {
   return new MemberStopped('STOPPED', `member ${id} has stopped and answers no more`, {
     cause: cause,

@@ -3,7 +3,7 @@
  * addresses. Raft does not use this; status, address corrections and the feature level do.
  */
 
-import { type Configuration, type MemberId, memberOf } from 'seedraft/core';
+import { type Configuration, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
 import type { About, ProcessFacts, StateLimit } from '../contract/messages.ts';
 
 const NO_FACTS: ProcessFacts = {
@@ -47,7 +47,7 @@ export class KnownPeers {
   /** The latest announcement of member `id` since this member started. */
   get(id: MemberId): About | undefined {
     const announcements = this.#announcements.get(id);
-    return announcements !== undefined && this.#isBound(id, announcements.incarnation)
+    return announcements !== undefined && this.isBound(id, announcements.incarnation)
       ? announcements.about
       : undefined;
   }
@@ -55,6 +55,17 @@ export class KnownPeers {
   /** The announcement of this member to another one. */
   introduction(to: MemberId): About {
     return { type: 'About', from: this.#id, to, term: 0, level: this.highestLevel, ...this.#facts };
+  }
+
+  /** Describes a voter whose machine lacked this command when it last connected, if any. */
+  whoLacks(command: string): string | null {
+    const configuration = this.#configuration();
+    for (const { id, name } of configuration.members) {
+      const machine = this.get(id)?.machine;
+      if (machine?.commands.includes(command) !== false || !isVoterIn(configuration, id)) continue;
+      return `version ${machine.version} on ${name || `member ${id}`}`;
+    }
+    return null;
   }
 
   get limit(): StateLimit | undefined {
@@ -66,9 +77,13 @@ export class KnownPeers {
     this.#facts = { ...this.#facts, limit };
   }
 
+  setMachine({ version, commands }: NonNullable<ProcessFacts['machine']>): void {
+    this.#facts = { ...this.#facts, machine: { version, commands } };
+  }
+
   /** Records an announcement. `incarnation` was proven by the connection. */
   note(incarnation: string, about: About): void {
-    if (!this.#isBound(about.from, incarnation)) return;
+    if (!this.isBound(about.from, incarnation)) return;
     this.#announcements.set(about.from, { incarnation, about });
     this.#connected.add(about.from);
   }
@@ -110,7 +125,7 @@ export class KnownPeers {
   }
 
   /** False if the configuration binds this id to another data directory. */
-  #isBound(id: MemberId, incarnation: string): boolean {
+  isBound(id: MemberId, incarnation: string): boolean {
     const bound = memberOf(this.#configuration(), id)?.incarnation ?? '';
     return bound === '' || bound === incarnation;
   }

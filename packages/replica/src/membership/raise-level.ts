@@ -5,8 +5,10 @@
  * differ.
  */
 import { crc32c } from 'seedraft/codec';
-import type { MemberId, Proposal, Propose } from 'seedraft/core';
+import { isVoterIn, type MemberId, type Proposal, type Propose } from 'seedraft/core';
 import { encodeRaise } from '../contract/envelope.ts';
+import { VALIDATION_LEVEL } from '../contract/levels.ts';
+import type { RecoveredMember } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from './known-peers.ts';
 
@@ -24,10 +26,34 @@ export class RaiseLevel {
   #inFlight = 0;
   #notBefore = 0;
 
-  constructor(member: Member, peers: KnownPeers, after: number) {
+  /** A new cluster of a definition has no earlier version to return to, and does not wait. */
+  readonly #isNewDefinition: boolean;
+  #hasCaughtUp = false;
+
+  constructor(member: Member, peers: KnownPeers, after: number, { core }: RecoveredMember) {
     this.#member = member;
     this.#peers = peers;
     this.#after = after;
+    this.#isNewDefinition =
+      member.state.definition !== undefined &&
+      isVoterIn(core.configuration, member.id) &&
+      core.snapshot === null &&
+      core.entries.every(({ kind }) => kind !== 'command');
+  }
+
+  get #isFounding(): boolean {
+    return this.#isNewDefinition && this.#reachable >= VALIDATION_LEVEL;
+  }
+
+  /**
+   * Whether entries that are proposed here record the validation of a definition's commands. Null
+   * until this member has learned the cluster's level after its start.
+   */
+  validates(): boolean | null {
+    const { state, raft } = this.#member;
+    if (state.level >= VALIDATION_LEVEL || this.#isFounding) return true;
+    this.#hasCaughtUp ||= state.index > 0 && state.term === raft.currentTerm;
+    return this.#hasCaughtUp ? false : null;
   }
 
   /**
@@ -62,7 +88,7 @@ export class RaiseLevel {
   /** When to propose the raise, on the local clock; Infinity if there is nothing to raise. */
   get dueAt(): number {
     if (!this.isPossible || this.#inFlight !== 0) return Infinity;
-    return Math.max(this.#since + this.#after, this.#notBefore);
+    return Math.max(this.#since + (this.#isFounding ? 0 : this.#after), this.#notBefore);
   }
 
   propose(at: number, id: number): Propose {

@@ -163,10 +163,10 @@ export class OwnSnapshots {
     this.#entries = 0;
     const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
-    this.#marks.push({ index, bytes: this.#bytes });
 
     const rows = (hasBytes && state.disk?.snapshot()) || null;
     const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
+    this.#marks.push({ index, bytes: this.#bytes });
     if (pieces instanceof FrozenRows) pieces.onMore = () => this.#continue();
 
     this.#taking = {

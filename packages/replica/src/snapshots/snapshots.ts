@@ -20,7 +20,7 @@ import {
 } from 'seedraft/core';
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
-import { writeFailed } from '../contract/stopped.ts';
+import { SnapshotRefused, writeFailed } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import { RowsToMemory } from '../rows/rows-to-memory.ts';
@@ -41,6 +41,7 @@ import {
  * timeouts.
  */
 const RETAIN_ELECTION_TIMEOUTS = 8;
+const RETRY_REFUSED_MS = 10_000;
 /** Failures that concern only one snapshot, while the store continues to work (ports.ts). */
 const SNAPSHOT_FAILURES: ReadonlySet<string> = new Set(['NO_SPACE', 'GAP', 'SNAPSHOT_INCOMPLETE']);
 
@@ -60,6 +61,10 @@ export class Snapshots {
   /** True if the core asked for a snapshot and none has been taken since. */
   #wanted = false;
   #retryAt = Infinity;
+  /** Entries up to this index are to leave the log, so that no member applies them again. */
+  #dropUpTo: Index = 0;
+  /** Whether the machine has refused the latest snapshot. */
+  #isRefused = false;
   /** The size of the entries applied since entries were last unloaded from memory. */
   #unloadable = 0;
   /** Entries to keep before the snapshot being taken. */
@@ -168,7 +173,7 @@ export class Snapshots {
     if (!this.isReady) return;
     const { state, isAheadOfLog } = this.#member;
     if (this.#canUnload() && !isAheadOfLog) this.#unloadApplied();
-    if (this.isTaking) return;
+    if (this.isTaking || (this.#isRefused && this.#retryAt < Infinity)) return;
 
     if (this.#jump.isPending) {
       // A start knows by the entries that the jump is still to come, so they stay if they can.
@@ -178,7 +183,10 @@ export class Snapshots {
 
     const hasNewEntries = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
     // The log is compacted to rows without writing the state.
-    const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
+    const isDue =
+      this.#wanted ||
+      this.#dropUpTo > (this.base?.lastIncludedIndex ?? 0) ||
+      this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded =
       this.#awaitedByFollowers.size > 0 || this.#leftoverRows !== null || this.#isReplacedByRows();
     if ((hasNewEntries && isDue) || isNeeded) this.take();
@@ -247,6 +255,11 @@ export class Snapshots {
     this.takeIfDue();
   }
 
+  /** Makes the next snapshot due, and keeps none of the applied entries before it. */
+  dropApplied(): void {
+    this.#dropUpTo = this.#member.state.index;
+  }
+
   /** Takes a snapshot. The caller has checked that the state is ready and none is being taken. */
   take(): void {
     const { disk, index } = this.#member.state;
@@ -257,9 +270,18 @@ export class Snapshots {
   }
 
   #begin(): void {
-    const { state } = this.#member;
+    const { state, now } = this.#member;
     this.#keep = this.#entriesToKeep();
-    this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);
+    try {
+      this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);
+      this.#isRefused = false;
+    } catch (thrown) {
+      if (!(thrown instanceof SnapshotRefused)) throw thrown;
+      // A later command may remove the value that cannot be stored.
+      this.#isRefused = true;
+      this.#wanted = true;
+      this.#retryAt = now + RETRY_REFUSED_MS;
+    }
   }
 
   /** Called when a write of rows is durable. */
@@ -415,9 +437,11 @@ export class Snapshots {
    * be larger than the snapshot.
    */
   #entriesToKeep(): number {
-    const { keep, keepBytes } = this.#policy;
-    if (keepBytes === undefined) return keep;
     const { state, raft } = this.#member;
+    const { keepBytes } = this.#policy;
+    const since = this.#dropUpTo === 0 ? Infinity : state.index - this.#dropUpTo;
+    const keep = Math.min(this.#policy.keep, since);
+    if (keepBytes === undefined) return keep;
     let bytes = 0;
     for (let kept = 0; kept < keep; kept += 1) {
       bytes += raft.log.entryAt(state.index - kept)?.data.length ?? Infinity;

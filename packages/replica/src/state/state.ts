@@ -11,14 +11,16 @@ import {
   COMMAND,
   decodeEnvelope,
   type Envelope,
+  entryId,
   JUMP,
   OPEN_SESSION,
   RAISE_LEVEL,
   TICK,
 } from '../contract/envelope.ts';
-import { HIGHEST_LEVEL } from '../contract/levels.ts';
+import { HIGHEST_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type {
   ApplyContext,
+  Definition,
   RecoveredMember,
   SavedState,
   StateMachine,
@@ -65,6 +67,7 @@ export class ReplicatedState {
   readonly watches: Watches;
   /** The rows of a state on disk, or null if the state is in memory. */
   readonly disk: StateOnDisk | null;
+  readonly definition: Definition | undefined;
   readonly #machine: StateMachine;
   readonly #tracer: Tracer | undefined;
   readonly #highestLevel: number;
@@ -72,6 +75,13 @@ export class ReplicatedState {
   capacity: Capacity = UNLIMITED;
   /** The cluster's feature level (levels.ts). */
   level = 1;
+  /** The ids of entries whose commands are not to be run (`entryId`). */
+  skipped: readonly string[] = [];
+  /** The entry being applied, and the command or query being run. They stay after an exception. */
+  runningEntry: Entry | null = null;
+  runningOperation: unknown;
+  /** Whether the latest query of a user's machine has read the time. */
+  hasReadTime = false;
   /** Index of the last applied entry, and its term. */
   index: Index = 0;
   term: Term = 0;
@@ -104,6 +114,8 @@ export class ReplicatedState {
     this.disk = disk;
     if (disk !== null) this.sessions.recordChanges();
     this.#machine = machine;
+    this.definition = machine.definedMachine;
+    this.#setLevel(1);
     this.watches = new Watches(machine, this);
     this.#highestLevel = highestLevel;
     this.time = time;
@@ -183,7 +195,12 @@ export class ReplicatedState {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
       if (this.disk !== null) this.#partial ??= { results: [], digest: this.digest() };
       this.time.advance(envelope.time, at, leading);
-      outcome = this.#expire(entry.index) ? this.#execute(envelope, entry.index) : null;
+      if (envelope.validations !== undefined) this.#raiseLevel(VALIDATION_LEVEL);
+      this.runningEntry = entry;
+      if (!this.#expire(entry.index)) outcome = null;
+      else if (this.isSkipped(entry)) outcome = this.#skip(envelope);
+      else outcome = this.#execute(envelope, entry.index);
+      this.runningEntry = null;
       if (outcome === null) return null;
       this.#partial = null;
       if (envelope.kind === JUMP) {
@@ -201,18 +218,55 @@ export class ReplicatedState {
     return outcome;
   }
 
+  isSkipped(entry: Entry): boolean {
+    return this.skipped.length > 0 && this.skipped.includes(entryId(entry));
+  }
+
+  /** Closing the session refuses its repetitions of the command too. */
+  #skip({ sessionId }: Envelope): Outcome {
+    this.sessions.close(sessionId);
+    return { refused: 'SESSION_EXPIRED' };
+  }
+
+  #raiseLevel(level: number): void {
+    if (level > this.level) this.#setLevel(level);
+  }
+
+  #setLevel(level: number): void {
+    this.level = level;
+    this.definition?.setLevel(level);
+  }
+
   /**
    * Throws MachineError if the state machine returns a promise. Other errors of the state machine
    * are passed on. On disk, `hasRowsFor` must have returned true.
    */
   query(query: unknown): unknown {
+    this.runningOperation = query;
+    this.hasReadTime = false;
     try {
-      const value = this.#machine.query(query, { index: this.index, time: this.time.now });
+      const value = this.#machine.query(query, this.#queryContext());
       if (isPromise(value)) throw new MachineError(0, PROMISE);
       return value === undefined ? null : value;
     } finally {
+      this.runningOperation = undefined;
       this.disk?.rows.unload();
     }
+  }
+
+  #queryContext(): { readonly index: Index; readonly time: number } {
+    const { index } = this;
+    if (this.#machine.isKeyValueStore) return { index, time: this.time.now };
+    const readTime = (): number => {
+      this.hasReadTime = true;
+      return this.time.now;
+    };
+    return {
+      index,
+      get time(): number {
+        return readTime();
+      },
+    };
   }
 
   /**
@@ -375,7 +429,7 @@ export class ReplicatedState {
         `snapshot ${snapshot.id} has format ${level}; this version reads ${this.#highestLevel}: upgrade this member`,
       );
     }
-    this.level = level;
+    this.#setLevel(level);
     this.time.restore(time, at);
     this.sessions.clear();
   }
@@ -429,7 +483,7 @@ export class ReplicatedState {
       case JUMP:
         return NOTHING;
       case RAISE_LEVEL:
-        this.level = Math.max(this.level, envelope.body as number);
+        this.#raiseLevel(envelope.body as number);
         return { refused: null, value: this.level };
     }
   }
@@ -463,27 +517,33 @@ export class ReplicatedState {
       time: this.time.now,
       sessionId: envelope.sessionId,
     };
-    if (envelope.kind === COMMAND) return this.#applyCommand(envelope.body, context);
+    const { body, validations } = envelope;
+    if (envelope.kind === COMMAND) return this.#applyCommand(body, context, validations?.[0]);
     const results = this.#partial?.results ?? [];
-    for (const command of (envelope.body as unknown[]).slice(results.length)) {
-      const result = this.#applyCommand(command, context);
+    for (const command of (body as unknown[]).slice(results.length)) {
+      const result = this.#applyCommand(command, context, validations?.[results.length]);
       if (result === WAITS) return WAITS;
       results.push(result);
     }
     return results;
   }
 
-  #applyCommand(command: unknown, context: ApplyContext): unknown {
+  #applyCommand(command: unknown, context: ApplyContext, validation: unknown): unknown {
     let result: unknown;
     try {
       if (!this.hasRowsFor(command)) return WAITS;
-      result = this.#machine.apply(command, context);
+      this.runningOperation = command;
+      result =
+        this.definition === undefined
+          ? this.#machine.apply(command, context)
+          : this.definition.apply(command, context, validation);
       this.disk?.rows.unload();
     } catch (thrown) {
       if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
       throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
     }
     if (isPromise(result)) throw new MachineError(context.index, PROMISE);
+    this.runningOperation = undefined;
     return result === undefined ? null : result;
   }
 }
@@ -499,7 +559,7 @@ function isPromise(value: unknown): boolean {
   );
 }
 
-function describe(thrown: unknown): string {
+export function describe(thrown: unknown): string {
   return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
 }
 

@@ -169,6 +169,9 @@ export function title({ clusterId, leader, rows, hasMajority }: ClusterView): st
   return `cluster ${clusterId}: ${nameOf(leads)} claims to lead in term ${term}, but no majority answers`;
 }
 
+const GUARDS_OFF =
+  'Until level 3, a member whose code lacks a committed command rejects it instead of stopping, a command that a voter lacks is proposed, and `time` can decrease in timers.';
+
 /**
  * One line about the feature level, and what prevents a higher one. Returns null if all members
  * that answered run version 0.1.0, which has no levels.
@@ -178,10 +181,15 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   const known = statuses.find((status) => status?.level !== undefined);
   if (known?.level === undefined) return null;
   const { level, highestLevel = level, heldBack } = known;
+  const off = known.machine !== undefined && level < 3 && highestLevel >= 3 ? GUARDS_OFF : '';
   if (heldBack != null)
-    return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}`;
+    return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}${off && `. ${off}`}`;
   if (level >= highestLevel) return `feature level ${level}`;
-  // No advice to raise it: a new cluster begins at level 1 too, and cannot be told from an old one.
+  if (off !== '') {
+    return `feature level ${level}. ${off} Once you need no rollback of seedraft, run \`${commandLine('level', 'raise')}\`.`;
+  }
+  // No advice to raise it: a new cluster of the store begins at level 1 too, and cannot be told
+  // from an old one.
   return `feature level ${level} (this version supports ${highestLevel})`;
 }
 
@@ -190,15 +198,50 @@ export function machineLabel({ name, version }: MachineInfo): string {
   return `${name ?? 'unnamed'}, version ${version}`;
 }
 
-/** The members that answered, by the machine that they run. The label of other machines is ''. */
-function machinesOf({ rows }: ClusterView): ReadonlyMap<string, readonly string[]> {
+/** The members that answered, by a label of their status. Those without one are left out. */
+function namesBy(
+  { rows }: ClusterView,
+  labelOf: (status: MemberStatus) => string | undefined,
+): ReadonlyMap<string, readonly string[]> {
   const members = new Map<string, string[]>();
   for (const row of rows) {
-    if (row.status === null) continue;
-    const label = row.status.machine === undefined ? '' : machineLabel(row.status.machine);
-    members.set(label, [...(members.get(label) ?? []), nameOf(row)]);
+    const label = row.status === null ? undefined : labelOf(row.status);
+    if (label !== undefined) members.set(label, [...(members.get(label) ?? []), nameOf(row)]);
   }
   return members;
+}
+
+/** The label of machines other than definitions is ''. */
+const machinesOf = (view: ClusterView): ReadonlyMap<string, readonly string[]> =>
+  namesBy(view, ({ machine }) => (machine === undefined ? '' : machineLabel(machine)));
+
+const hostsOf = (view: ClusterView): ReadonlyMap<string, readonly string[]> =>
+  namesBy(
+    view,
+    ({ host }) => host && `Node ${host.node}, time zone ${host.timeZone}, locale ${host.locale}`,
+  );
+
+/** One line about the hosts, if all are alike. Otherwise null. */
+export function hostLine(view: ClusterView): string | null {
+  const [label = null, ...others] = hostsOf(view).keys();
+  return others.length === 0 ? label : null;
+}
+
+function describeMixedHosts(view: ClusterView): string[] {
+  const hosts = [...hostsOf(view)].map(([label, names]) => `${label} on ${names.join(', ')}`);
+  if (hosts.length < 2) return [];
+  return [
+    `The hosts differ: ${hosts.join('; ')}. A machine that depends on these diverges: give all members the same Node, TZ and LC_ALL.`,
+  ];
+}
+
+/** The ids of the members that another one reports as having another state. */
+export function divergedIds({ rows }: ClusterView): readonly number[] {
+  const problems = rows.flatMap(({ status }) => status?.problems ?? []);
+  const ids = problems.flatMap(({ code, subject }) =>
+    code === 'STATE_DIVERGED' ? [+subject] : [],
+  );
+  return [...new Set(ids)].sort((one, other) => one - other);
 }
 
 /** One line about the machine of `defineMachine` that all members run. Otherwise null. */
@@ -228,10 +271,12 @@ export function advice(
   introduceSilent = (name: string) => `${name} does not answer`,
 ): string[] {
   const { rows, leader, voters, answering, hasMajority, spare } = view;
-  const lines = describeMixedMachines(view);
+  const lines = [...describeMixedMachines(view), ...describeMixedHosts(view)];
+  const diverged = divergedIds(view);
   for (const row of rows) {
     const name = nameOf(row);
-    if (row.status === null && row.isStarted && row.address !== '') {
+    // A restart does not help a diverged member, and the others report what does.
+    if (row.status === null && row.isStarted && row.address !== '' && !diverged.includes(row.id)) {
       lines.push(`${introduceSilent(name)}: ${describeSilence(row)}`);
       const line = row.code === 'CONNECTION_LOST' ? startLine(row.address) : null;
       if (line !== null) lines.push(`  ${line}`);
@@ -248,7 +293,9 @@ export function advice(
       const problems = problemsOf(row.status).filter(
         (problem) => !isReportedElsewhere(problem, view),
       );
-      lines.push(...problems.map(({ sentence: message }) => `${name} reports: ${message}`));
+      const isNew = ({ code, sentence }: Problem): boolean =>
+        code !== 'STATE_DIVERGED' || !lines.some((line) => line.endsWith(sentence));
+      lines.push(...problems.filter(isNew).map(({ sentence }) => `${name} reports: ${sentence}`));
     }
     if (row.member === null && row.status !== null && configuration !== undefined) {
       const isGone = leader !== null && row.id <= leader.configuration.highestId;

@@ -127,6 +127,11 @@ export interface CreateNodeOptions {
    */
   readonly raiseLevelAfter?: number | string;
   /**
+   * Entries whose commands are not run, as the message of a member that stopped at one names them.
+   * Every member needs the same list.
+   */
+  readonly skipEntries?: readonly string[];
+  /**
    * Secret that members use to authenticate each other, at least 16 characters, the same on every
    * member. It does not encrypt connections.
    */
@@ -284,7 +289,7 @@ async function startMember(
   const { asClient } = await import('./serve/ask-leader.ts');
 
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
-  const { state, stateCacheBytes } = options;
+  const { state, stateCacheBytes, skipEntries } = options;
   const log = logOf(options);
   let machine: StateMachine | null = null;
   const started = await startNode({
@@ -304,6 +309,7 @@ async function startMember(
     ...(stateCacheBytes !== undefined && { stateCacheBytes }),
     ...(maxStateBytes !== undefined && { maxStateBytes }),
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
+    ...(skipEntries && { skipEntries }),
     ...(probes && { advertise: { http: probes.address } }),
     log: (event) => {
       log(event);

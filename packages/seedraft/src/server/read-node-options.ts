@@ -167,6 +167,7 @@ const OPTIONS = fields(
     stateCacheBytes: bytes,
     maxStateBytes: bytes,
     raiseLevelAfter: milliseconds,
+    skipEntries: listOf(typed('string')),
     secret: typed('string'),
     tokens,
     security: fields({

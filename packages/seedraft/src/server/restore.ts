@@ -10,7 +10,7 @@ import { KvMachine } from 'seedraft/kv';
 import { describeMachine, type FirstMember, mayContinue, stateLimits } from 'seedraft/node';
 import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
 import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
-import { writerOf } from '#machine';
+import { assertRestorable, writerOf } from '#machine';
 import { UsageError } from '../support/exit-codes.ts';
 import type { LoadedMachine } from './load-machine.ts';
 
@@ -40,6 +40,16 @@ function* partsOf(backup: BackupFile): Generator<Uint8Array> {
 export function machineOfBackup(backup: BackupFile): ReturnType<typeof writerOf> {
   const [head] = machineChunksIn(partsOf(backup));
   return writerOf(head);
+}
+
+/** Why the state of a definition in this backup cannot be restored, or null if it can. */
+export function whyUnrestorable(backup: BackupFile): string | null {
+  try {
+    if (machineOfBackup(backup) !== null) assertRestorable(machineChunksIn(partsOf(backup)));
+    return null;
+  } catch (error) {
+    return `the state in ${backup.file} cannot be restored: ${(error as Error).message}`;
+  }
 }
 
 function fitsInMemory(backup: BackupFile, machine: StateMachine): boolean {

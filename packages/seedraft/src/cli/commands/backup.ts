@@ -6,7 +6,7 @@
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
 import { describeMachine } from 'seedraft/node';
 import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
-import { machineOfBackup } from '../../server/restore.ts';
+import { machineOfBackup, whyUnrestorable } from '../../server/restore.ts';
 import { S3Failure } from '../../server/s3/failure.ts';
 import { isS3 } from '../../server/s3/location.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
@@ -187,9 +187,12 @@ async function check(file: string, flags: BackupFlags): Promise<number> {
   if (!isS3(file) && flags.latest) throw new UsageError('--latest requires an s3:// prefix.');
   const checked = isS3(file) ? await checkInS3(file, flags) : readBackup(file);
 
-  if (checked.outcome === 'ok') {
-    // The bytes of an object in a bucket are not kept.
-    const machine = 'readChunk' in checked ? machineOfBackup(checked as BackupFile) : null;
+  // The bytes of an object in a bucket are not kept.
+  const local = 'readChunk' in checked ? (checked as BackupFile) : null;
+  const unrestorable = local && whyUnrestorable(local);
+
+  if (checked.outcome === 'ok' && unrestorable === null) {
+    const machine = local && machineOfBackup(local);
     out(
       json
         ? JSON.stringify({ ...backupJson(checked), ...(machine && { machine }) })
@@ -198,7 +201,8 @@ async function check(file: string, flags: BackupFlags): Promise<number> {
     return EXIT.pass;
   }
 
-  const { code, sentence } = checked;
+  const { code, sentence } =
+    checked.outcome === 'ok' ? { code: 'STATE_AMBIGUOUS', sentence: unrestorable } : checked;
   if (code === 'FILE_UNUSABLE') throw new UsageError(`${code}: ${sentence}.`);
   if (json) out(JSON.stringify({ file, whole: false, error: { code, message: sentence } }));
   note(`${code}: ${sentence}.`);

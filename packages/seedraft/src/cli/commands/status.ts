@@ -11,6 +11,8 @@ import {
   ask,
   type ClusterView,
   combineAnswers,
+  divergedIds,
+  hostLine,
   levelLine,
   machineLine,
   nameOf,
@@ -38,7 +40,7 @@ export function addStatus(program: CliCommand): void {
     .command('status')
     .description(
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
-        'Exits with 1 if there is no leader or no majority of the voters answers.',
+        'Exits with 1 if there is no leader, no majority of the voters answers, or states differ.',
     )
     .use((command) => addConnectOptions(command, `${DEFAULT_TIMEOUT}, and 2s for each member`))
     .runs((given: Partial<ConnectFlags>) => {
@@ -61,13 +63,14 @@ async function status(client: Client, flags: ConnectFlags, within: number) {
   const lines = [
     title(seen),
     table(HEAD, seen.rows.map(row(seen))),
-    ...[machineLine(seen), levelLine(seen)].filter((line) => line !== null),
+    ...[machineLine(seen), hostLine(seen), levelLine(seen)].filter((line) => line !== null),
     ...advice(seen, startLine),
   ];
+  const isWell = seen.leader !== null && seen.hasMajority && divergedIds(seen).length === 0;
   return {
     text: wrap(lines.join('\n')),
     json: asJson(seen),
-    code: seen.leader === null || !seen.hasMajority ? EXIT.missing : EXIT.pass,
+    code: isWell ? EXIT.pass : EXIT.missing,
   };
 }
 
@@ -86,7 +89,9 @@ const HEAD = [
   'address',
 ];
 
-function row({ leader }: ClusterView) {
+function row(view: ClusterView) {
+  const { leader } = view;
+  const diverged = divergedIds(view);
   return (place: ClusterView['rows'][number]): string[] => {
     const { id, member, address, status: it, isStarted } = place;
     const vote = voteOf(member, it);
@@ -94,13 +99,18 @@ function row({ leader }: ClusterView) {
     if (it === null) {
       const role = isStarted ? (address === '' ? 'not asked' : 'no answer') : 'not started';
       const where = address || (isStarted ? 'no client port' : '?');
-      return [...who, role, vote, '?', '?', '?', '?', '?', '?', '?', where];
+      const state = diverged.includes(id) ? 'diverged' : '?';
+      return [...who, role, vote, '?', '?', '?', '?', '?', state, '?', where];
     }
 
     const behind = leader === null ? '?' : `${Math.max(0, leader.commitIndex - it.appliedIndex)}`;
     const log = it.lastIndex < it.firstIndex ? 'none' : `${it.firstIndex}..${it.lastIndex}`;
     const numbers = [it.term, log, it.commitIndex, it.appliedIndex, behind].map(String);
-    const state = it.damaged ? 'damaged' : it.stateDigest || '?';
+    const state = it.damaged
+      ? 'damaged'
+      : diverged.includes(id)
+        ? 'diverged'
+        : it.stateDigest || '?';
     return [...who, it.role, vote, ...numbers, state, it.version, address];
   };
 }
@@ -111,13 +121,15 @@ function voteOf(member: Member | null, it: MemberStatus | null): string {
   return it === null ? '?' : 'none';
 }
 
-function asJson({ clusterId, leader, rows, voters, answering, hasMajority }: ClusterView) {
+function asJson(view: ClusterView) {
+  const { clusterId, leader, rows, voters, answering, hasMajority } = view;
   return {
     clusterId,
     leader: leader?.id ?? 0,
     voters,
     answering,
     hasMajority,
+    diverged: divergedIds(view),
     members: rows.map(({ id, member, address, status: it, why, isStarted }) =>
       it !== null
         ? { address, vote: voteOf(member, it), ...it }

@@ -11,6 +11,7 @@ import {
   ask,
   type ClusterView,
   combineAnswers,
+  divergedIds,
   type MemberRow,
   machineLabel,
   nameOf,
@@ -52,7 +53,7 @@ export class ClusterReporter {
     );
     return {
       title: title(view),
-      isWell: view.leader !== null && view.hasMajority,
+      isWell: view.leader !== null && view.hasMajority && divergedIds(view).length === 0,
       hasWarnings: lines.length > 0,
       advice: lines,
       self: { name, clusterId, version, uptime },

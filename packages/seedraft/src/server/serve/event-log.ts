@@ -32,7 +32,8 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
       logger[level](fields, 'leads the cluster');
       return;
     }
-    if (!UNAUTHENTICATED_EVENTS.has(event.type)) {
+    // A client can repeat a failing query at will.
+    if (!UNAUTHENTICATED_EVENTS.has(event.type) && event.type !== 'MachineFailed') {
       logger[level](fields, describeEvent(event));
       return;
     }
@@ -58,6 +59,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'StorageWarning':
     case 'NameUnresolved':
     case 'StateMove':
+    case 'MachineFailed':
       return event.sentence;
     case 'ProblemRaised':
       return event.sentence;

@@ -19,6 +19,7 @@ export interface Answer {
 export type ToThread =
   | { readonly answer: Answer; readonly id: number }
   | { readonly started: true }
+  | { readonly isStuck: boolean }
   | { readonly close: true };
 
 export type FromThread =
@@ -33,10 +34,16 @@ const HANG_TIMEOUT_MS = 60_000;
 const READY_TIMEOUT_MS = 800;
 const MAX_CONNECTIONS = 256;
 const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
+const STUCK = {
+  status: 503,
+  type: 'text/plain',
+  body: "the state machine does not return: the member's log names the command\n",
+};
 
 const pending = new Map<number, ServerResponse>();
 let lastId = 0;
 let isStarted = false;
+let isStuck = false;
 /** When the unanswered ping was sent to the main thread, or 0 if there is none. */
 let silentSince = 0;
 
@@ -103,6 +110,7 @@ function pageFor({ headers }: IncomingMessage): Answer | null {
 }
 
 function health(): Answer {
+  if (isStuck) return STUCK;
   const now = performance.now();
   const silence = silentSince === 0 ? 0 : now - silentSince;
   if (silentSince === 0) {
@@ -116,6 +124,7 @@ function health(): Answer {
 }
 
 function busy(): Answer {
+  if (isStuck) return STUCK;
   const seconds = Math.round(performance.now() / 1000);
   const what = isStarted
     ? 'busy: one long operation'
@@ -136,6 +145,8 @@ parentPort!.on('message', (message: ToThread) => {
     if (response !== undefined) send(response, message.answer);
   } else if ('started' in message) {
     isStarted = true;
+  } else if ('isStuck' in message) {
+    isStuck = message.isStuck;
   } else {
     server.close(() => post({ closed: true }));
     server.closeAllConnections();

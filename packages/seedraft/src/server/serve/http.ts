@@ -48,6 +48,7 @@ async function startThread(address: Address, member: MonitoredMember): Promise<H
     execArgv: [],
   });
   const post = (message: ToThread): void => thread.postMessage(message);
+  member.onStuck = (isStuck) => post({ isStuck });
   let onClosed = (): void => {};
   const port = await new Promise<number>((resolve, reject) => {
     thread.on('error', reject);

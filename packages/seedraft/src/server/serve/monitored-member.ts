@@ -17,6 +17,8 @@ export class MonitoredMember {
   node: RunningNode | null = null;
   /** What the start is waiting for. */
   starting = 'starting: opening its data directory';
+  /** Called in the middle of a turn that does not end, and when it has ended after all. */
+  onStuck: (isStuck: boolean) => void = () => {};
   readonly #credentials: Credentials;
   readonly #backups: () => BackupMetrics | null;
   readonly #history = new History();
@@ -38,6 +40,12 @@ export class MonitoredMember {
     if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
     if (event.type === 'Started') this.#id = event.id;
     const { level, type } = event;
+    if ('subject' in event && event.code === 'MACHINE_STUCK') {
+      this.onStuck(type === 'ProblemRaised');
+      return;
+    }
+    // It quotes the state, and anyone can read the page.
+    if (type === 'MachineFailed') return;
     // Unauthenticated clients must not be able to evict other events, or to put text on the page.
     if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id))
       return;

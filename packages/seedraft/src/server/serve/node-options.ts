@@ -82,6 +82,7 @@ export function nodeOptions(
     },
     ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
     ...(given.has('raise-level-after') && { raiseLevelAfter: settings['raise-level-after'] }),
+    ...(given.has('skip-entries') && { skipEntries: settings['skip-entries'] }),
     security,
   };
 }

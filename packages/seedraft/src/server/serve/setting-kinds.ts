@@ -89,6 +89,12 @@ export const origins = listOf(
   'one or more origins of web pages, such as https://console.example.org:8443, or *',
 );
 
+export const entries = listOf(
+  '<index:checksum,...>',
+  (one) => /^[1-9]\d*:[0-9a-f]{8}$/.test(one),
+  'entries as the message of a stopped member names them, such as 17:9f3a11c2',
+);
+
 export const whole: Kind<number> = {
   operand: '<n>',
   read: (given) => (/^[1-9]\d{0,14}$/.test(given) ? Number(given) : undefined),

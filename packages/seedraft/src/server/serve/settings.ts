@@ -17,6 +17,7 @@ import {
   duration,
   encryption,
   endpoint,
+  entries,
   type Kind,
   members,
   oneOf,
@@ -167,6 +168,11 @@ const TABLE = {
     duration,
     0,
     'raise the feature level automatically when all members have supported it for this long (default: only `level raise` does)',
+  ),
+  'skip-entries': setting(
+    entries,
+    [],
+    'do not run the commands of these entries, at which the state machine throws or hangs; give every member the same',
   ),
   backup: setting(
     bucket,

@@ -3,7 +3,13 @@
  * those that the sampler chooses.
  */
 import type { Digest } from 'seedraft/codec';
-import { type ApplyContext, MemberStopped, type StateMachine } from 'seedraft/replica';
+import {
+  type ApplyContext,
+  type Definition,
+  type MachineInfo,
+  MemberStopped,
+  type StateMachine,
+} from 'seedraft/replica';
 import {
   type Answer,
   DefinedMachine,
@@ -11,6 +17,7 @@ import {
   type Request,
   SnapshotError,
   type Spec,
+  type Validation,
 } from '#machine';
 import { NEWER_MACHINE, NO_DIGEST, type SampledMachine, type Sampling } from '#simulator';
 import { thrownBy, unreadableSnapshot } from './findings.ts';
@@ -37,6 +44,9 @@ export class CheckedMachine implements StateMachine, SampledMachine {
    */
   readonly #current: DefinedMachine;
   readonly #positions = new Positions();
+  /** With sampled checks the members run without their guards. */
+  readonly machineInfo?: MachineInfo;
+  readonly definedMachine?: Definition;
   /**
    * Of `#current`, so that members of both versions can be compared. A failed step leaves it. Null
    * after a step that was not checked; a converted copy is then outdated too.
@@ -56,6 +66,30 @@ export class CheckedMachine implements StateMachine, SampledMachine {
 
     this.stateDigest();
     if (earlier !== undefined) reference.assertInitial(this.#current);
+    if (sampled !== null) return;
+    this.machineInfo = this.#machine.machineInfo;
+    this.definedMachine = this.#guarded();
+  }
+
+  /** Timers always behave as in a new cluster, since the reference and the model have no level. */
+  #guarded(): Definition {
+    const real = this.#machine.definedMachine;
+    return {
+      ...real,
+      setLevel: () => {},
+      validate: (command) => {
+        // Clients send new commands once all members are upgraded, also those that are down.
+        const validation = this.#reference.guarded(() => real.validate(command, () => null));
+        // The version of Node must not enter the log of a run.
+        return typeof validation === 'string' ? true : validation;
+      },
+      apply: (command, context, validation) => {
+        const answer = this.apply(command, context) as Answer;
+        if (answer[1] !== undefined)
+          this.#machine.callOf(command, context, validation as Validation);
+        return answer;
+      },
+    };
   }
 
   get state(): object {

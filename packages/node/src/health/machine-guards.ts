@@ -1,0 +1,93 @@
+/** Tells the operator what the guards of the state machine have found, and what to do about it. */
+import path from 'node:path';
+import { type MemberId, memberOf } from 'seedraft/core';
+import type { Replica } from 'seedraft/replica';
+import type { NodeEnvironment } from '../node-environment.ts';
+import type { StopReason } from '../runtime/fatal-error.ts';
+import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
+import { REPLAY_FILE } from '../storage/replay-file.ts';
+
+/** Above this size a snapshot of a definition takes a good part of an election timeout. */
+export const LARGE_STATE_BYTES = 5 * 1024 * 1024;
+
+const CAUSES =
+  'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
+
+export function describeLargeState({ machine }: NodeEnvironment): string | null {
+  if (machine.machineInfo === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
+  return 'The state has more than 5 MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.';
+}
+
+/** The problems of members whose state differs from this one's, by their id. */
+export function describeDifferences(replica: Replica): ReadonlyMap<string, string> {
+  const messages = replica.differences.map(({ id, isOutvoted }) => {
+    const name = nameOf(replica, id);
+    const message = isOutvoted
+      ? `The state of ${name} differs from that of a majority, so it has stopped. ${CAUSES} ${replacing(replica, id, 'its data directory')}`
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/disaster-recovery.md`;
+    return [`${id}`, message] as const;
+  });
+  return new Map(messages);
+}
+
+function replacing({ raft }: Replica, id: MemberId, directory: string): string {
+  const others = raft.configuration.members.filter((one) => one.id !== id && one.clientAddress);
+  const endpoints = others.map(({ clientAddress }) => clientAddress).join(',') || 'ADDRESSES';
+  return `Remove the cause. Then move ${directory} away, and start it with the same command and \`--join ${endpoints}\` (join of createNode): it gets the state of the others, and replaces its old self.`;
+}
+
+/** Adds the remedy to the reason for which a guard has stopped the member. */
+export function withRemedy(
+  { code, sentence }: StopReason,
+  replica: Replica,
+  { options }: NodeEnvironment,
+): StopReason {
+  const remedy = (text: string): StopReason => ({ code, sentence: `${sentence} ${text}` });
+  if (code === 'STATE_DIVERGED') {
+    return remedy(`${CAUSES} ${replacing(replica, replica.id, options.directory)}`);
+  }
+  if (code === 'REPLAY_DIFFERS') {
+    const address = memberOf(replica.raft.configuration, replica.id)?.clientAddress;
+    const snapshot = address ? `run \`npx seedraft snapshot --endpoints ${address}\`` : 'stop it';
+    return remedy(
+      `Its data is unchanged. Start it with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
+        `To accept the new outcome instead, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)}`,
+    );
+  }
+  const skipping = code === 'MACHINE_ERROR' ? skipRemedy(replica, options.skipEntries) : null;
+  return skipping === null ? { code, sentence } : remedy(skipping);
+}
+
+/** Null unless a command of an entry is running. A timer would run again with the next entry. */
+function skipRemedy({ running }: Replica, skipped: readonly string[] = []): string | null {
+  if (running.entry === null || running.operation === undefined) return null;
+  const all = [...skipped, running.entry].join(',');
+  return `To go on without this entry, start every member with \`--skip-entries ${all}\` (skipEntries of createNode).`;
+}
+
+export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {
+  const { problems, machine, options } = environment;
+  return {
+    onStuck(stack) {
+      const { entry, operation } = replica().running;
+      if (entry === null && operation === undefined) return false;
+      const kind = entry === null ? 'query' : 'command';
+      const name = machine.machineInfo && Array.isArray(operation) ? ` ${operation[0]}` : '';
+      const what = operation === undefined ? 'A timer' : `The ${kind}${name}`;
+      const where = entry === null ? '' : ` of entry ${Number.parseInt(entry, 10)}`;
+      const remedy = skipRemedy(replica(), options.skipEntries) ?? '';
+      problems.raise(
+        'MACHINE_STUCK',
+        '',
+        `${what}${where} has not returned for ${STUCK_AFTER_SECONDS} s, and this member does nothing else meanwhile. ` +
+          `If it is an endless loop, end the process with SIGTERM, and correct the state machine. ${remedy}\n${stack}`,
+      );
+      return true;
+    },
+    onResumed: () => problems.clear('MACHINE_STUCK', ''),
+  };
+}
+
+function nameOf({ raft }: Replica, id: MemberId): string {
+  return memberOf(raft.configuration, id)?.name || `n${id}`;
+}

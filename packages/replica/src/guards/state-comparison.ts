@@ -1,0 +1,185 @@
+/**
+ * Members compare their states, like etcd's corruption check. From time to time the leader names
+ * the last index of its log. Each member computes its digest when it has applied that entry, and
+ * sends it to all others. A member that a majority of the voters contradicts stops; any other
+ * difference is only reported. Nothing is written to the log, so this needs no feature level.
+ */
+import { hexOf } from 'seedraft/codec';
+import { type Index, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
+import { VALIDATION_LEVEL } from '../contract/levels.ts';
+import type { StateDigest } from '../contract/messages.ts';
+import type { StateMachine } from '../contract/ports.ts';
+import { MemberStopped } from '../contract/stopped.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
+import { comparableDigest, versionOf } from './comparable.ts';
+import type { ReplayCheck } from './replay-check.ts';
+
+/** Another member had another state at this index. */
+export interface Difference {
+  readonly id: MemberId;
+  readonly index: Index;
+  /** Whether a majority of the voters has the state of this member, so that the other one stops. */
+  readonly isOutvoted: boolean;
+}
+
+/** The interval in ms is at least this, and grows with the state, which a definition hashes. */
+const MIN_INTERVAL = 1000;
+const BYTES_PER_MS = 250;
+/** The digest of a class or of the store is updated incrementally. */
+const MAX_INCREMENTAL_INTERVAL = 20_000;
+/** Without new entries a state can still change: by a query, or by a restart. */
+const IDLE_INTERVAL = 10_000;
+/** The digests at this many indexes are kept, for members that lag. */
+const KEPT_ROUNDS = 64;
+
+export class StateComparison {
+  readonly #member: Member;
+  readonly #machine: StateMachine;
+  readonly #peers: KnownPeers;
+  readonly #snapshots: Snapshots;
+  readonly #replay: ReplayCheck | null;
+  readonly #isEnabled: boolean;
+  readonly #version: number;
+  /** The digests of the members of this version, by index. */
+  readonly #rounds = new Map<Index, Map<MemberId, string>>();
+  readonly #differences = new Map<MemberId, Difference>();
+  /** The index at which this member owes its digest, or 0. */
+  awaitedIndex: Index = 0;
+  /** The last index at which another member had the same digest. */
+  agreedIndex: Index = 0;
+  /** The leader's last request, and when the next is due if there are new entries, or none. */
+  #askedIndex: Index = 0;
+  #busyAt: number;
+  #idleAt: number;
+  #stop: { readonly at: number; readonly index: Index } | null = null;
+
+  constructor(
+    member: Member,
+    machine: StateMachine,
+    peers: KnownPeers,
+    snapshots: Snapshots,
+    replay: ReplayCheck | null,
+    isEnabled: boolean,
+  ) {
+    this.#member = member;
+    this.#machine = machine;
+    this.#peers = peers;
+    this.#snapshots = snapshots;
+    this.#replay = replay;
+    this.#isEnabled = isEnabled && machine.digest !== undefined;
+    this.#version = this.#isEnabled ? versionOf(machine) : 0;
+    this.#busyAt = member.now + MIN_INTERVAL;
+    this.#idleAt = this.#busyAt;
+  }
+
+  /** A difference lasts until that member has the same digest again, or is removed. */
+  get differences(): readonly Difference[] {
+    const { configuration } = this.#member.raft;
+    return [...this.#differences.values()].filter(({ id }) => memberOf(configuration, id));
+  }
+
+  /** On the local clock; Infinity if nothing is due. */
+  get dueAt(): number {
+    if (this.#stop !== null) return this.#stop.at;
+    if (!this.#isEnabled || !this.#member.isLeader) return Infinity;
+    return this.#member.raft.log.lastIndex === this.#askedIndex ? this.#idleAt : this.#busyAt;
+  }
+
+  /** Throws MemberStopped. */
+  runDue(at: number): void {
+    if (at < this.dueAt) return;
+    if (this.#stop !== null) {
+      throw new MemberStopped(
+        'STATE_DIVERGED',
+        `at entry ${this.#stop.index} the state of member ${this.#member.id} differs from that of a majority of the voters.`,
+      );
+    }
+
+    const { raft, state } = this.#member;
+    const most = state.definition === undefined ? MAX_INCREMENTAL_INTERVAL : Infinity;
+    const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(state.size / BYTES_PER_MS)), most);
+    this.#busyAt = at + interval;
+    this.#idleAt = at + Math.max(interval, IDLE_INTERVAL);
+    this.#askedIndex = raft.log.lastIndex;
+    this.#broadcast(this.#askedIndex, '');
+    this.#await(this.#askedIndex);
+  }
+
+  receive({ from, index, version, digest }: StateDigest): void {
+    if (!this.#isEnabled) return;
+    if (digest === '') this.#await(index);
+    else if (version === this.#version) this.#note(from, index, digest);
+  }
+
+  /** An earlier index stays awaited, or a member that always lags would never answer. */
+  #await(index: Index): void {
+    const { state } = this.#member;
+    const isAwaiting = this.awaitedIndex > state.index && this.awaitedIndex < index;
+    if (index < state.index || isAwaiting) return;
+    this.awaitedIndex = index;
+    if (index === state.index && this.#snapshots.isReady && !state.isHeld) this.report();
+  }
+
+  /** Called when a snapshot has replaced the state. */
+  onRestored(): void {
+    if (this.awaitedIndex > 0 && this.awaitedIndex === this.#member.state.index) this.report();
+  }
+
+  /** Computes and sends the digest. Called when the awaited index is the applied one. */
+  report(): void {
+    const { id, state } = this.#member;
+    const index = this.awaitedIndex;
+    this.awaitedIndex = 0;
+    // After a jump the state is at another index than its entry.
+    const own = index === state.index ? comparableDigest(this.#machine, state) : null;
+    if (own === null) return;
+
+    const digest = hexOf(own.hi) + hexOf(own.lo);
+    this.#replay?.noteState(index, this.#version, own.lo);
+    this.#broadcast(index, digest);
+    this.#note(id, index, digest);
+  }
+
+  #broadcast(index: Index, digest: string): void {
+    const { id: from, raft, transport } = this.#member;
+    const version = this.#version;
+    for (const { id: to } of raft.configuration.members) {
+      const level = this.#peers.isConnected(to) ? (this.#peers.get(to)?.level ?? 0) : 0;
+      if (to === from || level < VALIDATION_LEVEL) continue;
+      transport.send({ type: 'StateDigest', from, to, term: 0, index, version, digest });
+    }
+  }
+
+  #note(id: MemberId, index: Index, digest: string): void {
+    const round = this.#rounds.get(index) ?? new Map<MemberId, string>();
+    this.#rounds.set(index, round.set(id, digest));
+    if (this.#rounds.size > KEPT_ROUNDS) this.#rounds.delete(Math.min(...this.#rounds.keys()));
+
+    const { id: self, now, config } = this.#member;
+    const own = round.get(self);
+    if (own === undefined) return;
+    const majority = this.#majorityIn(round);
+    for (const [other, its] of round) {
+      if (other === self || index < (this.#differences.get(other)?.index ?? 0)) continue;
+      if (its === own) {
+        this.#differences.delete(other);
+        this.agreedIndex = Math.max(this.agreedIndex, index);
+      } else this.#differences.set(other, { id: other, index, isOutvoted: majority === own });
+    }
+    // Not at once, so that the others still get its digest, and can name it.
+    if (majority !== null && majority !== own) {
+      this.#stop ??= { at: now + config.heartbeatInterval, index };
+    }
+  }
+
+  #majorityIn(round: ReadonlyMap<MemberId, string>): string | null {
+    const { configuration } = this.#member.raft;
+    const voters = configuration.members.filter(({ id }) => isVoterIn(configuration, id));
+    const digests = voters.map(({ id }) => round.get(id));
+    const isOfMajority = (digest: string | undefined): boolean =>
+      digest !== undefined && 2 * digests.filter((one) => one === digest).length > voters.length;
+    return digests.find(isOfMajority) ?? null;
+  }
+}
