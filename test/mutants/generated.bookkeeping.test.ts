@@ -7,7 +7,7 @@ import path from 'node:path';
 import { transform } from 'esbuild';
 import { expect, test } from 'vitest';
 import { HARMLESS } from './generated/harmless.ts';
-import { drawn, mutationsIn } from './generated/mutations.ts';
+import { drawn, mutationsIn, SOURCE_FOLDERS } from './generated/mutations.ts';
 import { applyMutant } from './mutant.ts';
 import { ROOT } from './root.ts';
 
@@ -39,9 +39,7 @@ test('a seed gives the same sample, except for code that was removed', async () 
 
 test('every mutation listed as harmless exists, and has a reason', async () => {
   const known = new Set(
-    (await mutationsIn(['core', 'replica', 'kv', 'store', 'wire', 'client'])).flatMap(
-      ({ id, file }) => [id, file],
-    ),
+    (await mutationsIn(Object.keys(SOURCE_FOLDERS))).flatMap(({ id, file }) => [id, file]),
   );
   const listed = Object.entries(HARMLESS);
   expect(listed.filter(([id]) => !known.has(id))).toEqual([]);

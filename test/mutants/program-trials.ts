@@ -67,7 +67,7 @@ async function trial(
   return { id, title: mutant.title, caught, by: message === null ? [] : [message], seconds };
 }
 
-function copyRepository(copy: string): void {
+export function copyRepository(copy: string): void {
   for (const name of readdirSync(ROOT)) {
     if (!LEFT_OUT.has(name))
       cpSync(path.join(ROOT, name), path.join(copy, name), {

@@ -1,6 +1,6 @@
 /**
  * `npm run mutants -- --generated` samples generated mutations, and reports which of them the swarm
- * finds. See test/mutants/README.md.
+ * or the tests find. See test/mutants/README.md.
  */
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,14 +22,18 @@ import {
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';
+import { SUITES, SuiteTrials } from './suites.ts';
 import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMutation } from './trial.ts';
+
+const SWARM_PACKAGES = Object.keys(SOURCE_FOLDERS).filter((name) => !(name in SUITES));
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
 
   IDs             mutants to test, even harmless ones (default: a sample)
   --sample N      number of mutants to sample (default 60)
   --draw TEXT     the seed of the sample (default 1)
-  --rooms NAMES   packages to mutate, out of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: all)
+  --rooms NAMES   packages to mutate, out of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: those that the swarm runs).
+                  ${Object.keys(SUITES).join(',')} are checked by their test files, one mutant at a time
   --seeds N       swarm seeds to run per mutant (default 240: at most a minute of one core)
   --seconds N     in place of --seeds: as many as one core runs in this time (default with --race: 30)
   --workers N     mutants to test in parallel (default 2)
@@ -47,7 +51,7 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean', default: false },
     sample: { type: 'string', default: '60' },
     draw: { type: 'string', default: '1' },
-    rooms: { type: 'string', default: Object.keys(SOURCE_FOLDERS).join(',') },
+    rooms: { type: 'string', default: SWARM_PACKAGES.join(',') },
     seeds: { type: 'string', default: '240' },
     seconds: { type: 'string' },
     workers: { type: 'string', default: '2' },
@@ -106,9 +110,12 @@ function known(file: string | undefined): Map<string, Fate> {
 function describeFate(fate: Fate): string {
   const { rule, seed, occasions } = fate;
   if (rule === NOT_COMPILED) return rule;
-  if (rule !== null) return `${rule} in seed ${seed}`;
+  if (rule !== null) return seed === 0 ? rule : `${rule} in seed ${seed}`;
   if (isHarmless(fate)) return 'harmless';
-  return occasions === 0 ? 'ALIVE, no seed reaches it' : `ALIVE, reached in ${occasions} seeds`;
+  const unit = fate.room in SUITES ? 'test file' : 'seed';
+  return occasions === 0
+    ? `ALIVE, no ${unit} reaches it`
+    : `ALIVE, reached in ${occasions} ${unit}s`;
 }
 
 function lineOf(fate: Fate): string {
@@ -157,12 +164,26 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
   };
   const open = (): Mutation[] => mutations.filter(({ id }) => !fates.has(id));
   // A person who made this change would also remove the names that it leaves unused.
-  const types = new TypeChecker(open(), { noUnusedLocals: false, noUnusedParameters: false });
+  const lenient = { noUnusedLocals: false, noUnusedParameters: false };
+  const usesNode = mutations.some(({ file }) => file.startsWith('packages/programs/'));
+  const types = new TypeChecker(open(), { ...lenient, ...(usesNode && { types: ['node'] }) });
+  // Otherwise every mutant of such a file would seem not to compile.
+  for (const mutation of new Map(open().map((one) => [one.file, one])).values()) {
+    const [error] = types.errorsWith({ ...mutation, replace: mutation.find });
+    if (error !== undefined) throw new Error(`without a mutation: ${error}`);
+  }
   for (const mutation of open()) {
     if (types.errorsWith(mutation).length > 0)
       note(fateOf(mutation, { rule: NOT_COMPILED, seed: 0 }));
     else if (positionals.length === 0 && isHarmless(mutation)) note(fateOf(mutation, ALIVE));
   }
+  const tested = open().filter(({ room }) => room in SUITES);
+  const trials = tested.length === 0 ? null : new SuiteTrials(search.folder);
+  for (const area of new Set(tested.map(({ room }) => room))) {
+    for await (const fate of trials!.fatesOf(tested.filter(({ room }) => room === area)))
+      note(fate);
+  }
+
   const occasions = await occasionsOf(open(), { lists: [seeds], ...search });
   await mapConcurrently(open(), workers, async (mutation) => {
     note(

@@ -10,8 +10,8 @@ import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
 /**
- * The folders that are mutated. The simulator runs all of them, except `OUTSIDE` and the folders of
- * `store` that read files.
+ * The folders that are mutated. The simulator runs the first six, except `OUTSIDE` and the folders
+ * of `store` that read files. The others have test files (suites.ts).
  */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
@@ -20,6 +20,9 @@ export const SOURCE_FOLDERS = {
   store: 'packages/store/src',
   wire: 'packages/wire/src',
   client: 'packages/client/src/engine',
+  machine: 'packages/machine/src',
+  servers: 'packages/programs/src/servers',
+  kernel: 'packages/programs/src/kernel',
 } as const;
 export type PackageName = keyof typeof SOURCE_FOLDERS;
 

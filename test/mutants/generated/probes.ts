@@ -43,8 +43,22 @@ function probeFor(mutation: Mutation): Probe | null {
   return { mutation, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
 }
 
+export const hasProbe = (mutation: Mutation): boolean => probeFor(mutation) !== null;
+
+/** A patch for each file with probes. `prelude` is code that defines `probes`. */
+export function probePatches(mutations: readonly Mutation[], prelude: string): Patch[] {
+  const probes = mutations.flatMap((mutation) => probeFor(mutation) ?? []);
+  return [...new Set(probes.map(({ mutation }) => mutation.file))].map((file) =>
+    patchOf(
+      file,
+      probes.filter(({ mutation }) => mutation.file === file),
+      prelude,
+    ),
+  );
+}
+
 /** The whole file with its probes, of which one may lie inside another. */
-function patchOf(file: string, probes: readonly Probe[]): Patch {
+function patchOf(file: string, probes: readonly Probe[], prelude: string): Patch {
   const text = readFileSync(path.join(ROOT, file), 'utf8');
   const before = new Map<number, string>();
   const after = new Map<number, string>();
@@ -58,8 +72,7 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
   const parts = text
     .split('')
     .map((sign, at) => (after.get(at) ?? '') + (before.get(at) ?? '') + sign);
-  const source = JSON.stringify(path.join(ROOT, 'test/mutants/probed.ts'));
-  return { file, find: text, replace: `import { probes } from ${source};${parts.join('')}`, at: 0 };
+  return { file, find: text, replace: prelude + parts.join(''), at: 0 };
 }
 
 const sizeOf = ({ mutation }: Probe): number => mutation.find.length;
@@ -80,13 +93,9 @@ export async function occasionsOf(
   { lists, secondsEach, folder }: Search,
 ): Promise<Occasions> {
   if (mutations.length === 0) return { seeds: new Map(), seconds: {} };
-  const probes = mutations.flatMap((mutation) => ('kind' in mutation && probeFor(mutation)) || []);
-  const [first, ...also] = [...new Set(probes.map(({ mutation }) => mutation.file))].map((file) =>
-    patchOf(
-      file,
-      probes.filter(({ mutation }) => mutation.file === file),
-    ),
-  );
+  const probed = mutations.filter((one): one is Mutation => 'kind' in one && hasProbe(one));
+  const source = JSON.stringify(path.join(ROOT, 'test/mutants/probed.ts'));
+  const [first, ...also] = probePatches(probed, `import { probes } from ${source};`);
   const planted = first === undefined ? [] : [{ id: 'probes', title: 'probes', ...first, also }];
   const ground = await HuntProcess.plant(planted, folder);
   try {
@@ -95,7 +104,7 @@ export async function occasionsOf(
     const { met, seconds } = await ground.probe({ targets, ...(secondsEach && { secondsEach }) });
     const all = lists.flat().filter((seed) => seed in seconds);
     const seeds = new Map(mutations.map(({ id }): [string, readonly string[]] => [id, all]));
-    for (const { mutation } of probes) seeds.set(mutation.id, met[mutation.id] ?? []);
+    for (const { id } of probed) seeds.set(id, met[id] ?? []);
     return { seeds, seconds };
   } finally {
     await ground.stop();

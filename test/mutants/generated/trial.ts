@@ -6,7 +6,7 @@ import type { Mutation, PackageName } from './mutations.ts';
 /** Ten times what the longest seeds take on a quiet machine: then the run never ends. */
 const LONGEST_MS = 40_000;
 
-const NEVER_ENDS = 'never ends';
+export const NEVER_ENDS = 'never ends';
 const ENDS_THE_PROCESS = 'ends the process';
 
 export const ALIVE = { rule: null, seed: 0 };
@@ -21,13 +21,16 @@ export interface Fate {
   readonly line: number;
   readonly title: string;
   /**
-   * What killed the mutation: a rule's name, `never ends`, `ends the process`, `ERROR` or `not
-   * compiled`. Null if it survived.
+   * What killed the mutation: a rule's name, a test file, `never ends`, `ends the process`, `ERROR`
+   * or `not compiled`. Null if it survived.
    */
   readonly rule: string | null;
-  /** The number of seeds in which the mutation changes anything, as far as its probe can tell. */
+  /**
+   * The number of seeds or test files in which the mutation changes anything, as far as its probe
+   * can tell.
+   */
   readonly occasions: number;
-  /** The position of the seed that found it, or 0 if none did. */
+  /** The position of the seed that found it, or 0 if no seed did. */
   readonly seed: number;
   readonly seconds: number;
 }
