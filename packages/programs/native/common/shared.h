@@ -39,6 +39,8 @@ struct task {
   enum task_state state;
   enum flush_state flush;
   bool is_thread;
+  /* Since the driver last looked. */
+  bool has_written_log;
   pid_t real_pid;
   /* The ids that the server sees. */
   pid_t pid, parent_pid;

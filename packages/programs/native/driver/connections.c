@@ -162,10 +162,23 @@ static void collect(struct connection *connection) {
   }
 }
 
+/* The first process has no session of its own: Redis serves all connections in it. */
+static void report_log_writes(void) {
+  EACH_CONNECTION(connection) {
+    if (connection->id == 0 || connection->watcher == FIRST_PROCESS) continue;
+    const struct task *watcher = &shared->tasks[connection->watcher];
+    if (watcher->has_written_log) reply(WROTE_LOG, connection->id, NULL, 0);
+  }
+  EACH_TASK(task) {
+    task->has_written_log = false;
+  }
+}
+
 /* Returns whether that has made room for a task that waits to write. */
 bool collect_from_server(void) {
   static struct pollfd polled[MAX_CONNECTIONS];
   accept_dialed();
+  report_log_writes();
   EACH_CONNECTION(connection) {
     const struct end *end = end_of(connection);
     polled[end - ends] = (struct pollfd){.fd = end->credit > 0 ? end->fd : -1, .events = POLLIN};

@@ -26,6 +26,7 @@ enum frame_type {
   SAVE = 'V',
   OUTPUT = 'L',
   WOKEN = 'U',
+  WROTE_LOG = 'N',
   EXITED = 'Q',
   DEADLINE = 'T',
   FAILED = '!',

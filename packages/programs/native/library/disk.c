@@ -12,6 +12,7 @@
 static struct stat status;
 
 void note_log_write(int fd, off_t offset, size_t length) {
+  if (self != NULL) self->has_written_log = true;
   if (fstat(fd, &status) < 0) return;
   size_t behind = offset < status.st_size ? status.st_size - offset : 0;
   size_t old_length = behind < length ? behind : length;

@@ -35,6 +35,8 @@ const LETTERS = {
   output: 'L',
   /** The process of this connection was signalled by that of the connection in the bytes. */
   woken: 'U',
+  /** The process of this connection has written to the server's log. */
+  wroteLog: 'N',
   exited: 'Q',
   /** When the server must run again, by its monotonic clock. */
   deadline: 'T',

@@ -23,6 +23,7 @@ import {
 import { KINDS } from './kinds/index.ts';
 import { type ServerKind, STARTUP_MICROS } from './kinds/kind.ts';
 import { type CommitMoment, Relay, type RelayHost } from './relay.ts';
+import type { Session } from './sessions/session.ts';
 
 /** What a server needs of its machine. */
 export interface ServerHost {
@@ -72,6 +73,7 @@ export class ServerMachine {
   /** True if it is a replica that has reached its primary since it started. */
   isFollowing = false;
   readonly #kind: ServerKind;
+  readonly #newSession: () => Session;
   readonly #keepAliveMillis: number;
   readonly #link: ServerLink;
   readonly #host: ServerHost;
@@ -99,6 +101,7 @@ export class ServerMachine {
   constructor({ kind, keepAliveMillis, link }: ServerProgram, host: ServerHost) {
     this.#keepAliveMillis = keepAliveMillis;
     this.#kind = kind;
+    this.#newSession = kind.sessions();
     this.#link = link;
     this.#host = host;
   }
@@ -241,6 +244,7 @@ export class ServerMachine {
     const relay = this.#relays.get(id);
     if (type === 'data') relay?.send(bytes);
     else if (type === 'close') relay?.close();
+    else if (type === 'wroteLog') relay?.session?.wroteLog?.();
     else if (type === 'open') this.#dial(id, bytes);
     else if (type === 'flush') this.#flush(id);
     else if (type === 'output') this.#print(String(bytes));
@@ -275,7 +279,7 @@ export class ServerMachine {
     const id = this.#lastConnection;
     const { address } = this.#host.resolve(`#${connection.peer}`)!;
     const port = FIRST_CLIENT_PORT + (id % CLIENT_PORTS);
-    this.#relays.set(id, new Relay(this.#relayHost, id, connection, this.#kind.newSession()));
+    this.#relays.set(id, new Relay(this.#relayHost, id, connection, this.#newSession()));
     this.#requests.push(frame('open', id, encodeAddress({ host: address, port })));
     this.#step();
   }

@@ -26,7 +26,7 @@ export class Relay implements ConnectionOwner {
   readonly connection: Connection;
   readonly #host: RelayHost;
   /** Null if the server has dialed, to replicate. */
-  readonly #session: Session | null;
+  readonly session: Session | null;
   #isClosed = false;
   #taken = 0;
 
@@ -34,17 +34,16 @@ export class Relay implements ConnectionOwner {
     this.id = id;
     this.connection = connection;
     this.#host = host;
-    this.#session = session;
+    this.session = session;
     connection.owner = this;
   }
 
   // --- from the server
 
   send(bytes: Buffer): void {
-    const answers = this.#session?.reply(bytes) ?? [];
-    const confirms = answers.some(({ statement, isError }) => statement?.commits && !isError);
+    this.session?.reply(bytes);
     // The cut comes first, so that the confirmation is written and never arrives.
-    if (confirms) this.#host.cuts(this.connection, 'after');
+    if (this.session?.takeCommit()) this.#host.cuts(this.connection, 'after');
     this.connection.write(bytes, () => this.#grant(bytes.length));
   }
 
@@ -66,7 +65,7 @@ export class Relay implements ConnectionOwner {
   onOpen(): void {}
 
   onBytes(bytes: Uint8Array): boolean {
-    const commits = this.#session?.request(bytes).some((statement) => statement.commits) === true;
+    const commits = this.session?.request(bytes).some((statement) => statement.commits) === true;
     if (commits && this.#host.cuts(this.connection, 'before')) return false;
     this.#tell(frame('data', this.id, bytes));
     return true;

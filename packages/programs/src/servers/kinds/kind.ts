@@ -19,7 +19,10 @@ export type Order =
 export interface ServerKind {
   readonly name: string;
   readonly port: number;
-  newSession(): Session;
+  /**
+   * Returns a function that creates the sessions of one server, which may learn from each other.
+   */
+  sessions(): () => Session;
 
   /** The names of its executable, in order of preference. */
   readonly executables: readonly string[];

@@ -67,7 +67,10 @@ function argumentsOf(settings: ServerSettings): readonly string[] {
 export const POSTGRES: ServerKind = {
   name: 'PostgreSQL',
   port: PORT,
-  newSession: () => new PostgresSession(),
+  sessions() {
+    const writers = new Set<string>();
+    return () => new PostgresSession(writers);
+  },
 
   executables: ['postgres'],
   usualFolders: () => [...versionsIn('/usr/lib/postgresql', ''), ...versionsIn('/usr', 'pgsql-')],

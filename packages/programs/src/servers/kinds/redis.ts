@@ -47,7 +47,7 @@ function argumentsOf(settings: ServerSettings): readonly string[] {
 export const REDIS: ServerKind = {
   name: 'Redis',
   port: PORT,
-  newSession: () => new RedisSession(),
+  sessions: () => () => new RedisSession(),
 
   executables: ['redis-server', 'valkey-server'],
   usualFolders: () => [],

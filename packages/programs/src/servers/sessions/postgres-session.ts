@@ -1,4 +1,5 @@
 /** Decodes version 3 of PostgreSQL's protocol, with simple and extended queries. */
+import { PostgresCommits } from './postgres-commits.ts';
 import {
   type Answer,
   type Session,
@@ -7,17 +8,14 @@ import {
   shownValue,
   Unread,
 } from './session.ts';
+import { readSql, type Sql, type SqlStatement } from './sql.ts';
 
 /** Instead of a version, a first packet may ask for TLS or GSSAPI. One byte answers it. */
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
 const MAX_STATEMENT = 400;
 const SHOWN_ROWS = 3;
 const SHOWN_COLUMNS = 6;
-
-const BEGINS = /^(begin|start transaction)\b/i;
-const COMMITS = /^end\b|(^|;) ?commit( work| transaction)? ?;?$/i;
-const ROLLS_BACK = /^(rollback|abort)( work| transaction)? ?;?$/i;
-const WRITES = /^(insert|update|delete|merge|call)\b|^with\b.*\b(insert|update|delete)\b/i;
+const NO_SQL = readSql('');
 
 /** Reads the fields of a message. Past its end it returns zeros and empty values. */
 class Fields {
@@ -56,6 +54,8 @@ class Fields {
 interface Pending {
   readonly statement: Statement | null;
   readonly isSync: boolean;
+  /** A simple query may have several statements. Each gets a command tag. */
+  readonly parts?: readonly SqlStatement[];
 }
 
 function nextMessage(unread: Unread): { readonly type: string; readonly fields: Fields } | null {
@@ -64,13 +64,6 @@ function nextMessage(unread: Unread): { readonly type: string; readonly fields: 
   return (
     message && { type: String.fromCharCode(message[0]!), fields: new Fields(message.subarray(5)) }
   );
-}
-
-function oneLine(sql: string): string {
-  return sql
-    .replaceAll(/^\s*--.*$/gm, ' ')
-    .replaceAll(/\s+/g, ' ')
-    .trim();
 }
 
 function literalOf(value: string | null): string {
@@ -85,9 +78,10 @@ export class PostgresSession implements Session {
   #encryptionReplies = 0;
 
   /** The SQL of prepared statements, and that of portals with their parameters, by name. */
-  readonly #prepared = new Map<string, string>();
-  readonly #portals = new Map<string, string>();
+  readonly #prepared = new Map<string, Sql>();
+  readonly #portals = new Map<string, Sql>();
   readonly #pending: Pending[] = [];
+  readonly #commits: PostgresCommits;
   #blocks = 0;
   #isInBlock = false;
 
@@ -96,6 +90,11 @@ export class PostgresSession implements Session {
   #rowCount = 0;
   #results: string[] = [];
   #hasFailed = false;
+
+  /** The sessions of one server share `writers` (postgres-commits.ts). */
+  constructor(writers = new Set<string>()) {
+    this.#commits = new PostgresCommits(writers);
+  }
 
   /** Whether these bytes are a client's first packet. */
   static recognises(bytes: Buffer): boolean {
@@ -130,9 +129,9 @@ export class PostgresSession implements Session {
   }
 
   #takeRequest(type: string, fields: Fields): Statement | null {
-    if (type === 'Q') return this.#begin(oneLine(fields.text()), true);
-    if (type === 'E') return this.#begin(this.#portals.get(fields.text()) ?? '', false);
-    if (type === 'P') this.#prepared.set(fields.text(), oneLine(fields.text()));
+    if (type === 'Q') return this.#begin(readSql(fields.text()), true);
+    if (type === 'E') return this.#begin(this.#portals.get(fields.text()) ?? NO_SQL, false);
+    if (type === 'P') this.#prepared.set(fields.text(), readSql(fields.text()));
     else if (type === 'B') this.#bind(fields);
     else if (type === 'S') this.#pending.push({ statement: null, isSync: true });
     return null;
@@ -140,32 +139,47 @@ export class PostgresSession implements Session {
 
   #bind(fields: Fields): void {
     const portal = fields.text();
-    const sql = this.#prepared.get(fields.text()) ?? '';
+    const { text, statements } = this.#prepared.get(fields.text()) ?? NO_SQL;
     fields.bytes(2 * (fields.integer(2) & 0xffff));
     const values = fields.values();
-    const filled = sql.replaceAll(/\$(\d+)/g, (name, number: string) => {
+    const filled = text.replaceAll(/\$(\d+)/g, (name, number: string) => {
       const value = values[Number(number) - 1];
       return value === undefined ? name : literalOf(value);
     });
-    this.#portals.set(portal, filled);
+    this.#portals.set(portal, { text: filled, statements });
   }
 
   /**
    * Blocks are followed by the requests, since a client may send BEGIN and more without waiting.
    */
-  #begin(sql: string, isSync: boolean): Statement {
-    if (BEGINS.test(sql) && !this.#isInBlock) {
-      this.#isInBlock = true;
-      this.#blocks += 1;
+  #begin({ text, statements }: Sql, isSync: boolean): Statement {
+    let block = this.#isInBlock ? this.#blocks : 0;
+    let commits = false;
+    let hasWritten = false;
+    for (const { words, effect, chains } of statements) {
+      const ends = effect === 'commit' || effect === 'rollback';
+      if (ends) this.#isInBlock = false;
+      if (!this.#isInBlock && (effect === 'begin' || (ends && chains))) {
+        this.#isInBlock = true;
+        this.#blocks += 1;
+        block ||= this.#blocks;
+      }
+      commits ||= effect === 'commit';
+      hasWritten = !ends && (hasWritten || effect === 'write' || this.#commits.isWriter(words));
     }
-    const statement = {
-      text: shortened(sql, MAX_STATEMENT),
-      commits: COMMITS.test(sql) || (!this.#isInBlock && WRITES.test(sql)),
-      block: this.#isInBlock ? this.#blocks : 0,
-    };
-    if (COMMITS.test(sql) || ROLLS_BACK.test(sql)) this.#isInBlock = false;
-    this.#pending.push({ statement, isSync });
+
+    commits ||= hasWritten && !this.#isInBlock;
+    const statement = { text: shortened(text, MAX_STATEMENT), commits, block };
+    this.#pending.push({ statement, isSync, parts: statements });
     return statement;
+  }
+
+  takeCommit(): boolean {
+    return this.#commits.take();
+  }
+
+  wroteLog(): void {
+    this.#commits.wroteLog();
   }
 
   reply(bytes: Uint8Array): readonly Answer[] {
@@ -215,6 +229,7 @@ export class PostgresSession implements Session {
   }
 
   #complete(tag: string): Answer | null {
+    this.#commits.completed(tag, this.#pending[0]?.parts?.[this.#results.length]);
     const more = this.#rowCount > SHOWN_ROWS ? `, … (${this.#rowCount} rows)` : '';
     const withoutRows = tag === 'SELECT 0' ? 'no rows' : tag;
     this.#results.push(this.#rowCount === 0 ? withoutRows : `${this.#rows.join(', ')}${more}`);
@@ -231,6 +246,7 @@ export class PostgresSession implements Session {
       parts.set(part[0]!, part.slice(1));
     this.#results.push(`${parts.get('S')} ${parts.get('C')}: ${parts.get('M')}`);
     this.#hasFailed = true;
+    this.#commits.failed();
 
     // After a fatal error the server is never ready again.
     const [oldest] = this.#pending;
@@ -241,6 +257,7 @@ export class PostgresSession implements Session {
 
   /** After an error the server has skipped all statements up to the Sync. */
   #becomeReady(status: string): Answer | null {
+    this.#commits.ready(status === 'I');
     const sync = this.#pending.findIndex(({ isSync }) => isSync);
     const statement = this.#pending.splice(0, sync + 1).at(-1)?.statement ?? null;
     if (this.#pending.length === 0) this.#isInBlock = status !== 'I';

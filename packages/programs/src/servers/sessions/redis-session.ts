@@ -15,14 +15,19 @@ const MAX_ELEMENTS = 24;
 /** Commands that change nothing. All others, and all scripts, count as writes. */
 const READS = new RegExp(
   `^(${[
-    'auth|client|command|config|dbsize|discard|echo|function|hello|info|multi|ping|quit|replconf',
+    'acl|auth|client|cluster|command|config|dbsize|discard|echo|function|hello|info|multi|ping|quit',
+    'bgrewriteaof|bgsave|lastsave|latency|lolwut|memory|pubsub|readonly|replconf|reset|save|slowlog',
     'role|script|select|time|(un)?watch|wait(aof)?|.*subscribe|.*_ro',
-    'm?get|getrange|strlen|exists|type|keys|p?ttl|[hsz]?scan',
-    'hm?get|hgetall|hkeys|hvals|hlen|hexists|llen|lindex|lrange|lpos',
-    'scard|smembers|sm?ismember|zcard|zcount|zm?score|z(rev)?(rank|range|rangebyscore|rangebylex)',
+    'dump|exists|keys|object|randomkey|touch|type|h?p?(ttl|expiretime)|[hsz]?scan',
+    'm?get|getrange|lcs|strlen|substr|bitcount|bitpos|getbit|pfcount|geo(dist|hash|pos|search)',
+    'hm?get|hgetall|hkeys|hvals|hlen|hexists|hrandfield|hstrlen|llen|lindex|lrange|lpos',
+    'scard|smembers|sm?ismember|[sz](diff|inter|intercard|randmember|union)',
+    'zcard|z(lex)?count|zm?score|z(rev)?(rank|range|rangebyscore|rangebylex)',
     'xlen|x(rev)?range|xread|xinfo|xpending',
   ].join('|')})$`,
 );
+/** With these, nil means that nothing has changed: no element came, or a WATCH has failed. */
+const NIL_IS_NO_CHANGE = /^(EXEC|B?[LRS]M?POP\w*|B?ZM?POP\w*|B?LMOVE|XREADGROUP|GETDEL)\b/;
 /** After these, the server's bytes are no longer one reply for each command. */
 const ENDS_REPLIES = /^(p?sync|monitor|client reply)\b/i;
 
@@ -130,6 +135,8 @@ export class RedisSession implements Session {
   readonly #pending: Statement[] = [];
   #blocks = 0;
   #isInBlock = false;
+  #hasBlockWritten = false;
+  #isConfirmed = false;
   #hasSubscribed = false;
   #isOpaque = false;
 
@@ -142,8 +149,11 @@ export class RedisSession implements Session {
     const name = first.toLowerCase();
     if (name === 'multi') {
       this.#isInBlock = true;
+      this.#hasBlockWritten = false;
       this.#blocks += 1;
     }
+    const writes = name !== 'exec' && !READS.test(name);
+    this.#hasBlockWritten ||= writes;
 
     const shown = name.startsWith('eval') ? scriptCall(words) : words;
     const text = [first.toUpperCase(), ...shown, ...(size > elements.length ? ['…'] : [])].join(
@@ -151,10 +161,10 @@ export class RedisSession implements Session {
     );
     const statement = {
       text: shortened(text, MAX_TEXT),
-      commits: this.#isInBlock ? name === 'exec' : !READS.test(name),
+      commits: this.#isInBlock ? name === 'exec' && this.#hasBlockWritten : writes,
       block: this.#isInBlock ? this.#blocks : 0,
     };
-    if (name === 'exec' || name === 'discard') this.#isInBlock = false;
+    if (name === 'exec' || name === 'discard' || name === 'reset') this.#isInBlock = false;
     this.#hasSubscribed ||= name.endsWith('subscribe');
     this.#isOpaque ||= ENDS_REPLIES.test(text);
     this.#pending.push(statement);
@@ -163,11 +173,19 @@ export class RedisSession implements Session {
 
   reply(bytes: Uint8Array): readonly Answer[] {
     if (this.#isOpaque) return [];
-    return this.#replies.read(bytes).map((value) => ({
-      statement: this.#answers(value) ? (this.#pending.shift() ?? null) : null,
-      text: value.text,
-      isError: value.type === '-' || value.type === '!',
-    }));
+    return this.#replies.read(bytes).map((value) => {
+      const statement = this.#answers(value) ? (this.#pending.shift() ?? null) : null;
+      const isError = value.type === '-' || value.type === '!';
+      if (statement?.commits && !isError)
+        this.#isConfirmed ||= value.type !== '_' || !NIL_IS_NO_CHANGE.test(statement.text);
+      return { statement, text: value.text, isError };
+    });
+  }
+
+  takeCommit(): boolean {
+    const isConfirmed = this.#isConfirmed;
+    this.#isConfirmed = false;
+    return isConfirmed;
   }
 
   /** Messages of channels answer nothing. Of the confirmations of one command, the first does. */

@@ -7,7 +7,7 @@
 export interface Statement {
   /** With its parameters in place. */
   readonly text: string;
-  /** Whether its success can make changes permanent. */
+  /** Whether its success can make changes permanent, as far as the request tells. */
   readonly commits: boolean;
   /** The number of its transaction block on this connection, from 1; 0 outside of one. */
   readonly block: number;
@@ -24,6 +24,10 @@ export interface Answer {
 export interface Session {
   request(bytes: Uint8Array): readonly Statement[];
   reply(bytes: Uint8Array): readonly Answer[];
+  /** Whether the replies since the last call have confirmed a commit. */
+  takeCommit(): boolean;
+  /** Called when the server's process for this connection has written to its log. */
+  wroteLog?(): void;
 }
 
 const MAX_VALUE = 60;
