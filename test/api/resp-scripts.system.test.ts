@@ -93,3 +93,23 @@ test('math.randomseed decides the numbers of its own call only', async () => {
   expect(second[0]).toBe(first[0]);
   expect(second[1]).not.toBe(first[1]);
 });
+
+test('a script that crashes Lua fails alone, and scripts that were under way go on', async () => {
+  const others = await Promise.all(
+    [1, 2, 3].map(async () => RedisPeer.connect(await cluster.follower())),
+  );
+  // It names no key, so it runs again after each read.
+  const reads =
+    "for i = 1, 5 do redis.call('incr', 'crash' .. redis.call('incr', 'next')) end return 1";
+  const crashes = "return cjson.decode(string.rep('[', 100000) .. string.rep(']', 100000))";
+  const replies = await Promise.all([
+    ...others.map((other) => other.ask('EVAL', reads, 0)),
+    evaluate(crashes),
+  ]);
+  for (const other of others) other.end();
+  expect(replies).toEqual([
+    ...others.map(() => ':1\r\n'),
+    expect.stringMatching(/^-ERR the script failed, and nothing was changed: RangeError/),
+  ]);
+  expect(await peer.ask('GET', 'next')).toBe(bulk('15'));
+});

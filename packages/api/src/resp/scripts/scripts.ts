@@ -5,7 +5,7 @@
  */
 import { Failure, type Reply } from '../codec/reply.ts';
 import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
-import { Lua, type LuaJob, type LuaResult, sha1Of } from './lua.ts';
+import { Lua, type LuaJob, sha1Of } from './lua.ts';
 import { replyOf } from './lua-values.ts';
 import { randomWords } from './random-words.ts';
 
@@ -24,11 +24,14 @@ export interface Script {
   readonly seed: string;
 }
 
+/** Another script has broken the instance of Lua since this one began. */
+class LuaDiscarded extends Error {}
+
 export class Scripts {
   readonly #transaction: OptimisticTransaction;
   readonly #sources = new Map<string, string>();
   #bytes = 0;
-  #loading: Promise<Lua> | null = null;
+  #loading: Promise<void> | null = null;
   #lua: Lua | null = null;
 
   constructor(transaction: OptimisticTransaction) {
@@ -71,21 +74,33 @@ export class Scripts {
 
   /** Compiles and caches a script. Returns its SHA1, or an error. */
   async load(source: string): Promise<Reply> {
-    await this.#ready();
-    const error = this.#lua!.compile(sha1Of(source), withoutShebang(source));
+    const error = await this.#whenReady(() =>
+      this.#withLua((lua) => lua.compile(sha1Of(source), withoutShebang(source))),
+    );
     return error === null ? this.add(source) : new Failure(error);
   }
 
   /** Executes work that contains scripts, as an optimistic transaction. */
   async execute(work: Work, client: { readonly hasDisconnected: boolean }): Promise<Reply> {
-    await this.#ready();
-    return await this.#transaction.execute(work, client);
+    return await this.#whenReady(() => this.#transaction.execute(work, client));
   }
 
-  /** Lua is loaded with the first script, so that members without scripts do not need it. */
-  async #ready(): Promise<void> {
-    this.#loading ??= Lua.load();
-    this.#lua = await this.#loading;
+  /**
+   * Lua is loaded with the first script, so that members without scripts do not need it. Work that
+   * finds it discarded has changed nothing yet, and begins again.
+   */
+  async #whenReady<T>(work: () => T | Promise<T>): Promise<T> {
+    for (;;) {
+      this.#loading ??= Lua.load().then((lua) => {
+        this.#lua = lua;
+      });
+      await this.#loading;
+      try {
+        return await work();
+      } catch (thrown) {
+        if (!(thrown instanceof LuaDiscarded)) throw thrown;
+      }
+    }
   }
 
   /**
@@ -94,14 +109,15 @@ export class Scripts {
    */
   run(script: Script, command: LuaJob['command']): Reply | undefined {
     const { sha, source, keys, args } = script;
-    const result = this.#runJob({
+    const job: LuaJob = {
       sha,
       source: withoutShebang(source),
       keys: keys.map((key) => key.toString('latin1')),
       args: args.map((argument) => argument.toString('latin1')),
       random: randomWords(script.seed),
       command,
-    });
+    };
+    const result = this.#withLua((lua) => lua.run(job));
 
     if (result.kind === 'abandoned') return undefined;
     if (result.kind === 'returned') return replyOf(result.value);
@@ -111,9 +127,10 @@ export class Scripts {
     return new Failure(`${result.text}${where}`);
   }
 
-  #runJob(job: LuaJob): LuaResult {
+  #withLua<T>(use: (lua: Lua) => T): T {
+    if (this.#lua === null) throw new LuaDiscarded();
     try {
-      return this.#lua!.run(job);
+      return use(this.#lua);
     } catch (thrown) {
       // This instance may be in an undefined state.
       this.#lua = null;
