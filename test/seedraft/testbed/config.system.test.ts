@@ -258,8 +258,18 @@ ${tail} { machine, workload, model };
     writeFileSync(path.join(older, 'index.js'), `module.exports = ${reads};`);
     writeFileSync(path.join(older, 'data.txt'), 'this one');
     writeFileSync(path.join(folder, 'data.txt'), ' was loaded');
+    mkdirSync(path.join(folder, 'lib'));
+    writeFileSync(
+      path.join(folder, 'lib/places.js'),
+      `#!/usr/bin/env node
+      const { dirname } = import.meta;
+      export default [dirname + '/../data.txt', import.meta.filename + '/../../data.txt', new URL(import.meta.resolve('../data.txt'))];`,
+    );
     const uses = `import { readFileSync } from 'node:fs';
+import { normalize } from 'node:path';
 import older from 'older';
+import places from './lib/places.js';
+for (const place of [...places, import.meta.dirname + '/data.txt']) readFileSync(place.href ? place : normalize(place));
 const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
 `;
     writeFileSync(

@@ -64,6 +64,7 @@ export async function bundleConfig(file: string, flag = '--config'): Promise<Bun
       externalSeedraft((name) => import.meta.resolve(name.replace(/^@/, ''))),
     ],
     define: Object.fromEntries(LOCATION_VARIABLES.map((name) => [name, variableOf(name)])),
+    banner: { js: `const ${RESOLVE} = import.meta.resolve;` },
     sourcemap: 'inline',
     outfile: module,
     write: true,
@@ -90,9 +91,8 @@ function temporaryFolder(): string {
 /**
  * CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have.
  */
-const requireFrom = (location: string): { readonly js: string } => ({
-  js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${location});`,
-});
+const requireFrom = (location: string): string =>
+  `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${location});`;
 
 async function build(file: string, options: BuildOptions): Promise<string> {
   const text = await buildAsIs(file, { ...options, write: false });
@@ -101,7 +101,7 @@ async function build(file: string, options: BuildOptions): Promise<string> {
   const location = options.write === true ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
   return await buildAsIs(file, {
     ...options,
-    ...(hasRequire && { banner: requireFrom(location) }),
+    ...(hasRequire && { banner: { js: requireFrom(location) + (options.banner?.js ?? '') } }),
   });
 }
 
@@ -142,7 +142,9 @@ function conditionsOfNode(): string[] {
 }
 
 /** Code uses these to find files beside it. In a bundle they would refer to the bundle. */
-const LOCATION_VARIABLES = ['import.meta.url', '__filename', '__dirname'] as const;
+const LOCATION_VARIABLES = ['import.meta', '__filename', '__dirname'] as const;
+/** The bundle's own `import.meta.resolve`, for names that are not paths. */
+const RESOLVE = 'seedraft_resolve';
 const variableOf = (location: string): string => `seedraft_${location.replaceAll('.', '_')}`;
 
 /**
@@ -173,12 +175,17 @@ function projectFiles(keepsPaths: boolean): Plugin {
 
 /** Defines the location variables that a file uses, on its first line to keep line numbers. */
 function withLocationVariables(file: string, text: string): string {
-  if (!/\.[cm]?[jt]sx?$/.test(file) || text.startsWith('#!')) return text;
-  const values = [pathToFileURL(file).href, file, path.dirname(file)];
-  const used = LOCATION_VARIABLES.flatMap((name, at) =>
-    text.includes(name) ? [`var ${variableOf(name)} = ${JSON.stringify(values[at])};`] : [],
+  if (!/\.[cm]?[jt]sx?$/.test(file)) return text;
+  const [url, filename, dirname] = [pathToFileURL(file).href, file, path.dirname(file)].map((one) =>
+    JSON.stringify(one),
   );
-  return used.join('') + text;
+  const resolve = `(name) => ${RESOLVE}(name.startsWith('.') ? new URL(name, ${url}).href : name)`;
+  const meta = `{ url: ${url}, filename: ${filename}, dirname: ${dirname}, resolve: ${resolve} }`;
+  const values = [meta, filename, dirname];
+  const used = LOCATION_VARIABLES.flatMap((name, at) =>
+    text.includes(name) ? [`var ${variableOf(name)} = ${values[at]};`] : [],
+  );
+  return used.join('') + text.replace(/^#!/, '//');
 }
 
 const REQUIRED = 'required';
