@@ -9,6 +9,7 @@ import {
   type DiskSpace,
   type Resources,
   watchAll,
+  writeAge,
 } from '../../packages/node/src/health/resources.ts';
 import { ConnectionLimit } from '../../packages/node/src/net/connection-limit.ts';
 import type { HostClock } from '../../packages/node/src/runtime/clock.ts';
@@ -125,4 +126,12 @@ test('clients may connect until only the reserve of file descriptors is left', (
   expect(limit.metrics).toMatchObject({ connections: 30, refusedTotal: 1 });
   for (const socket of sockets) socket.destroy();
   expect(new ConnectionLimit(null).metrics.mostConnections).toBe(Infinity);
+});
+
+test('the first write of a member waits from the first check, however old the process is', () => {
+  const clock = { now: () => 60_000 };
+  const age = writeAge(clock, () => ({ status: () => ({ durableIndex: 0, lastIndex: 1 }) }));
+  expect(age()).toBe(0);
+  clock.now = () => 66_000;
+  expect(age()).toBe(6000);
 });

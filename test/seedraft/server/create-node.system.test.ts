@@ -63,6 +63,18 @@ test.each([
   [{ peers: [{ id: 2, address: 'a:1', clientAdress: 'a:2' }] }, /^peers\[0\].* clientAddress\?$/],
   [{ tokens: [{ token: 'hidden', role: 'Admin' }] }, /^tokens\[0\]\.role.* admin\?$/],
   [{ security: { client: {} } }, /Did you mean clients\?$/],
+  [{ maxStateBytes: 0 }, /^maxStateBytes: 0 is not a whole number above 0/],
+  [{ stateCacheBytes: '0' }, /^stateCacheBytes: "0" is not a whole/],
+  [{ raiseLevelAfter: 0.5 }, /^raiseLevelAfter: 0.5 is not a whole/],
+  [{ snapshot: { everyEntries: 0, keep: 0 } }, /^snapshot\.everyEntries: 0 is not a whole/],
+  [{ peers: [{ id: 2, address: 'b' }] }, /^peers\[0\]\.address: "b" is not host:port/],
+  [{ join: 'a:1, http://b' }, /^join\[1\]: .* is not host:port/],
+  [{ apiOrigins: ['*', 'https://a.example/'] }, /^apiOrigins\[1\]: .* is not an origin/],
+  [{ cluster: ' ' }, /^cluster: " " is not a name/],
+  [{ cluster: 'blue', join: ['a:1'] }, /^cluster is ignored/],
+  [{ secret: 'hidden', security: { peers: { kind: 'open' } } }, /^secret is ignored/],
+  [{ tokens: [] }, /^tokens is empty/],
+  [{ tokens: [{ token: 'hidden\n', role: 'admin' }] }, /^tokens\[0\]\.token is empty or has white/],
   [{ insecure: 'yes' }, /^insecure: "yes" is not true or false/],
 ])('%j gives one warning', (options, warning) => {
   expect(read(options).warnings).toEqual([expect.stringMatching(warning)]);

@@ -104,7 +104,7 @@ export function watchAll(problems: Problems, resources: Resources): void {
   }
 }
 
-function writeAge(clock: HostClock, raft: () => Raft): () => number {
+export function writeAge(clock: HostClock, raft: () => Raft): () => number {
   // No index is negative, so the first call starts the clock.
   let written = -1;
   let since = 0;

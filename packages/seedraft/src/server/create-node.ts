@@ -197,10 +197,11 @@ export function createNode(options: CreateNodeOptions): Promise<NodeHandle>;
 export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
   if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
   const { readNodeOptions } = await import('./read-node-options.ts');
-  const warn = (message: string): void =>
-    process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
   return start(readNodeOptions(options, warn));
 }
+
+const warn = (message: string): void =>
+  process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
 
 function blameBundle(error: unknown): never {
   throw isBundled ? invalid(`${KEEP_OUTSIDE_BUNDLE} (${error})`) : error;
@@ -211,7 +212,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   if (unusable !== null) throw invalid(unusable);
 
   // Imported late, so that programs which only simulate load neither sockets nor LevelDB.
-  const { Credentials, parseAddress } = await import('seedraft/node');
+  const { Credentials, parseAddress, validateTls } = await import('seedraft/node');
 
   const listen = (name: 'address' | 'clientAddress' | 'httpAddress'): Address | null => {
     const text = options[name];
@@ -230,6 +231,14 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   }
   refuseOpen(options, peerListen, clientListen, apiSettings);
   const credentials = new Credentials(securityOf(options));
+  // The node itself refuses an invalid certificate or key.
+  for (const [name, tls] of Object.entries({
+    peers: credentials.peerTls,
+    'clients.tls': credentials.clientTls,
+  })) {
+    const error = tls && validateTls(tls);
+    if (error?.part === 'ca') warn(`security.${name}.ca ${error.sentence}.`);
+  }
 
   const probes = httpListen === null ? null : await probesAt(httpListen, credentials, options);
   try {

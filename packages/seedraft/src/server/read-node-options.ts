@@ -6,7 +6,17 @@
 import { defaultConfig } from 'seedraft/core';
 import { didYouMean } from '../support/nearest-names.ts';
 import type { CreateNodeOptions } from './create-node.ts';
-import { duration, size, toggle, whole } from './serve/setting-kinds.ts';
+import {
+  address,
+  duration,
+  type Kind,
+  origins,
+  type SettingValue,
+  size,
+  text,
+  toggle,
+  whole,
+} from './serve/setting-kinds.ts';
 
 type Warn = (message: string) => void;
 /** Returns the value to use, or undefined for the default. `value` is never null or undefined. */
@@ -17,7 +27,12 @@ export type ReadOptions = Omit<CreateNodeOptions, Amount> & { readonly [Name in 
 type Amount = 'stateCacheBytes' | 'maxStateBytes' | 'raiseLevelAfter';
 
 export function readNodeOptions(options: CreateNodeOptions, warn: Warn): ReadOptions {
-  return OPTIONS(options, '', warn) as ReadOptions;
+  const read = OPTIONS(options, '', warn) as ReadOptions;
+  if (read.cluster !== undefined && (read.join ?? read.ticket) !== undefined)
+    warn('cluster is ignored, since a member that joins learns the name. Leave it out.');
+  if (read.secret !== undefined && read.security?.peers !== undefined)
+    warn('secret is ignored, since security.peers is given. Give only one of them.');
+  return read;
 }
 
 const unchanged: Reader = (value) => value;
@@ -42,6 +57,16 @@ function amount(kind: typeof size, unit: string): Reader {
 const bytes = amount(size, 'a number of bytes, or ');
 const milliseconds = amount(duration, 'a number of ms, or ');
 const count = amount(whole, '');
+
+/** Infinity stands for no limit. Other numbers that `serve` refuses are used, with a warning. */
+const positive =
+  (reader: Reader): Reader =>
+  (value, name, warn) => {
+    const read = reader(value, name, warn) as number | undefined;
+    if (read === 0 || (Number.isFinite(read) && !Number.isInteger(read)))
+      warn(`${name}: ${shown(value)} is not ${whole.expected}.`);
+    return read;
+  };
 
 /** Parses a string if possible. The node itself refuses invalid values of these options. */
 const orText =
@@ -74,6 +99,16 @@ function typed(type: 'string' | 'function'): Reader {
   };
 }
 
+/** A string that `serve` would parse as `kind`. It is passed on in any case. */
+function written(kind: Kind<SettingValue>, expected: string): Reader {
+  return (value, name, warn) => {
+    if (typeof value === 'string' && value !== '' && kind.read(value) === undefined)
+      warn(`${name}: ${shown(value)} is not ${expected}.`);
+    return typed('string')(value, name, warn);
+  };
+}
+const hostAndPort = written(address, 'host:port, such as 10.0.0.2:7400');
+
 function listOf(item: Reader): Reader {
   return (value, name, warn) => {
     if (Array.isArray(value))
@@ -84,10 +119,14 @@ function listOf(item: Reader): Reader {
 }
 
 /** An array of strings, or one string with commas. */
-const texts: Reader = (value, name, warn) =>
-  typeof value === 'string'
-    ? value.split(',').map((one) => one.trim())
-    : listOf(typed('string'))(value, name, warn);
+const texts =
+  (item: Reader): Reader =>
+  (value, name, warn) =>
+    listOf(item)(
+      typeof value === 'string' ? value.split(',').map((one) => one.trim()) : value,
+      name,
+      warn,
+    );
 
 /**
  * Reads an object. `others` maps names known from `serve` or the client to the option to suggest.
@@ -128,9 +167,17 @@ function raftSetting(name: string, fallback: unknown): Reader {
 }
 
 const ROLES = ['read', 'write', 'admin'];
-const tokens = listOf(
-  fields({ token: typed('string'), role: oneOf(ROLES, 'the token allows nothing') }),
-);
+const token: Reader = (value, name, warn) => {
+  if (typeof value === 'string' && !/^\S+$/.test(value))
+    warn(`${name} is empty or has white space. Give one word.`);
+  return typed('string')(value, name, warn);
+};
+const tokenList = listOf(fields({ token, role: oneOf(ROLES, 'the token allows nothing') }));
+const tokens: Reader = (value, name, warn) => {
+  if (Array.isArray(value) && value.length === 0)
+    warn(`${name} is empty. Add a token, or leave it out.`);
+  return tokenList(value, name, warn);
+};
 const TLS = { cert: unchanged, key: unchanged, ca: unchanged };
 
 const OPTIONS = fields(
@@ -142,32 +189,30 @@ const OPTIONS = fields(
     data: unchanged,
     machine: unchanged,
     apis: unchanged,
-    apiOrigins: texts,
-    peers: listOf(
-      fields({ id: orText(whole), address: typed('string'), clientAddress: typed('string') }),
-    ),
-    join: texts,
+    apiOrigins: texts(written(origins, 'an origin, such as https://example.org, without a path')),
+    peers: listOf(fields({ id: orText(whole), address: hostAndPort, clientAddress: hostAndPort })),
+    join: texts(hostAndPort),
     ticket: unchanged,
-    cluster: typed('string'),
+    cluster: written(text, 'a name'),
     config: fields(
       Object.fromEntries(
         Object.entries(defaultConfig).map(([name, one]) => [name, raftSetting(name, one)]),
       ),
     ),
     snapshot: fields({
-      everyEntries: count,
-      everyBytes: bytes,
-      mostBytes: bytes,
+      everyEntries: positive(count),
+      everyBytes: positive(bytes),
+      mostBytes: positive(bytes),
       keep: count,
       keepBytes: bytes,
       storedBytes: bytes,
     }),
     durability: oneOf(['default', 'paranoid'], 'default is used'),
     state: oneOf(['memory', 'disk'], 'memory is used'),
-    stateCacheBytes: bytes,
-    maxStateBytes: bytes,
-    raiseLevelAfter: milliseconds,
     skipEntries: listOf(typed('string')),
+    stateCacheBytes: positive(bytes),
+    maxStateBytes: positive(bytes),
+    raiseLevelAfter: positive(milliseconds),
     secret: typed('string'),
     tokens,
     security: fields({
