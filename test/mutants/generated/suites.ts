@@ -109,7 +109,7 @@ export class SuiteTrials {
 
     return await this.#with([mutation], async () => {
       for (const { file, millis } of files) {
-        const code = await this.#run(file, 'mutated-cache', 30_000 + 4 * millis);
+        const code = await this.#run(file, 'mutated-cache', 15_000 + 2 * millis);
         if (code !== 0) return code === null ? `${file} ${NEVER_ENDS}` : file;
       }
       return null;
@@ -141,22 +141,22 @@ export class SuiteTrials {
     writeFileSync(path.join(this.#copy, file.replace(/\/src\/(.+)ts$/, '/dist/$1js')), outputText);
   }
 
-  /** Returns the exit code, or null after `timeout` ms. */
-  async #run(file: string, cache: string, timeout: number): Promise<number | null> {
+  /**
+   * Returns the exit code, or null after `cpuMillis` of CPU time. Real time would blame a mutation
+   * for a busy machine. A test that waits for ever is ended by Vitest.
+   */
+  async #run(file: string, cache: string, cpuMillis: number): Promise<number | null> {
     const XDG_CACHE_HOME = path.join(this.#folder, cache);
     mkdirSync(XDG_CACHE_HOME, { recursive: true });
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', '-c', '.config/vitest.config.ts'];
-    const child = spawn(process.execPath, [...vitest, '--bail=1', '--maxWorkers=1', file], {
+    const limited = `ulimit -t ${Math.ceil(cpuMillis / 1000)}; exec "$@" --bail=1 --maxWorkers=1`;
+    const child = spawn('sh', ['-c', limited, 'sh', process.execPath, ...vitest, file], {
       cwd: this.#copy,
       // A skipped test would let its mutations survive.
       env: { ...process.env, XDG_CACHE_HOME, SEEDRAFT_REQUIRE: 'postgres,redis' },
       stdio: 'ignore',
-      // In a group of its own, so that the processes of a test that hangs end with it.
-      detached: true,
     });
-    const timer = setTimeout(() => process.kill(-child.pid!, 'SIGKILL'), timeout);
     const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
-    clearTimeout(timer);
     return signal === 'SIGKILL' ? null : (code ?? 1);
   }
 }
