@@ -1,7 +1,8 @@
 /** Certificates of members expire while they run, and an operator renews them. */
 import { fileURLToPath } from 'node:url';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
+import { simulate } from '../tools/struck.ts';
 
 test('members with expired certificates cannot reconnect until the certificates are renewed', async () => {
   const config = await loadConfig(

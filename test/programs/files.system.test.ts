@@ -5,8 +5,9 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
+import { simulate } from '../tools/struck.ts';
 
 const folder = mkdtempSync(path.join(fileURLToPath(new URL('.', import.meta.url)), 'files-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -6,8 +6,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
+import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));

@@ -4,10 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { simulate } from '../tools/struck.ts';
 import { type Files, writeProject } from './project.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -4,9 +4,10 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
+import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const folder = new TempProject('test/programs/upgrade');

@@ -3,12 +3,13 @@
  * each connection. Fixes pass under random faults, and a seed gives the same bytes again. The
  * long form is `npm run soak -- servers`.
  */
-import { simulate } from 'seedraft';
+
 import { record, relevantPast, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { findScenarios, loadScenario } from '../../packages/seedraft/src/testbed/scenarios.ts';
 import { layoutOf } from '../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
+import { simulate } from '../tools/struck.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 

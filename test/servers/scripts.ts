@@ -1,8 +1,9 @@
 /** Runs a script as the one client of real servers, and returns what it found. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { afterAll } from 'vitest';
+import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
 const CLIENT = `

@@ -3,9 +3,10 @@
  * synced, and does not break one that is replaced by a rename.
  */
 import path from 'node:path';
-import { loadConfig, simulate } from 'seedraft';
+import { loadConfig } from 'seedraft';
 import { relevantPast } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { simulate } from '../../tools/struck.ts';
 import { recorderOf } from '../recorded.ts';
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => at + 1);

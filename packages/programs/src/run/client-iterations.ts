@@ -83,7 +83,8 @@ export class ClientIterations {
 
   #wait(client: Client): void {
     const { clients, rate } = this.#world.plan.workload;
-    const mean = (clients * 1000) / Math.max(1, rate);
+    const speedUp = Math.max(1, this.#rate / 1_000_000);
+    const mean = (clients * 1000) / Math.max(1, rate) / speedUp;
     client.host.timers.set(() => this.#iterate(client), client.pauses.below(Math.ceil(2 * mean)));
   }
 

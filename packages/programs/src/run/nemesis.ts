@@ -4,7 +4,6 @@
  */
 import { constants } from 'node:os';
 import type { MemberId } from 'seedraft/core';
-import type { ClientRequest } from 'seedraft/replica';
 import {
   type CrashFate,
   currentVoters,
@@ -42,8 +41,6 @@ export interface NemesisOptions {
    * restores it.
    */
   readonly tune: (ratePpm: number) => () => void;
-  /** Sends a request to a member of a Raft cluster, from within its program. */
-  readonly ask?: (id: MemberId, request: ClientRequest) => void;
 }
 
 const NETWORK_GROUPS: ReadonlySet<string | undefined> = new Set([
@@ -76,6 +73,9 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
       (host) =>
         isOfNetwork || !spared.includes(host) || isNamed(host, String(planned.parameters.target)),
     );
+    // Beside a cluster, other programs are no followers.
+    if (planned.parameters.target === 'followers' && this.leader() !== null)
+      this.#members = this.#members.filter(({ raft }) => raft !== null);
     super.inject(planned);
     this.#members = this.#servers;
   }
@@ -187,7 +187,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     const host = this.#world.member(id);
     // A real server's files are real. Only the time of its flushes is simulated.
     if (host.server !== null && fault.kind !== 'slow' && fault.kind !== 'stall') return false;
-    if (LASTING.has(fault.kind) || !host.files.disk.faults.inject(fault)) return false;
+    if (!host.files.disk.faults.inject(fault)) return false;
     host.diskFaults = 'hindered';
     return true;
   }
@@ -237,12 +237,6 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     return id === CLIENTS ? this.#options.clients.map((host) => host.id) : [id];
   }
 
-  /** Asked once, whatever comes of it. */
-  ask(id: MemberId, request: ClientRequest): void {
-    const host = this.#world.member(id);
-    this.#world.within(host, () => this.#options.ask?.(id, request));
-  }
-
   tuneClients(ratePpm: number): () => void {
     return this.#options.tune(ratePpm);
   }
@@ -263,11 +257,3 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     });
   }
 }
-
-const LASTING: ReadonlySet<DiskFault['kind']> = new Set([
-  'bit-rot',
-  'misdirected-write',
-  'stale-read',
-  'short-read',
-  'read-error',
-]);

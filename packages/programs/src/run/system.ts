@@ -32,6 +32,7 @@ import { balance } from './load-balancer.ts';
 import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
+import { refuseIdleFaults } from './offered-faults.ts';
 import { RuleSet, SeenRun } from './seen.ts';
 import { ProgramWorld } from './world.ts';
 
@@ -51,10 +52,16 @@ const INTERRUPTED = 130;
 const BAD_ADDRESS = 64;
 const KILLED = 137;
 
-/** Rules that hold for all programs. */
-export const ALIVE = 'ALIVE';
-export const ANSWERED = 'ANSWERED';
-export const SAME = 'SAME';
+const ALIVE = 'ALIVE';
+const ANSWERED = 'ANSWERED';
+const SAME = 'SAME';
+
+/** The definitions of the built-in rules, beside LIN, which a config with a model gets. */
+export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
+  [ALIVE, 'A program never ends unless it is stopped.'],
+  [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
+  [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
+]);
 
 const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
 
@@ -192,6 +199,7 @@ export class ProgramsSystem implements System {
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
+    refuseIdleFaults(this.world.plan.faults, machinesOf(this.#config));
     this.world.start([...earlyObservers, ...observers]);
     this.#nemesis.schedule();
   }
@@ -305,11 +313,8 @@ export class ProgramsSystem implements System {
   }
 
   definitionOf(rule: string | null): string | undefined {
-    if (rule === ALIVE) return 'A program never ends unless it is stopped.';
-    if (rule === ANSWERED) return 'Once every fault is over, clients finish all that they started.';
-    if (rule === SAME)
-      return 'Once every fault is over, the members of a cluster converge to the same state.';
     if (rule === null || rule === 'LIN') return undefined;
+    if (PROGRAM_RULES.has(rule)) return PROGRAM_RULES.get(rule);
     const isEventual = Object.hasOwn(this.#config.eventually ?? {}, rule);
     return isEventual
       ? 'Holds eventually, once every fault is over.'

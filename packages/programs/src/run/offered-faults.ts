@@ -1,0 +1,51 @@
+/** Which faults can strike programs. A scenario with another one is refused before it runs. */
+import type { FaultPlan } from 'seedraft/sim';
+import { OwnMistake } from '#simulator';
+import { impossibleFaults, type Machine } from './machines.ts';
+
+/** A real server's files are real. Only the time of its flushes is simulated. */
+const OF_FILES = ['crash-in-write', 'disk-full', 'disk-error', 'fsync-failure'];
+
+const OFFERED: readonly string[] = [
+  ...['network', 'clog', 'swizzle', 'hold', 'late-messages', 'partition'],
+  ...['connection-reset', 'connection-drop', 'dns-slow', 'dns-failure'],
+  ...['crash', 'crash-all', 'pause', 'hang', 'slow', 'own'],
+  ...['clock-drift', 'clock-step', 'clock-freeze', 'wall-clock-step'],
+  ...['disk-stall', 'disk-slow', ...OF_FILES],
+  ...['clients-cut', 'client-storm', 'commit-cut', 'failover'],
+];
+
+/** The values of `when` that a host, or the status of a member, can show. */
+const CRASH_SITES: readonly unknown[] = [undefined, 'persist-pending', 'candidate', 'uncommitted'];
+
+const NEEDS: Readonly<Record<string, string>> = {
+  'commit-cut': 'postgres() or redis()',
+  failover: 'postgres() or redis() with replica: true',
+};
+
+/** Throws OwnMistake for a fault that would do nothing. No seed draws such a fault. */
+export function refuseIdleFaults(faults: readonly FaultPlan[], machines: readonly Machine[]): void {
+  for (const planned of faults) {
+    const reason = whyIdle(planned, machines);
+    if (reason !== null) throw new OwnMistake(`the fault ${planned.fault} ${reason}`);
+  }
+}
+
+function whyIdle({ fault, parameters }: FaultPlan, machines: readonly Machine[]): string | null {
+  const offered = OFFERED.filter((name) => !impossibleFaults(machines).includes(name));
+  if (!offered.includes(fault)) {
+    return fault in NEEDS
+      ? `needs ${NEEDS[fault]} among the programs; add one, or remove the fault`
+      : `does not apply to programs; use one of ${offered.join(', ')}`;
+  }
+
+  const { target, when, operation, types } = parameters;
+  const named = machines.find((_, at) => target === `n${at + 1}`);
+  if (named?.server !== undefined && OF_FILES.includes(fault))
+    return `does not apply to ${named.name}, whose files are real; use crash, disk-slow or disk-stall`;
+  if (fault === 'crash' && !CRASH_SITES.includes(when))
+    return `with when: ${when} does not apply to programs; remove when, or use one of ${CRASH_SITES.slice(1).join(', ')}`;
+  if (operation === 'read')
+    return 'with operation: read does not apply to programs; remove operation';
+  return types === undefined ? null : 'with types does not apply to programs; remove types';
+}

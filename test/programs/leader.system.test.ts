@@ -1,0 +1,61 @@
+/** Proves that faults find the roles in a `cluster()`, also one of a released version. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { releasedBuild } from '../released/build.ts';
+import { simulate } from '../tools/struck.ts';
+import { TempProject } from '../tools/temp-project.ts';
+import { configOf, KINDS } from './proofs/kinds.ts';
+
+const project = new TempProject('test/programs/proofs');
+afterAll(() => project.remove());
+
+writeFileSync(
+  path.join(project.path, 'other.js'),
+  "import { createServer } from 'node:http'; createServer((_, response) => response.end('{}')).listen(7002);",
+);
+writeFileSync(
+  path.join(project.path, 'roles.js'),
+  `import { setTimeout as sleep } from 'node:timers/promises';
+  import { operation } from 'seedraft/programs';
+  const roleOf = (host) => fetch('http://' + host + ':7002/status').then((one) => one.json()).then(({ role }) => role ?? 'up', () => 'down');
+  const roles = () => Promise.all(['db-1', 'db-2', 'db-3', 'other-1', 'other-2'].map(roleOf));
+  export default async function client({ iteration }) {
+    if (iteration > 1) return;
+    await sleep(800);
+    await operation('before', roles);
+    await sleep(800);
+    await operation('after', roles);
+  }`,
+);
+
+/** The cluster comes second, so the ids of its members differ from those of their machines. */
+async function rolesAround(db: string) {
+  const programs = `other: program('./other.js', { instances: 2 }), db: ${db}`;
+  const config = await configOf(project, programs, "client: './roles.js'");
+  return (target: string) => {
+    const faults = [{ at: '1s', crash: target, disk: 'kept' }];
+    const workload = { for: '1800ms', clients: 1, rate: 100 };
+    const result = simulate(config, { name: 'roles', workload, faults }, 1);
+    expect(result.verdict, result.sentence ?? result.reason).toBe('pass');
+    const [before, after] = result.history.map(({ output }) => output);
+    return { crashed: before.filter((_, at) => after[at] === 'down'), after };
+  };
+}
+
+test('a crash strikes the leader, a follower or all followers, and no other program', async () => {
+  const crash = await rolesAround(KINDS.cluster.db);
+  expect(crash('leader')).toEqual({
+    crashed: ['leader'],
+    after: expect.arrayContaining(['leader']),
+  });
+  expect(crash('follower').crashed).toEqual(['follower']);
+  expect(crash('followers').crashed).toEqual(['follower', 'follower']);
+});
+
+test.for(['0.2.0', '0.3.0'])('a crash strikes the leader of %s', async (version, { skip }) => {
+  const released = await releasedBuild(version);
+  if (released === null) skip();
+  const crash = await rolesAround(KINDS.cluster.db.replace('{', `{ before: '${released}',`));
+  expect(crash('leader').crashed).toEqual(['leader']);
+});
