@@ -7,7 +7,7 @@ COPY sim sim
 COPY scenarios scenarios
 COPY examples examples
 COPY test test
-RUN npm ci && npm run build && npm prune --omit=dev
+RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim
 WORKDIR /app

@@ -153,10 +153,8 @@ function after(flag) {
 }
 
 function pack() {
-  // `npm pack` would build too, but .npmrc turns scripts off.
-  run(root, 'npm', 'run', 'prepare');
   const folders = [root, ...writeOldNames(root, path.join(scratch, 'names'))];
-  run(root, 'npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs, ...folders);
+  run(root, 'npm', 'pack', '--pack-destination', tarballs, ...folders);
 }
 
 async function checkContents(packed) {
