@@ -1,6 +1,6 @@
 /**
- * Runs a shop with a bank that hangs. Proves: fuzzing finds the double charge, shrinking leaves
- * one fault, `explain` names the requests, and an idempotent bank passes.
+ * Runs a shop with a bank that hangs. Proves: an order is charged twice, unless the bank is
+ * idempotent. The soak tests also shrink and explain that failure.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -52,12 +52,17 @@ test.runIf(isSoak)('a double charge is found, shrunk to one fault, and explained
   ).toContain('seedraft-report');
 });
 
-test('the fixed bank charges once', async () => {
+test('the bank charges twice, and once it is fixed, once', async () => {
+  const load = () => loadConfig(path.join(folder.path, 'seedraft.config.ts'));
+  expect(simulate(await load(), scenario, 2).sentence).toMatch(/^order \S+ was charged 2 times/);
+
   const mended = '  if (!charges.has(order)) charges.set(order, [4200]);';
   const bank = path.join(folder.path, 'bank.js');
   const text = readFileSync(bank, 'utf8');
   writeFileSync(bank, text.replace(/^ {2}charges\.set\(.*$/m, mended));
   expect(readFileSync(bank, 'utf8')).not.toBe(text);
-  const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
-  expect(simulate(config, scenario, 2)).toMatchObject({ verdict: 'pass', faults: { hang: 1 } });
+  expect(simulate(await load(), scenario, 2)).toMatchObject({
+    verdict: 'pass',
+    faults: { hang: 1 },
+  });
 });

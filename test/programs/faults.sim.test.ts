@@ -111,7 +111,8 @@ test('DNS is slow or fails, and open connections do not care', () => {
 test('a spared program suffers only from the network, and from faults that name it', () => {
   const errors = (...faults: object[]) => errorsOf(probe(1, ...faults).result, 'kept');
   const crash = { at: '1s', disk: 'kept', restart: '500ms' };
-  expect(errors({ ...crash, crash: 'all' }, { ...crash, 'crash-all': true })).toEqual([]);
+  expect(errors({ ...crash, crash: 'all' })).toEqual([]);
+  expect(errors({ ...crash, 'crash-all': true })).toEqual([]);
   expect(errors({ ...crash, crash: 'db-1' })).not.toEqual([]);
   for (let seed = 1; seed <= 20; seed += 1) {
     expect(planOf({ swarm: 'all' }, seed).members[2]!.clock).toEqual({ offset: 0, drift: 0 });

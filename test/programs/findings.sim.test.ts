@@ -90,12 +90,13 @@ test('a cluster of seedraft members counts every visit that was acknowledged to 
   const file = path.join(TOP, 'test/programs/visits/seedraft.config.ts');
   const config = await loadConfig(file);
   const faults = [
-    { at: '1500ms', 'connection-reset': 'leader' },
-    { at: '2s', crash: 'leader', restart: '300ms' },
+    { at: '2400ms', 'connection-reset': 'leader' },
+    { at: '2600ms', crash: 'leader', restart: '300ms' },
   ];
-  const scenario = { name: 'crash', workload: { for: '3s', clients: 2, rate: 60 }, faults };
-  const { verdict, sentence, reason, operations } = simulate(config, scenario, 1);
+  const scenario = { name: 'crash', workload: { for: '3500ms', clients: 2, rate: 60 }, faults };
+  const { verdict, sentence, reason, operations, missedFaults } = simulate(config, scenario, 1);
   expect(verdict, `${sentence ?? reason}`).toBe('pass');
+  expect(missedFaults).toEqual([]);
   expect(operations.acknowledged).toBeGreaterThan(30);
 });
 
@@ -136,6 +137,7 @@ describe('a model', () => {
       faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },
       withoutFaults: { verdict: 'pass' },
     });
+    expect(report.untested).toEqual([]);
     expect(report.ops).toBeGreaterThan(100);
     expect(code).toBe(0);
   });

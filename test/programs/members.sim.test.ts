@@ -17,7 +17,7 @@ test('partitioned members reconnect soon after the partition heals', async () =>
     return { result, world: new WeakRef(system.world) };
   };
   const { result, world } = await run();
-  expect(result).toMatchObject({ verdict: 'pass' });
+  expect(result).toMatchObject({ verdict: 'pass', missedFaults: [] });
   // Machines share the packages of seedraft, which keep nothing of the run before.
   expect((await run()).result.hash).toBe(result.hash);
   expect(await isForgotten(world)).toBe(true);
@@ -33,7 +33,7 @@ test('members can be stopped while they start, also if slow DNS delays that', as
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
   const { result, system } = await play({ name: 'told', workload, faults }, 1);
-  expect(result).toMatchObject({ verdict: 'pass' });
+  expect(result).toMatchObject({ verdict: 'pass', missedFaults: [] });
   expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
 });
 
@@ -46,7 +46,7 @@ test('a member whose own name does not resolve tries again, and can be stopped m
   ];
   const workload = { clients: 1, rate: 5, for: '2s' };
   const { result, system } = await play({ name: 'nameless', workload, faults }, 1);
-  expect(result).toMatchObject({ verdict: 'pass' });
+  expect(result).toMatchObject({ verdict: 'pass', missedFaults: [] });
   const warnings = system.world.printed.filter(({ line }) => line.includes('does not resolve'));
   expect(warnings.map(({ host }) => host)).toEqual(['store-1', 'store-1']);
   expect(system.world.member(1).boots).toBe(3);

@@ -2,6 +2,7 @@
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { readScenario, record, scenarioToPlan } from 'seedraft/sim';
+import { assertStruck } from '../tools/struck.ts';
 
 export async function recorderOf(file: string) {
   const { system } = await loadConfig(path.join(import.meta.dirname, file));
@@ -10,5 +11,10 @@ export async function recorderOf(file: string) {
     if (!read.ok) throw new Error(JSON.stringify(read.problems));
     return scenarioToPlan(read.scenario, String(seed), { programs: system });
   };
-  return { planOf, play: (given: object) => record(planOf(given), { own: system }) };
+  const play = (given: object) => {
+    const recorded = record(planOf(given), { own: system });
+    assertStruck(recorded.result);
+    return recorded;
+  };
+  return { planOf, play };
 }

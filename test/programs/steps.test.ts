@@ -3,6 +3,7 @@
  */
 import { expect, test } from 'vitest';
 import type { ProgramWorld } from '#programs';
+import { Backlog } from '../../packages/programs/src/kernel/backlog.ts';
 import { type Load, simulated } from './simulated.ts';
 
 test('the hash covers the bytes that are sent and the lines that are printed', async () => {
@@ -32,6 +33,24 @@ test('a ping of HTTP/2 sends no real time', async () => {
   const [first, second] = [await simulated([program]), await simulated([program])];
   expect(first.results).toEqual(second.results);
   expect(first.world.choices.hash).toBe(second.world.choices.hash);
+});
+
+test('a call that comes just after a hang waits behind those that were held', () => {
+  const due = [];
+  const later = (action) => due.push(action);
+  const backlog = new Backlog({ systemTimers: { set: later, setImmediate: later } }, () => {});
+  const order = [];
+  const call = (name) => backlog.call(() => order.push(name));
+
+  const end = backlog.hang();
+  call('first');
+  call('second');
+  end();
+  call('third');
+  due.shift()();
+  call('fourth');
+  while (due.length > 0) due.shift()();
+  expect(order).toEqual(['first', 'second', 'third', 'fourth']);
 });
 
 const STOPS = {

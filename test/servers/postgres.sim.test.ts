@@ -145,6 +145,14 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
       '10.0.0.1 t copied new',
     ]);
     expect(unrepeatable).toBeUndefined();
+
+    // The new primary is killed before it has heard of its promotion.
+    const interrupted = play([
+      { at: '500ms', failover: 'db-1', lag: '500ms' },
+      { at: '900ms', hang: 'db-2' },
+      { at: '1100ms', crash: 'db-2', disk: 'kept', restart: '100ms' },
+    ]);
+    expect(interrupted.found[2]).toBe('10.0.0.2 f copied new');
   });
 
   test('a primary that waits for its replica in a busy loop lets time pass, and then stops', async () => {

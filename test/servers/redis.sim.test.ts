@@ -67,13 +67,32 @@ describe.skipIf(!hasServer('redis'))('Redis', () => {
     );
     const crash = (disk) => [{ at: '500ms', crash: 'all', disk, restart: '100ms' }];
     expect(play(crash('dropped')).found).toEqual(['safe']);
-    expect(play(crash('torn')).found).toEqual(['safe']);
     expect(play(crash('kept')).found).toEqual(['lazy', 'safe']);
     expect(play([{ at: '500ms', own: 'SIGTERM', for: '500ms' }]).found).toEqual([
       'db',
       'lazy',
       'safe',
     ]);
+  });
+
+  test('a power loss takes all writes that were not flushed, and a torn one the latest of them', async () => {
+    const play = await scripts.load(
+      "db: redis({ settings: { appendonly: true, appendfsync: 'no' } })",
+      `${REDIS}
+      async function script() {
+        const db = open();
+        for (let at = 0; at < 20; at += 1) await db.rpush('list', String(at).padEnd(600));
+        await until(1500);
+        return (await open().lrange('list', 0, -1)).map(Number);
+      }`,
+    );
+    const left = (disk) => play([{ at: '1s', crash: 'db-1', disk, restart: '100ms' }]).found;
+    const all = Array.from({ length: 20 }, (_, at) => at);
+    expect(left('kept')).toEqual(all);
+    expect(left('dropped')).toEqual([]);
+    const torn = left('torn');
+    expect(torn).toEqual(all.slice(0, torn.length));
+    expect(torn.length).toSatisfy((length) => length > 0 && length < all.length);
   });
 
   test('a failover loses what the replica lacks, and a cut hides whether a write was applied', async () => {

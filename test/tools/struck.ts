@@ -1,5 +1,6 @@
 /** `simulate` for the project's tests: a run that passes without a written fault proves nothing. */
 import { simulate as simulateAny } from 'seedraft';
+import type { RunResult } from 'seedraft/sim';
 
 /** Throws if the run passed although a fault that the scenario names never struck. */
 export const simulate: typeof simulateAny = (config, scenario, seed) => {
@@ -8,3 +9,9 @@ export const simulate: typeof simulateAny = (config, scenario, seed) => {
   if (missed.length === 0) return result;
   throw new Error(`seed ${seed}: ${missed.map(({ sentence }) => sentence).join('; ')}`);
 };
+
+/** The same for a run whose faults are all written. */
+export function assertStruck({ verdict, missedFaults = [] }: RunResult): void {
+  if (verdict !== 'pass' || missedFaults.length === 0) return;
+  throw new Error(`faults never struck: ${JSON.stringify(missedFaults)}`);
+}

@@ -79,6 +79,18 @@ test.each(['/data', '/tmp'])(
   },
 );
 
+test('a sync that succeeds after one has failed does not write the lost pages', () => {
+  const { files, write, sync, survivors } = machine();
+  const text = 'x'.repeat(16_384);
+  write('/data/a', text);
+  sync('/data');
+  files.disk.faults.inject({ kind: 'fsync-failure' });
+  expect(() => sync('/data/a')).toThrow('EIO');
+  sync('/data/a');
+  expect(Buffer.from(files.view.read('/data/a')).toString()).toBe(text);
+  expect(survivors('dropped', '/data/a')).not.toEqual([text]);
+});
+
 describe('a file of the project', () => {
   test('that is rewritten in place is old, empty or new, and never a mixture', () => {
     const outcomes = Array.from({ length: 40 }, (_, seed) => {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { hostname } from 'node:os';
+import { createInterface } from 'node:readline';
 
 const file = await open('/data/value', 'w');
 const copy = hostname() === 'db-1' ? connect(6379, 'db-2').on('error', () => {}) : null;
@@ -27,8 +28,9 @@ const COMMANDS = {
 
 createServer((socket) => {
   socket.on('error', () => {});
-  socket.on('data', async (line) => {
-    const [name, ...words] = String(line).trim().split(' ');
+  const lines = createInterface(socket).on('error', () => {});
+  lines.on('line', async (line) => {
+    const [name, ...words] = line.split(' ');
     // An unknown command ends the program.
     const reply = await Promise.resolve(COMMANDS[name](...words)).catch(({ code }) => `-${code}`);
     socket.write(`${reply}\r\n`);

@@ -97,16 +97,16 @@ const BEFORE_EXAMPLES: Readonly<Record<string, string>> = {
   cluster: "cluster({ before: '../earlier/node_modules/seedraft' })",
   program: "program('./server.js', { before: '../earlier/server.js' })",
 };
-const KNOWN_KEYS = [
-  'programs',
-  'client',
-  'always',
-  'eventually',
-  'sometimes',
-  'settles',
-  'model',
-  'scenarios',
-];
+const KNOWN_KEYS = Object.keys({
+  programs: true,
+  client: true,
+  always: true,
+  eventually: true,
+  sometimes: true,
+  settles: true,
+  model: true,
+  scenarios: true,
+} satisfies Record<keyof ProgramsConfig, true>);
 
 /** Returns a message with a remedy if the configuration is malformed, and null otherwise. */
 export function validatePrograms(config: Readonly<Record<string, unknown>>): string | null {

@@ -151,6 +151,18 @@ export function planOptions(config: Config | null | undefined): PlanOptions {
   return planOptionsOf(systemOf(config));
 }
 
+const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = { protocol: true, scenarios: true };
+const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> = {
+  machine: true,
+  workload: true,
+  model: true,
+  timed: true,
+  settles: true,
+  settled: true,
+  scenarios: true,
+  before: true,
+};
+
 /** Checks the shape of a config. Returns an error message, or null if it is valid. */
 export async function validateConfig(value: unknown): Promise<string | null> {
   if (typeof value !== 'object' || value === null) {
@@ -165,10 +177,7 @@ export async function validateConfig(value: unknown): Promise<string | null> {
     'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
   if (problem !== null) return problem;
 
-  const known: readonly string[] =
-    'protocol' in config
-      ? ['protocol', 'scenarios']
-      : ['machine', 'workload', 'model', 'timed', 'settles', 'settled', 'scenarios', 'before'];
+  const known = Object.keys('protocol' in config ? PROTOCOL_KEYS : MACHINE_KEYS);
   const unknownKey = Object.keys(config).find((key) => !known.includes(key));
   return unknownKey === undefined
     ? null
