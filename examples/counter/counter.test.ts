@@ -7,6 +7,6 @@ import config from './seedraft.config.ts';
 
 testScenario('swarm', { config, seeds: 5 });
 
-test('the counter answers as its model, also from a snapshot', () => {
-  fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
+test('the counter answers as its model, also from a snapshot', async () => {
+  await fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
 });

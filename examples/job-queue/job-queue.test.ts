@@ -9,8 +9,8 @@ import { expect, test } from 'vitest';
 import 'seedraft/vitest';
 import config from './seedraft.config.ts';
 
-test('no two workers have the same job', () => {
-  fc.assert(
+test('no two workers have the same job', async () => {
+  await fc.assert(
     fc.property(scenarios({ seconds: 2 }), fc.nat(999), (scenario, seed) => {
       expect(simulate(config, scenario, seed)).toPass();
     }),

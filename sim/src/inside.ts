@@ -44,16 +44,20 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
 export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
+export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';
+export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './workloads/host-uses.ts';
 export {
+  type FarDeadlines,
   type MachineView,
   NEWER_MACHINE,
   NO_DIGEST,
   type SampledMachine,
   type Sampling,
+  TIMER_HORIZON,
   usersOwn,
   withTimeOf,
 } from './workloads/own-system.ts';

@@ -15,7 +15,7 @@ function drawn(input) {
   const below = fixedRandom();
   const draw = { integer: (_, most) => below(most + 1), key: () => `k${below(5)}` };
   const inputs = inputsOf('commands.a', { input });
-  return Array.from({ length: 400 }, () => inputs(draw, []));
+  return Array.from({ length: 400 }, () => inputs(draw));
 }
 
 const tree = z.object({

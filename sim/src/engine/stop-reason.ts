@@ -101,7 +101,7 @@ export function describeThrown(thrown: unknown): string {
 export function locationOf({ stack }: Error): string | null {
   const frames = (stack ?? '').split('\n').flatMap((line) => {
     const [, location] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];
-    return location === undefined
+    return location === undefined || /[/\\]time[/\\]host\.[jt]s:/.test(line)
       ? []
       : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:/.test(line) }];
   });

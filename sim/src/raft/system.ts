@@ -140,13 +140,15 @@ export class RaftSystem implements System {
     LINK_TYPES.forEach((type, number) => {
       if (!type.startsWith('Client')) messages[type] = delivered[number]!;
     });
+    const { handlers, warnings = this.#subject.uses?.warnings ?? [] } = this.#run?.observed() ?? {};
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,
       rules: { ...this.#rulebook.checks(), ...this.#live, LIN: this.#checked },
       messages,
       sometimes: this.#rulebook.sometimes(),
-      ...this.#run?.observed(),
+      ...(handlers !== undefined && { handlers }),
+      ...(warnings.length > 0 && { warnings }),
     };
   }
 }

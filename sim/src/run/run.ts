@@ -18,7 +18,7 @@ import { ProtocolSystem } from '../protocol/system.ts';
 import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/draw-plan.ts';
 import { StepsSystem } from '../steps/system.ts';
-import { setTraps, withoutAmbient } from '../time/ambient.ts';
+import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
 import type { OwnSystem } from '../workloads/own-system.ts';
 import { runSampled } from './sampled.ts';
 
@@ -40,7 +40,7 @@ function execute(plan: Plan, options: RunOptions): RunResult {
   const steps = new Run(plan, options);
   // Each step also sets the traps, which costs more than some steps do. Setting them once here
   // avoids that.
-  const removeTraps = setTraps(options.own !== undefined);
+  const removeTraps = setRunTraps(options.own !== undefined);
   try {
     for (;;) {
       const result = steps.next();

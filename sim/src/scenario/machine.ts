@@ -188,6 +188,18 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
   },
 ];
 
+/**
+ * Reaches timers that are days or years away. The jumps come late, since a deadline may end all
+ * that a machine does, and there are several, since one timer may set the next.
+ */
+const jumpsOf = (duration: number): Fault[] =>
+  [60, 70, 80, 90].map((percent) =>
+    fault(Math.floor((duration * percent) / 100), 'clock-step', {
+      target: 'leader',
+      by: 'deadline',
+    }),
+  );
+
 function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
   const units: Units = (fewest, most) => draw.between('length', fewest, most) * unit;
   // A restart costs as much as the state is large, so a longer run has longer pauses between them.
@@ -197,7 +209,7 @@ function drawFaults(draw: Draw, unit: number, duration: number): Fault[] {
   for (let n = 0; ; n += 1) {
     const at = endOf(faults) + stretch * units(...CALM);
     const episode = episodes[n % episodes.length]!(at, units, draw);
-    if (endOf(episode) + CALM[0] * unit > duration) return faults;
+    if (endOf(episode) + CALM[0] * unit > duration) return [...faults, ...jumpsOf(duration)];
     faults.push(...episode);
   }
 }

@@ -2,6 +2,7 @@
  * Traps for functions of the host that would make a run unrepeatable: time, random numbers, timers
  * and system information. They throw while a run executes, and work normally otherwise.
  */
+import { current, HOSTS, setHostTraps } from './host.ts';
 
 /** Thrown when a trapped function is called. */
 export class AmbientAccess extends Error {
@@ -57,18 +58,32 @@ let isRunning = false;
 
 /**
  * Runs `action` with the traps active, and returns its result. May be nested. With `hasOwnCode` it
- * also traps functions that user code imports from Node by name.
+ * also traps functions that user code imports from Node by name, and those of host.ts.
  */
 export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
-  const removeTraps = setTraps(hasOwnCode);
+  const removeTraps = setRunTraps(hasOwnCode);
   const wasRunning = isRunning;
+  const { host, listener, handler } = current;
   isRunning = true;
+  if (hasOwnCode) current.host ??= HOSTS[0];
   try {
     return action();
   } finally {
     isRunning = wasRunning;
+    Object.assign(current, { host, listener, handler });
     removeTraps();
   }
+}
+
+/** Sets all traps that `withoutAmbient` needs, and returns a function that removes them. */
+export function setRunTraps(hasOwnCode: boolean): () => void {
+  const removeTraps = setTraps(hasOwnCode);
+  if (!hasOwnCode) return removeTraps;
+  const removeHostTraps = setHostTraps();
+  return () => {
+    removeHostTraps();
+    removeTraps();
+  };
 }
 
 /**
@@ -131,6 +146,7 @@ function trapFor(name: string, original: HostFunction): HostFunction {
   function trap(this: unknown, ...given: unknown[]): unknown {
     const isGiven = name === 'Date' && new.target !== undefined && given.length > 0;
     if (isRunning && !isGiven) throw new AmbientAccess(name);
+    if (!isGiven) current.listener?.({ kind: 'ambient', called: `${name}()`, trap });
     if (new.target === undefined) return Reflect.apply(original, this, given);
     return Reflect.construct(original, given, new.target === trap ? original : new.target);
   }

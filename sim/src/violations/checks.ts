@@ -167,6 +167,8 @@ const DEFINITIONS = {
   'MACHINE.value': safety('States and results hold only values that can be stored.'),
   'MACHINE.exception': safety('No function of the machine throws.'),
   'MACHINE.ambient': safety('The machine uses no clock, randomness or timer of its host.'),
+  'MACHINE.host': safety('An operation has the same outcome in every time zone and locale.'),
+  'MACHINE.prototype': safety('No input makes the machine change a built-in object.'),
   'MACHINE.module-state': safety('The same operation in the same state has the same outcome.'),
   'MACHINE.snapshot': safety('A machine that restored a snapshot behaves like one that did not.'),
   'MACHINE.upgrade': safety('What the earlier version accepts means the same in the current one.'),

@@ -37,6 +37,7 @@ import {
   type Written,
 } from './any-command.ts';
 import { entryContaining, type Invocation } from './history.ts';
+import type { HostUses } from './host-uses.ts';
 import type { WithTime } from './own-system.ts';
 
 /** An operation before its invocation. */
@@ -71,6 +72,8 @@ export type OperationAsk = Extract<Ask, { type: 'command' | 'batch' | 'query' | 
  * are checked. For users' state machines see own-workload.ts.
  */
 export interface Subject {
+  /** What a user's class has taken from its host. */
+  readonly uses?: HostUses;
   readonly machine: () => StateMachine;
   /** Checks a history. Null if there is no model. */
   readonly check: ((history: readonly Operation[], blackBox: boolean) => HistoryVerdict) | null;

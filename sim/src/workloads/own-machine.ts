@@ -9,8 +9,10 @@
 import { encode, Hash64, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { describeThrown, locationOf, OwnMistake } from '../engine/stop-reason.ts';
+import { HOSTS, onHost } from '../time/host.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { shown } from '../violations/shown.ts';
+import { HostUses } from './host-uses.ts';
 import {
   frozen,
   isFrozenWrite,
@@ -23,19 +25,27 @@ import {
 type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
 
+type Watched = <T>(method: string, action: () => T) => T;
+
 const hash = new Hash64();
 
 /**
  * Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same
- * object twice, since members would share one state.
+ * object twice, since members would share one state. Each gets another time zone and locale than
+ * the one before, so that members differ if these matter.
  */
 export function withContractChecks(
   create: () => StateMachine,
   sampling?: Sampling,
+  uses = new HostUses(),
 ): () => SampledMachine {
   const given = new WeakSet<StateMachine>();
+  let count = 0;
   return () => {
-    const machine = usersOwn('machine()', create);
+    const host = HOSTS[count % HOSTS.length]!;
+    count += 1;
+    const watched: Watched = (method, action) => onHost(host, () => uses.during(method, action));
+    const machine = usersOwn('machine()', () => watched('machine', create));
     if (typeof machine?.apply !== 'function') {
       throw new OwnMistake(
         'machine() must return a state machine: an object with apply, query, snapshot and restore',
@@ -47,7 +57,7 @@ export function withContractChecks(
       );
     }
     given.add(machine);
-    return new CheckedMachine(machine, sampling);
+    return new CheckedMachine(machine, sampling, watched);
   };
 }
 
@@ -60,13 +70,15 @@ class CheckedMachine implements SampledMachine {
   readonly machine: StateMachine;
   readonly disk?: MachineOnDisk;
   readonly #sampling: Sampling | undefined;
+  readonly #watched: Watched;
   #index = 0;
   /** The method that runs, and its command or query. */
   #method = '';
   #request: unknown;
   #digest: Digest | null = null;
 
-  constructor(machine: StateMachine, sampling: Sampling | undefined) {
+  constructor(machine: StateMachine, sampling: Sampling | undefined, watched: Watched) {
+    this.#watched = watched;
     this.machine = machine;
     this.#sampling = sampling;
     if (machine.disk !== undefined) this.disk = machine.disk;
@@ -162,7 +174,7 @@ class CheckedMachine implements SampledMachine {
     this.#request = request;
     let result: T;
     try {
-      result = action();
+      result = this.#watched(method, action);
     } catch (thrown) {
       const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
       const threw = `threw ${describeThrown(thrown)}${hint}`;

@@ -4,6 +4,7 @@ import { OwnMistake } from '../engine/stop-reason.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
+import { HostUses } from './host-uses.ts';
 import { freshDeletion, kvSubject, type Subject } from './kv.ts';
 import { withContractChecks } from './own-machine.ts';
 import type { OwnSystem, Sampling } from './own-system.ts';
@@ -24,8 +25,9 @@ export function subjectOf(
 ): Subject {
   if (plan.workload.kind === 'own') {
     if (own !== undefined) {
-      const machine = own.forRun ? own.machine : withContractChecks(own.machine, sampling);
-      return ownSubject({ ...own, machine }, sampling !== undefined);
+      const uses = new HostUses();
+      const machine = own.forRun ? own.machine : withContractChecks(own.machine, sampling, uses);
+      return { ...ownSubject({ ...own, machine }, sampling !== undefined), uses };
     }
     throw new OwnMistake(
       'the plan needs a user-defined state machine (kind: own), but none was given',

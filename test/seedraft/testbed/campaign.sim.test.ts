@@ -104,3 +104,38 @@ test('after the time limit only the first failure of a kind is saved', async () 
   expect(saved(true)).toEqual([true, true, true]);
   expect(saved(false)).toEqual([true, false, false]);
 });
+
+test('a failure in the second run of a seed is told, counted, and ends the campaign', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-campaign-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const module = path.join(folder, 'config.mjs');
+  // Every run passes, but each has other states than the one before.
+  writeFileSync(
+    module,
+    `let runs = 0;
+    export default {
+      machine() {
+        let last = 0;
+        return { apply: (run) => void (last = run), query: () => 0, snapshot: () => [last].values(), restore: ([one]) => void (last = one) };
+      },
+      workload(client) {
+        if (client === 0) runs += 1;
+        return { next: () => ({ f: 'put', command: runs }) };
+      },
+      model: { name: 'any', initial: () => 0, step: (state) => state, key: String, isReadOnly: () => false },
+    };`,
+  );
+
+  const onFirstFailure = vi.fn();
+  const { tally, seeds } = await campaign({
+    config: { file: 'config.mjs', module },
+    guide: { seedOf: String },
+    seeds: { first: 1, last: 6 },
+    maxFailures: 1,
+    onFirstFailure,
+  });
+  const failure = { seed: '1', verdict: 'nondeterminism', twice: true };
+  expect(onFirstFailure.mock.calls).toMatchObject([[failure]]);
+  expect(tally.failures).toMatchObject([failure]);
+  expect(seeds.last).toBeLessThan(6);
+});

@@ -27,7 +27,7 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.nondeterminism, 'a repeated run gave different events'],
   [EXIT.inconclusive, 'the run, or more than 5 % of the runs, was inconclusive'],
   [EXIT.vacuity, 'something that the runs should have exercised never occurred'],
-  [EXIT.unfinished, 'a run exceeded its time limit (fuzz --unit-timeout)'],
+  [EXIT.unfinished, 'a handler did not return, or a run exceeded fuzz --unit-timeout'],
   [EXIT.usage, 'an error in the arguments or in a file; nothing was run or written'],
   [
     EXIT.refused,

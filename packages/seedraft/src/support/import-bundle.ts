@@ -27,11 +27,20 @@ const POSITION = /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/gm;
 /** Code of seedraft or of a library, which the user only called. */
 const FOREIGN = /[/\\](node_modules|(packages[/\\]\w+|sim)[/\\]dist)[/\\]/;
 
+/** The first position of a stack in the user's code, as `machine.ts:3:15`. */
+export function userPositionOf({ stack }: Error): string | undefined {
+  const position = positionsIn(stack).find((one) => !FOREIGN.test(one));
+  return position && path.basename(position);
+}
+
+const positionsIn = (stack = ''): string[] =>
+  Array.from(stack.matchAll(POSITION), ([, position]) => position!);
+
 /** Formats an error with the first position of its stack in the user's code, or else in any. */
 export function describeWithLocation(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error);
   const folder = path.dirname(path.resolve(file));
-  const positions = Array.from(error.stack?.matchAll(POSITION) ?? [], ([, position]) => position!);
+  const positions = positionsIn(error.stack);
   const location = positions.find((position) => !FOREIGN.test(position)) ?? positions[0];
   const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
   return `${error.name}: ${error.message}${at}`;

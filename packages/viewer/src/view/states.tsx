@@ -32,8 +32,12 @@ function Comparison({ title, labels, rows, leftOut }: StateComparison) {
           {rows.map(({ path, values: [one, other], isChanged }) => (
             <tr key={path} class={isChanged ? 'changed' : 'same'}>
               <th scope="row">{path}</th>
-              <td>{isChanged ? <del>{one}</del> : one}</td>
-              <td>{isChanged ? <ins>{other}</ins> : other}</td>
+              <td colSpan={isChanged ? 1 : 2}>{isChanged ? <del>{one}</del> : one}</td>
+              {isChanged && (
+                <td>
+                  <ins>{other}</ins>
+                </td>
+              )}
             </tr>
           ))}
         </tbody>

@@ -6,8 +6,10 @@ import type { Diagnosis } from '../format/recording.ts';
 import { fateOf, faultsOf, keysOf, onSameKey, operationSteps } from './circumstances.ts';
 import { divergence } from './divergence.ts';
 import type { Evidence, Findings } from './evidence.ts';
+import { moduleState } from './module-state.ts';
 import type { ProtocolLog } from './protocol-log.ts';
 import { comparedWithReference } from './reference.ts';
+import { rowHistory } from './row-history.ts';
 import { code, operationText } from './terms.ts';
 import { lastChange, stepsToLastChange, trailOf } from './trail.ts';
 import { wrongAnswer } from './wrong-answer.ts';
@@ -38,7 +40,7 @@ export function diagnose(evidence: Evidence, sources: Sources): Diagnosis {
   };
   const found = {
     ...plain,
-    ...(evidence.result.verdict === 'violation' && findingsOf(evidence, sources)),
+    ...(evidence.result.verdict === 'violation' && withOutsideCause(evidence, sources)),
   };
   // Programs have their own account, from what only their recorder knows.
   const own = evidence.recording.header.diagnosis;
@@ -47,6 +49,28 @@ export function diagnose(evidence: Evidence, sources: Sources): Diagnosis {
     return { ...found, details, steps: own.steps, isComplete: own.isComplete };
   }
   return { ...found, steps: found.steps.toSorted((one, other) => one.event - other.event) };
+}
+
+const LOCAL =
+  'Likely cause: members differ in time zone and locale, and the machine uses them (see the note).';
+
+/** What a class takes from outside explains members that differ better than any guess. */
+function withOutsideCause(evidence: Evidence, sources: Sources): Findings {
+  const found = findingsOf(evidence, sources);
+  const { rule, finding, warnings = [] } = evidence.result;
+  if (sources.create === null || (!OF_MACHINES.has(rule!) && rule !== 'LIN' && !finding))
+    return found;
+
+  const shared = moduleState(evidence, sources.create);
+  const isLocal =
+    !finding && warnings.some((text) => /depends on the (time zone|locale)/.test(text));
+  if (shared === null && !isLocal) return found;
+  const details = (found.details ?? []).filter((line) => !line.startsWith('Likely cause'));
+  return {
+    ...found,
+    details: [...details, shared ?? LOCAL],
+    kind: shared === null ? LOCAL : 'module state',
+  };
 }
 
 function findingsOf(evidence: Evidence, { create, protocol }: Sources): Findings {
@@ -85,7 +109,13 @@ function machineMistake(evidence: Evidence, finding: MachineFinding): Findings {
   const [member = ''] = about.members;
   const failing = { event: violation!, why: `${member} runs ${code(operation)}` };
   const trail = trailOf(evidence, { member, event: failing.event }, failing.why);
-  const steps = stepsToLastChange(trail, terms);
+  const nearby = stepsToLastChange(trail, terms);
+  const ofRows = rowHistory(evidence, { member, event: failing.event }, trail, operation);
+  // An invariant is about several rows, so the latest changes beside these matter too.
+  const isKept = ({ why }: Diagnosis['steps'][number]): boolean =>
+    (invariant !== undefined || ofRows.length === 0 || why.startsWith(failing.why)) &&
+    !ofRows.some((step) => step.why === why);
+  const steps = [...ofRows, ...nearby.filter(isKept)].sort((one, other) => one.event - other.event);
   return {
     headline: problem.replace(/\.$/, ''),
     details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),

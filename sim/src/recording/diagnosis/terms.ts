@@ -4,7 +4,7 @@ import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/repl
 import { callText, clipped, shown } from '../../violations/shown.ts';
 import { machineBehind } from '../../workloads/own-machine.ts';
 import type { MachineView } from '../../workloads/own-system.ts';
-import { compare, copyOf, type Part, pathText } from '../format/differences.ts';
+import { compare, copyOf, markEntries, type Part, pathText } from '../format/differences.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';
 
 /** Copies of what a machine holds, by the name of their root. The first is the official one. */
@@ -18,6 +18,8 @@ export interface Terms extends Omit<MachineView, 'state'> {
 const VALUE = 100;
 const ROW = 200;
 const MAX_ROWS = 30;
+/** Unchanged parts only show where the changed ones are. */
+const MAX_UNCHANGED = 4;
 
 /** For classes, protocols and programs. */
 export const PLAIN_TERMS: Terms = {
@@ -26,13 +28,23 @@ export const PLAIN_TERMS: Terms = {
   request: (command) => `apply(${shown(command, VALUE)})`,
   answer: (answer) => shown(answer, VALUE),
   show: shown,
-  held: (machine) =>
-    heldOf([
+  held(machine) {
+    const held = heldOf([
       ['', () => snapshotOf(machine)],
       // Public fields show what a snapshot leaves out.
       ['this', () => machineBehind(machine)],
-    ]),
+    ]);
+    markMaps(held.get(''), held.get('this'));
+    return held;
+  },
 };
+
+/** A snapshot holds a Map as pairs: as its chunks, or under the name of the public field. */
+function markMaps(snapshot: unknown, fields: unknown): void {
+  const maps = Object.entries(fields ?? {}).filter(([, field]) => field instanceof Map);
+  if (Array.isArray(snapshot) && typeof snapshot[0]?.[0] === 'string') markEntries(snapshot);
+  for (const [name] of maps) markEntries((snapshot as Record<string, unknown> | null)?.[name]);
+}
 
 export function termsOfDefinition(view: MachineView): Terms {
   return { ...view, held: (machine) => heldOf([['state', () => view.state(machine)]]) };
@@ -114,7 +126,7 @@ export function changesText(root: string, parts: readonly Part[], terms: Terms, 
   return texts.join(', ') + (parts.length > most ? `, and ${parts.length - most} more` : '');
 }
 
-/** Compares two states. If there are too many parts, those that differ are kept. */
+/** Compares two states: the parts that differ, and a few others that are nearest to them. */
 export function comparisonOf(
   about: Pick<StateComparison, 'title' | 'labels'>,
   root: string,
@@ -122,7 +134,14 @@ export function comparisonOf(
   terms: Terms,
 ): StateComparison {
   const parts = compare(...states);
-  const kept = new Set(parts.toSorted((a, b) => +b.isChanged - +a.isChanged).slice(0, MAX_ROWS));
+  const changed = parts.flatMap(({ isChanged }, at) => (isChanged ? [at] : [])).slice(0, MAX_ROWS);
+  const distance = (at: number): number =>
+    Math.min(parts.length, ...changed.map((one) => Math.abs(one - at)));
+  const unchanged = parts
+    .flatMap(({ isChanged }, at) => (isChanged ? [] : [at]))
+    .sort((one, other) => distance(one) - distance(other))
+    .slice(0, changed.length === 0 ? MAX_ROWS : MAX_UNCHANGED);
+  const kept = new Set([...changed, ...unchanged].map((at) => parts[at]));
   const rows = parts
     .filter((part) => kept.has(part))
     .map(({ path, values: [one, other], isChanged }) => ({

@@ -125,11 +125,19 @@ export function stepOf(key: string | number): string {
   return /^[A-Za-z_$][\w$]*$/.test(String(key)) ? `.${key}` : `[${shown(key)}]`;
 }
 
-/** False for the entries of a map, which snapshots hold as pairs with distinct keys. */
+const entryLists = new WeakSet<readonly unknown[]>();
+
+/**
+ * Lets a copy be compared by key if it is a list of pairs with distinct keys. Only the caller can
+ * know that it stands for a map: `[[50, 0], [90, 0]]` may as well be a queue.
+ */
+export function markEntries(value: unknown): void {
+  if (!Array.isArray(value) || value.length === 0 || !value.every(isEntry)) return;
+  if (new Set(value.map(([key]) => key)).size === value.length) entryLists.add(value);
+}
+
 function isList(value: unknown): value is readonly unknown[] {
-  if (!Array.isArray(value)) return false;
-  if (value.length === 0 || !value.every(isEntry)) return true;
-  return new Set(value.map(([key]) => key)).size < value.length;
+  return Array.isArray(value) && !entryLists.has(value);
 }
 
 function isEntry(value: unknown): value is readonly [string | number, unknown] {

@@ -20,7 +20,13 @@ import type { UnitResult } from '../../testbed/campaign/unit.ts';
 import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
 import { planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ActiveConfig, findConfig, runBundle, subjectOf } from '../../testbed/config/load.ts';
+import {
+  type ActiveConfig,
+  findConfig,
+  runBundle,
+  subjectOf,
+  warningsOf,
+} from '../../testbed/config/load.ts';
 import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
@@ -48,7 +54,7 @@ import {
   guideOf,
   type SteeringFlags,
 } from '../shared/steering-flags.ts';
-import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
+import { CAMPAIGN_SECONDS, parseTime } from '../shared/time.ts';
 
 interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags, UntestedFlag {
   readonly seeds?: string;
@@ -81,7 +87,7 @@ export function addFuzz(program: CliCommand): void {
     .option('--seeds <N|A..B>', 'seed numbers: 1..N, or A..B (default: as many as fit)')
     .option(
       '--for <time>',
-      `time limit; the first seed always completes (default: ${CAMPAIGN_TIME} or ${MAX_FAILURES} failed runs, without --seeds)`,
+      `time limit; the first seed always completes (default without --seeds: a second for each scenario but at least ${CAMPAIGN_SECONDS}s, or ${MAX_FAILURES} failed runs)`,
     )
     .option('--workers <N>', 'worker threads (default: one per CPU)')
     .option(
@@ -100,7 +106,7 @@ export function addFuzz(program: CliCommand): void {
     .use(addVerboseFlag)
     .use(addScenarioFlags)
     .examples(
-      ['fuzz', `every shipped scenario for ${CAMPAIGN_TIME}`],
+      ['fuzz', 'every shipped scenario, for about three minutes'],
       ['fuzz swarm --seeds 10000', '10,000 clusters with random faults'],
       ['fuzz paper my/scenario.yaml --seeds 500', "the Raft paper's scenarios and one of yours"],
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'one of three machines'],
@@ -111,6 +117,9 @@ export function addFuzz(program: CliCommand): void {
     )
     .runs((names: string[], flags: FuzzFlags) => fuzz(names, flags));
 }
+
+/** Lets many scenarios, too, reach several seeds. */
+const campaignTime = (scenarios: number): string => `${Math.max(CAMPAIGN_SECONDS, scenarios)}s`;
 
 /** The parsed arguments, validated before anything runs. */
 interface Request {
@@ -136,9 +145,11 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   const names = isMembers ? given.slice(1) : given;
   const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
   const isOpenEnded = flags.seeds === undefined;
-  const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
   const activeConfig = await findConfig(isMembers ? shownPath(members) : flags.config);
   activeConfig.bundle?.attachments?.prepareServers();
+
+  const scenarios = findScenarios(names, activeConfig);
+  const time = flags.for ?? (isOpenEnded ? campaignTime(scenarios.length) : null);
 
   const request = {
     activeConfig,
@@ -150,7 +161,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
     workers: parseWorkers(flags.workers),
     root: flags.root === 'random' ? randomBytes(6).toString('hex') : flags.root,
-    scenarios: findScenarios(names, activeConfig),
+    scenarios,
     flags,
   };
 
@@ -168,6 +179,7 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
   const learning = request.guide instanceof Learning ? request.guide : null;
   const result = await execute(request, recorder, learning);
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
+  result.tally.warn(warningsOf(request.activeConfig.config));
   const report = reportOf(request, result);
 
   const shortest = flags.shrink ? shortestFailure(report) : undefined;
@@ -253,15 +265,15 @@ function execute(
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
         onFirstFailure: (result) => {
-          if (!quiet && runs > 1)
-            status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
+          if (quiet || runs === 1) return;
+          status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
+          status.print(causeLine(result));
         },
         onBroken: (result) => {
           if (!quiet) remark(brokenText(result));
         },
         onLong: (unit, seconds) => {
           const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
-          // This line is the only sign of an endless loop, such as one in `apply`.
           status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
         },
       });
@@ -304,6 +316,15 @@ function runLine(
   const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
   const line = commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
   return `${sanitizeLine(`${file}, seed ${seed} ${what}`)}: ${line}`;
+}
+
+const CAUSE_LENGTH = 300;
+
+/** The full report needs another run, and waits for the end of the campaign. */
+function causeLine({ sentence }: UnitResult): string {
+  const characters = [...(sentence ?? 'no reason was given').split('\n')[0]!];
+  const rest = characters.length > CAUSE_LENGTH ? ' …' : '';
+  return `  ${sanitizeLine(characters.slice(0, CAUSE_LENGTH).join(''))}${rest}`;
 }
 
 function recorderFor({
@@ -351,6 +372,7 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     seeds: formatSeeds(result.seeds),
     // Without --seeds no range was requested, so none is missing.
     missing: request.isOpenEnded ? null : formatSeeds(rest),
+    isOpenEnded: request.isOpenEnded,
     lineOf: ({ unit, seed }) =>
       commandLine('run', sourceOf(unit).file, '--seed', seed, ...activeConfig.words),
   };

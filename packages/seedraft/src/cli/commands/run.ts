@@ -6,7 +6,8 @@ import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import { withUntested } from '../../testbed/campaign/untested.ts';
 import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '../../testbed/config/load.ts';
+import { withWatchdog } from '../../testbed/endless/main-thread.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
@@ -96,8 +97,14 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   assertWritable(flags.out);
   const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const ran = run(plan, { record, observers: story.observers, ...ownOf(config) });
-  const result = withUntested(loadScenario(source), plan, ran);
+  const execute = (): RunResult =>
+    run(plan, { record, observers: story.observers, ...ownOf(config) });
+  const ran = config !== null && 'machine' in config ? await withWatchdog(execute) : execute();
+  const warnings = [...warningsOf(config), ...(ran.warnings ?? [])];
+  const result = withUntested(loadScenario(source), plan, {
+    ...ran,
+    ...(warnings.length > 0 && { warnings }),
+  });
   const isIncomplete = flags.failOnUntested === true && result.untested.length > 0;
 
   const saved = saveRun({ source: source.file, plan, result, bundle: activeConfig.bundle }, flags);

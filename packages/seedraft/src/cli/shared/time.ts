@@ -2,8 +2,8 @@
 import { microsOf } from 'seedraft/codec';
 import { UsageError } from '../../support/exit-codes.ts';
 
-/** Default duration of a campaign when neither --seeds nor --for is given. */
-export const CAMPAIGN_TIME = '45s';
+/** The least default duration of a campaign when neither --seeds nor --for is given. */
+export const CAMPAIGN_SECONDS = 45;
 
 /** Parses `90s`, `2m`, `1.5h` or a number of seconds into whole milliseconds, at least one. */
 export function parseTime(flag: string, text: string): number {

@@ -2,7 +2,7 @@
 import { Piscina } from 'piscina';
 import { failedUnit } from './runner.ts';
 import type { CampaignTask, WorkerData } from './task.ts';
-import type { MeasuredResult } from './unit.ts';
+import { ENDLESS, type MeasuredResult } from './unit.ts';
 import type { UnitWatch, WatchedRun } from './watch.ts';
 
 export class CampaignWorker {
@@ -34,7 +34,7 @@ export class CampaignWorker {
       if (this.#isClosed) return null;
       this.#isLoaded = true;
 
-      watched = this.#watch.begin(task.unit);
+      watched = this.#watch.begin(task.unit, this.#pool.threads[0]?.threadId);
       return await this.#pool.run(task, { signal: watched.overdue.signal });
     } catch (error) {
       if (this.#isClosed) return null;
@@ -43,6 +43,9 @@ export class CampaignWorker {
       const { campaign } = this.#data;
       if (!watched?.overdue.signal.aborted) {
         return failedUnit(campaign, task, `its worker died: ${String(error)}`);
+      }
+      if (watched.endless !== null) {
+        return { ...failedUnit(campaign, task, watched.endless, 'unfinished'), culprit: ENDLESS };
       }
       const message = `it had not ended after ${watched.seconds} s of real time, and was aborted`;
       return failedUnit(campaign, task, message, 'unfinished');

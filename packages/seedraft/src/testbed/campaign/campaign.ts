@@ -159,7 +159,11 @@ class Campaign {
       estimateOf: (unit) => this.#estimateOf(unit),
     });
     if (options.guide !== undefined) this.#order.endOpening();
-    this.#watch = new UnitWatch({ ...options, isOver: () => this.#isLate });
+    this.#watch = new UnitWatch({
+      ...options,
+      hasHandlers: planned.own === true,
+      isOver: () => this.#isLate,
+    });
   }
 
   async run(): Promise<CampaignResult> {

@@ -5,7 +5,6 @@
  *
  * It runs in the main thread, since a worker takes longer to start than the search.
  */
-import { createContext, Script } from 'node:vm';
 import {
   type OwnSystem,
   type Plan,
@@ -15,9 +14,10 @@ import {
   type Scenario,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { fitsLog, Pace, soloSeeds, WorkloadDraw, withoutAmbient } from '#simulator';
+import { fitsLog, Pace, soloSeeds, WorkloadDraw } from '#simulator';
 import { loadScenario } from '../scenarios.ts';
 import { runAlone, type Step } from '../testing/run-alone.ts';
+import { within } from '../testing/within.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { seedOf, UnitRunner } from './runner.ts';
 import { CampaignTally } from './tally.ts';
@@ -88,18 +88,6 @@ function firstFailure(
     if (falseAlarms === MAX_FALSE_ALARMS) break;
   }
   return null;
-}
-
-/** Runs code that may never return, with the traps set. Returns null if it takes too long. */
-function within<T>(timeout: number, action: () => T): T | null {
-  const [script, context] = [new Script('action()'), createContext({ action })];
-  try {
-    // The traps are outside, since a script that is stopped skips its `finally` blocks.
-    return withoutAmbient(() => script.runInContext(context, { timeout }) as T, true);
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return null;
-    throw thrown;
-  }
 }
 
 function failsAlone(own: OwnSystem, plan: Plan): boolean {

@@ -150,9 +150,14 @@ export class CampaignTally {
     for (const one of other.outcomes ?? []) this.#outcomes.add(one);
     for (const one of other.limits ?? []) this.#limits.add(one);
     for (const one of other.sharedChanges ?? []) this.#sharedChanges.add(one);
-    for (const one of other.warnings ?? []) this.#warnings.add(one);
+    this.warn(other.warnings);
     this.#exercised.add(other);
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
+  }
+
+  /** @internal */
+  warn(warnings: readonly string[] = []): void {
+    for (const one of warnings) this.#warnings.add(one);
   }
 
   /**

@@ -37,6 +37,9 @@ export interface MeasuredResult extends UnitResult {
   readonly coverage?: Coverage;
 }
 
+/** The culprit of an unfinished run that was aborted before its time limit. */
+export const ENDLESS = 'a handler did not return';
+
 export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
 

@@ -6,7 +6,7 @@ import { NO_SUCCESS } from '#simulator';
 import { EXIT } from '../../support/exit-codes.ts';
 import { compareRules } from '../rules.ts';
 import type { CampaignResult } from './campaign.ts';
-import type { UnitResult, UnitVerdict } from './unit.ts';
+import { ENDLESS, type UnitResult, type UnitVerdict } from './unit.ts';
 import type { Vacuity } from './vacuity.ts';
 
 export interface CampaignVerdict {
@@ -37,7 +37,9 @@ export function campaignVerdict(
 ): CampaignVerdict {
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
-    if (matching.length > 0) return { exit, message: `${prefix} ${runsAndRules(matching)}` };
+    if (matching.length === 0) continue;
+    const what = matching[0]!.culprit === ENDLESS ? `${ENDLESS} in` : prefix;
+    return { exit, message: `${what} ${runsAndRules(matching)}` };
   }
 
   const { units, reasons } = result.tally;

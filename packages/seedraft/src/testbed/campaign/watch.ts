@@ -3,12 +3,16 @@
  * limit. Only time during which this process was running counts, so that a sleeping machine causes
  * no false reports.
  */
+import { EndlessCall, type Sample } from '../endless/probe.ts';
+import { WorkerProbes } from '../endless/workers.ts';
 
 /** Seconds after which a run is reported as slow: normally, and once the campaign is ending. */
 const SLOW_SECONDS = 60;
 const SLOW_SECONDS_AT_END = 5;
 /** A run that takes so many times as long as any other may never end. */
 const SUSPECT_FACTOR = 10;
+/** Shorter runs are not probed, so that most campaigns need no inspector. */
+const PROBED_SECONDS = 2;
 
 export interface WatchOptions {
   /** Time limit of a unit, or Infinity. */
@@ -17,10 +21,16 @@ export interface WatchOptions {
   readonly onLong: (unit: number, seconds: number) => void;
   /** Whether the campaign only waits for the last runs. */
   readonly isOver: () => boolean;
+  /** Whether the runs are of a user's machine, whose handlers may never return. */
+  readonly hasHandlers?: boolean;
 }
 
 export class WatchedRun {
   readonly unit: number;
+  readonly threadId: number | undefined;
+  readonly call = new EndlessCall();
+  /** Names the handler that did not return, if the run was aborted for that. */
+  endless: string | null = null;
   /** Aborted when the run exceeds its time limit. */
   readonly overdue = new AbortController();
   readonly began = performance.now();
@@ -28,8 +38,9 @@ export class WatchedRun {
   seconds = -1;
   isReported = false;
 
-  constructor(unit: number) {
+  constructor(unit: number, threadId: number | undefined) {
     this.unit = unit;
+    this.threadId = threadId;
   }
 }
 
@@ -38,6 +49,7 @@ export class UnitWatch {
   readonly #watched = new Set<WatchedRun>();
   readonly #timer: NodeJS.Timeout;
   #longestSeconds = 0;
+  #probes: WorkerProbes | null = null;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -45,8 +57,8 @@ export class UnitWatch {
     this.#timer.unref();
   }
 
-  begin(unit: number): WatchedRun {
-    const watched = new WatchedRun(unit);
+  begin(unit: number, threadId?: number): WatchedRun {
+    const watched = new WatchedRun(unit, threadId);
     this.#watched.add(watched);
     return watched;
   }
@@ -68,6 +80,7 @@ export class UnitWatch {
   /** Reports the long runs among those that are abandoned. */
   close(): void {
     clearInterval(this.#timer);
+    this.#probes?.close();
     for (const watched of this.#watched) {
       if (watched.seconds >= SLOW_SECONDS_AT_END) this.#reportSlow(watched);
     }
@@ -81,6 +94,18 @@ export class UnitWatch {
       if (watched.seconds >= slow) this.#reportSlow(watched);
       if (watched.seconds * 1000 >= unitMilliseconds) watched.overdue.abort();
     }
+
+    const isLong = [...this.#watched].some(({ seconds }) => seconds >= PROBED_SECONDS);
+    if (!isLong || !this.#options.hasHandlers || unitMilliseconds === Infinity) return;
+    this.#probes ??= new WorkerProbes((sample) => this.#sampled(sample));
+    this.#probes.ask();
+  }
+
+  #sampled(sample: Sample): void {
+    const watched = [...this.#watched].find(({ threadId }) => threadId === sample.threadId);
+    if (watched === undefined) return;
+    watched.endless ??= watched.call.take(sample);
+    if (watched.endless !== null) watched.overdue.abort();
   }
 
   #reportSlow(watched: WatchedRun): void {

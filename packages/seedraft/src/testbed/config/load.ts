@@ -6,11 +6,15 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { setTraps } from 'seedraft/sim';
+import { type OwnSystem, setTraps } from 'seedraft/sim';
+import { HOSTS, type Host } from '#simulator';
 import { type Attachments, type Bundle, bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { importDefault } from '../../support/import-bundle.ts';
-import { type Config, configOf, validateConfig } from './define.ts';
+import { type Config, configOf, systemOf, validateConfig } from './define.ts';
+import { ruleWarnings } from './idle-rules.ts';
+import { loadOn, loadsDiffer, type Read, warningOf } from './load-reads.ts';
+import { powerWarnings } from './powers.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
@@ -28,6 +32,12 @@ export interface ActiveConfig {
 
 export const NO_CONFIG: ActiveConfig = { config: null, bundle: null, words: [] };
 
+const loadWarnings = new WeakMap<Config, readonly string[]>();
+
+/** What looked wrong when the config was loaded from its file. */
+export const warningsOf = (config: Config | null | undefined): readonly string[] =>
+  (config && loadWarnings.get(config)) ?? [];
+
 /** The name of the tested system for the first line of output. */
 export const subjectOf = ({ bundle }: ActiveConfig): string =>
   bundle?.file ?? 'the built-in key-value machine';
@@ -44,7 +54,11 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   if (file === undefined) return NO_CONFIG;
 
   const own = await bundleConfig(file);
-  const config = await runBundle(own);
+  const reads: Read[] = [];
+  const config = await runBundle(own, '', HOSTS[0], reads);
+  const warnings =
+    'machine' in config ? await hostWarnings(own, reads) : await ruleWarnings(config);
+  loadWarnings.set(config, warnings);
   let bundle = own;
   if ('programs' in config) {
     const { withPrograms } = await import('../programs/bundle.ts');
@@ -55,6 +69,16 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   // Prefer a path that is also valid on other machines.
   const written = file.startsWith('..') ? file : bundle.file;
   return { config, bundle, words: file === defaultFile ? [] : ['--config', written] };
+}
+
+/** Throws UsageError if the machine depends on when or where its file was loaded. */
+async function hostWarnings(bundle: Bundle, reads: readonly Read[]): Promise<string[]> {
+  const problem = await loadsDiffer(
+    reads,
+    async (instance, host) => systemOf(await runBundle(bundle, instance, host)) as OwnSystem,
+  );
+  if (problem !== null) throw new UsageError(`${bundle.file}: ${problem}.`);
+  return [...reads.map(warningOf), ...(await powerWarnings(bundle.module))];
 }
 
 /**
@@ -90,16 +114,21 @@ function findDefaultConfig(isWanted: boolean): string | undefined {
 
 /**
  * Imports a bundle. Throws UsageError if that fails, or if it does not export a config. Each name
- * in `instance` gets its own copy of the module, with its own variables.
+ * in `instance` gets its own copy of the module, with its own variables. `reads` gets what the
+ * module took from its host.
  */
 export async function runBundle(
   { file, module }: Pick<Bundle, 'file' | 'module'>,
-  instance?: string,
+  instance = '',
+  host: Host = HOSTS[0],
+  reads: Read[] = [],
 ): Promise<Config> {
   // The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
 
-  const config = configOf(await importDefault({ file, module }, instance));
+  const config = configOf(
+    await loadOn(host, reads, () => importDefault({ file, module }, instance)),
+  );
   const problem = await validateConfig(config);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
   if ('programs' in (config as Config)) {

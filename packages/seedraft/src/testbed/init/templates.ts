@@ -62,8 +62,8 @@ import config from './${config}';
 
 testScenario('scenarios/leader-crashes.yaml', { config, seeds: 5 });
 
-test('any commands keep the invariants, even after a snapshot', () => {
-  fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
+test('any commands keep the invariants, even after a snapshot', async () => {
+  await fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
 });
 `;
 

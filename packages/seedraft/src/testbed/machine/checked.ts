@@ -19,9 +19,17 @@ import {
   type Spec,
   type Validation,
 } from '#machine';
-import { NEWER_MACHINE, NO_DIGEST, type SampledMachine, type Sampling } from '#simulator';
+import {
+  type FarDeadlines,
+  NEWER_MACHINE,
+  NO_DIGEST,
+  type SampledMachine,
+  type Sampling,
+} from '#simulator';
+import type { DateProbe } from './date-probe.ts';
 import { thrownBy, unreadableSnapshot } from './findings.ts';
-import type { Progress } from './progress.ts';
+import { farDeadline } from './look-ahead.ts';
+import type { MemberState, Progress } from './progress.ts';
 import { type Reference, type Step, snapshotOf, takeStep } from './reference.ts';
 import { Positions, type Sampler } from './sampler.ts';
 import { EMPTY_READ } from './workload.ts';
@@ -30,13 +38,18 @@ import { EMPTY_READ } from './workload.ts';
 export interface Checks {
   readonly reference: Reference;
   readonly progress: Progress;
+  readonly dates: DateProbe;
   /** Null if every step is checked. */
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
 
-export class CheckedMachine implements StateMachine, SampledMachine {
+export class CheckedMachine implements StateMachine, SampledMachine, FarDeadlines {
   readonly #reference: Reference;
   readonly #progress: Progress;
+  readonly #dates: DateProbe;
+  readonly #member: MemberState;
+  /** The cluster time of the latest entry. */
+  #time = 0;
   readonly #sampled: Checks['sampled'];
   readonly #machine: DefinedMachine;
   /**
@@ -44,9 +57,8 @@ export class CheckedMachine implements StateMachine, SampledMachine {
    */
   readonly #current: DefinedMachine;
   readonly #positions = new Positions();
-  /** With sampled checks the members run without their guards. */
-  readonly machineInfo?: MachineInfo;
-  readonly definedMachine?: Definition;
+  readonly machineInfo: MachineInfo;
+  readonly definedMachine: Definition;
   /**
    * Of `#current`, so that members of both versions can be compared. A failed step leaves it. Null
    * after a step that was not checked; a converted copy is then outdated too.
@@ -54,19 +66,26 @@ export class CheckedMachine implements StateMachine, SampledMachine {
   #digest: Digest | null = null;
 
   /** `earlier` is the version that this member runs, unless it runs the current one. */
-  constructor({ reference, progress, sampled }: Checks, earlier?: Spec) {
+  constructor({ reference, progress, dates, sampled }: Checks, earlier?: Spec) {
     this.#reference = reference;
     this.#progress = progress;
+    this.#dates = dates;
     this.#sampled = sampled;
     this.#current = reference.create(progress.counting(reference.spec));
     this.#machine =
       earlier === undefined
         ? this.#current
         : reference.guarded(() => new DefinedMachine(progress.counting(earlier)), true);
+    const machine = this.#machine;
+    this.#member = {
+      spec: earlier ?? reference.spec,
+      get state() {
+        return machine.state;
+      },
+    };
 
     this.stateDigest();
     if (earlier !== undefined) reference.assertInitial(this.#current);
-    if (sampled !== null) return;
     this.machineInfo = this.#machine.machineInfo;
     this.definedMachine = this.#guarded();
   }
@@ -106,6 +125,7 @@ export class CheckedMachine implements StateMachine, SampledMachine {
     const request = query as Request;
     if (request[0] === EMPTY_READ.f) return encodeAnswer(null);
     const step: Step = { kind: 'query', request, index, time };
+    this.#dates.before(this.#member, request);
     const answer = this.#take(step);
     this.#progress.answered(step, answer);
     return answer;
@@ -115,7 +135,12 @@ export class CheckedMachine implements StateMachine, SampledMachine {
     return this.#machine.nextDeadline();
   }
 
+  farDeadline(runs: number): number {
+    return farDeadline(this.#member, this.#time, runs, (timer) => this.#progress.runsOf(timer));
+  }
+
   onTime(time: number, index: number): void {
+    this.#time = time;
     const converted = this.#digest === null ? Infinity : this.#current.nextDeadline();
     if (Math.min(this.#machine.nextDeadline(), converted) > time) return;
     this.#change(this.#positions.ofTimers(index), { kind: 'timers', index, time });
@@ -153,7 +178,8 @@ export class CheckedMachine implements StateMachine, SampledMachine {
   }
 
   #change(position: number, step: Step): Answer | null {
-    const isFirst = this.#progress.begin(position, this.#machine, step.time);
+    const isFirst = this.#progress.begin(position, this.#member, step.time);
+    if (isFirst && 'request' in step) this.#dates.before(this.#member, step.request);
     const answer = this.#take(step);
     if (!isFirst) return answer;
     this.#progress.answered(step, answer);
@@ -163,7 +189,7 @@ export class CheckedMachine implements StateMachine, SampledMachine {
 
   #take(step: Step): Answer | null {
     const isEarlier = this.#machine !== this.#current;
-    if (this.#sampled?.sampler.isDue() === false) {
+    if (this.#sampled?.sampler.isDue() === false && !this.#reference.suspects(step)) {
       this.#digest = null;
       return this.#reference.unchecked(step, this.#machine, isEarlier);
     }

@@ -1,7 +1,8 @@
 /** What is said about each mistake in a machine. */
 import type { MachineFinding } from 'seedraft/sim';
 import { UnstorableError } from '#machine';
-import { AmbientAccess, locationOf, type MachineCheck } from '#simulator';
+import { AmbientAccess, type Host, locationOf, type MachineCheck } from '#simulator';
+import { BuiltInChanged, INHERITED } from './built-ins.ts';
 import { brief, type Difference } from './values.ts';
 
 export type Found = readonly [MachineCheck, MachineFinding];
@@ -26,6 +27,12 @@ export function thrownBy(operation: string, thrown: unknown, canReject = false):
     return ['MACHINE.value', { problem, operation, path: thrown.path }];
   }
 
+  if (thrown instanceof BuiltInChanged) {
+    const problem = `${operation} changed ${thrown.path}, which the whole process shares.`;
+    const advice = inheritedKeyAdvice(operation) ?? USE_A_MAP;
+    return ['MACHINE.prototype', { problem, advice, operation, path: thrown.path }];
+  }
+
   const location = userLocationOf(thrown);
   const at = location === null ? '' : ` at ${location}`;
   const fields = location === null ? { operation } : { operation, location };
@@ -38,8 +45,27 @@ export function thrownBy(operation: string, thrown: unknown, canReject = false):
 
   const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : brief(thrown);
   const problem = `${operation} threw ${what}${at}.`;
-  const advice = "To turn an operation down, return reject('CODE') before changing the state.";
+  const advice =
+    inheritedKeyAdvice(operation) ??
+    "To turn an operation down, return reject('CODE') before changing the state.";
   return ['MACHINE.exception', { problem, ...fields, ...(canReject && { advice }) }];
+}
+
+/** `operation` is the step after which the machine asked the timer for its deadline. */
+export function thrownByDeadline(timer: string, operation: string, thrown: unknown): Found {
+  const [check, finding] = thrownBy(`at() of the timer ${timer}`, thrown);
+  const problem = `${finding.problem.slice(0, -1)}, after ${operation}.`;
+  const advice =
+    finding.advice ??
+    'at() runs after every change of the state, and must return a time or undefined for each.';
+  return [check, { ...finding, problem, advice, operation }];
+}
+
+const USE_A_MAP = 'Keep what is looked up by a name from an input in a Map.';
+
+function inheritedKeyAdvice(operation: string): string | undefined {
+  const key = INHERITED.find((one) => operation.includes(`"${one}"`));
+  return key && `Likely cause: every object, even {}, inherits the key "${key}". ${USE_A_MAP}`;
 }
 
 /** The machine's own errors say what is wrong, and their place is of no use. */
@@ -90,6 +116,22 @@ export function notRepeatable(operation: string, difference: Difference): Found 
   const advice =
     'Likely cause: module state, a variable outside of the state, which members do not share and no snapshot holds. Move it into state().';
   return ['MACHINE.module-state', { problem, advice, operation, ...difference }];
+}
+
+export function differsBetweenHosts(
+  operation: string,
+  difference: Difference,
+  [one, other]: readonly [Host, Host],
+): Found {
+  const problem = compared(
+    operation,
+    difference,
+    `on a host with ${one.name}`,
+    `on one with ${other.name}`,
+  );
+  const advice =
+    'Members may differ in time zone and locale. Use getUTCDay() and its kin, accept only dates with a zone (z.iso.datetime()), and compare texts with <.';
+  return ['MACHINE.host', { problem, advice, operation, ...difference }];
 }
 
 export function sharedInitialState(difference: Difference | null): Found {

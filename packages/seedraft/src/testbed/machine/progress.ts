@@ -2,15 +2,21 @@
  * The progress of a run as a whole: how often each handler has run, and the latest state. Members
  * apply the same entries, so only the first to take a step counts it.
  */
-import type { Answer, DefinedMachine, Spec } from '#machine';
+import type { Answer, Spec } from '#machine';
 import type { HandlerCount } from '#simulator';
 import type { Step } from './reference.ts';
+
+/** A state, with the version of the definition that it belongs to. */
+export interface MemberState {
+  readonly spec: Spec;
+  readonly state: object;
+}
 
 type Count = { -readonly [Key in keyof HandlerCount]: HandlerCount[Key] };
 
 export class Progress {
-  /** The machine of the member that is furthest ahead, and its cluster time. */
-  latest: { readonly machine: DefinedMachine; readonly time: number } | null = null;
+  /** The member that is furthest ahead, and its cluster time. */
+  latest: { readonly member: MemberState; readonly time: number } | null = null;
   readonly #operations = new Map<string, Count>();
   readonly #timers = new Map<string, Count>();
   #position = 0;
@@ -41,23 +47,18 @@ export class Progress {
 
   /** The definition for a member, whose timers count their runs. */
   counting(spec: Spec): Spec {
-    const timers = Array.from(spec.timers, ([name, { at, run }]) => {
+    return withTimerRuns(spec, (name) => {
       const count = this.#timers.get(name);
-      const counted: typeof run = (state, context) => {
-        if (count !== undefined && this.#isNew) count.accepted += 1;
-        run(state, context);
-      };
-      return [name, { at, run: counted }] as const;
+      if (count !== undefined && this.#isNew) count.accepted += 1;
     });
-    return { ...spec, timers: new Map(timers) };
   }
 
   /** A member is about to change its state. Returns whether it is the first to take this step. */
-  begin(position: number, machine: DefinedMachine, time: number): boolean {
+  begin(position: number, member: MemberState, time: number): boolean {
     this.#isNew = position > this.#position;
     if (!this.#isNew) return false;
     this.#position = position;
-    this.latest = { machine, time };
+    this.latest = { member, time };
     return true;
   }
 
@@ -65,4 +66,16 @@ export class Progress {
     const count = 'request' in step ? this.#operations.get(step.request[0]) : undefined;
     if (count !== undefined) count[answer?.[1] === undefined ? 'accepted' : 'rejected'] += 1;
   }
+}
+
+/** A definition whose timers call `onRun` first. */
+export function withTimerRuns(spec: Spec, onRun: (timer: string) => void): Spec {
+  const timers = Array.from(spec.timers, ([name, { at, run }]) => {
+    const observed: typeof run = (state, context) => {
+      onRun(name);
+      run(state, context);
+    };
+    return [name, { at, run: observed }] as const;
+  });
+  return { ...spec, timers: new Map(timers) };
 }

@@ -15,10 +15,11 @@ import {
   type Request,
   type Spec,
 } from '#machine';
-import { MachineFailure } from '#simulator';
+import { HOSTS, MachineFailure, onHost } from '#simulator';
 import * as findings from './findings.ts';
 import { type Difference, differenceOf, sorted } from './values.ts';
 import { copyOf, showRequest, showReturned } from './view.ts';
+import type { Watch } from './watch.ts';
 
 export type Step = { readonly index: number; readonly time: number } & (
   | { readonly kind: 'command' | 'query'; readonly request: Request }
@@ -52,6 +53,9 @@ const CHECKED_TIMER_RUNS = 1_000;
  */
 const RETURNED_STATES = 5;
 
+/** With sampled checks: the further steps of an operation that are compared between hosts. */
+const HOST_TRIALS = 100;
+
 /**
  * What `state()` returned in the first run of this thread. An object that it shares would otherwise
  * begin later runs as an earlier one left it, and be found by its consequences only.
@@ -59,6 +63,7 @@ const RETURNED_STATES = 5;
 const initialStates = new WeakMap<Spec, object>();
 
 export class Reference {
+  /** The definition, watched. */
   readonly spec: Spec;
   /** After a step that failed here, before any member took it: the machine as it left it. */
   failed: DefinedMachine | null = null;
@@ -68,6 +73,10 @@ export class Reference {
    * In an upgrade the order of keys and entries does not count, since `migrate` seldom keeps it.
    */
   readonly #isUpgrade: boolean;
+  readonly #given: Spec;
+  readonly #watch: Watch;
+  /** For operations that have used the time zone or the locale: the trials that they still get. */
+  readonly #suspects = new Map<string, number>();
   readonly #trials = new Map<string, Trial>();
   /** The latest trial of each operation. */
   readonly #latest = new Map<string, Trial>();
@@ -82,8 +91,10 @@ export class Reference {
   /** Commands that returned another state. Null once a step has changed the state in place. */
   #returnedStates: number | null = 0;
 
-  constructor(spec: Spec, isUpgrade: boolean) {
-    this.spec = spec;
+  constructor(spec: Spec, watch: Watch, isUpgrade: boolean) {
+    this.spec = watch.of(spec);
+    this.#given = spec;
+    this.#watch = watch;
     this.#isUpgrade = isUpgrade;
   }
 
@@ -93,9 +104,11 @@ export class Reference {
     return this.guarded(() => {
       if (this.#machine === null) {
         this.#machine = new DefinedMachine(this.#withInvariants(copyOf));
-        this.#initial = initialStates.get(this.spec) ?? copyOf(this.#machine.state);
-        initialStates.set(this.spec, this.#initial);
+        this.#initial = initialStates.get(this.#given) ?? copyOf(this.#machine.state);
+        initialStates.set(this.#given, this.#initial);
         this.#assertInvariants(this.#initial, copyOf);
+        if (this.#watch.local > 0)
+          this.#assertSameOnHosts(() => this.outcomeOf(new DefinedMachine(this.spec), null));
       }
       return this.#createInitial(spec);
     });
@@ -132,7 +145,19 @@ export class Reference {
   /** Lets a member's machine take a step that is not checked, and returns its answer. */
   unchecked(step: Step, machine: DefinedMachine, isEarlier: boolean): Answer | null {
     this.#begin(step);
-    return this.#comparable(this.guarded(() => takeStep(machine, step), isEarlier));
+    const { local } = this.#watch;
+    const answer = this.guarded(() => takeStep(machine, step), isEarlier);
+    if (this.#watch.local > local && !this.#suspects.has(nameOf(step))) {
+      this.#suspects.set(nameOf(step), HOST_TRIALS);
+    }
+    return this.#comparable(answer);
+  }
+
+  /** Whether a step is to be checked although the sampler has not chosen it. */
+  suspects(step: Step): boolean {
+    const left = this.#suspects.get(nameOf(step)) ?? 0;
+    if (left > 0) this.#suspects.set(nameOf(step), left - 1);
+    return left > 0;
   }
 
   /**
@@ -187,6 +212,9 @@ export class Reference {
     } catch (thrown) {
       if (thrown instanceof MachineFailure) throw thrown;
       const version = isEarlier ? ' of the earlier version' : '';
+      const { failedTimer } = this.#watch;
+      if (failedTimer !== null)
+        this.fail(findings.thrownByDeadline(failedTimer, this.#running() + version, thrown));
       const canReject = this.#timer === null && this.#step !== null && 'request' in this.#step;
       this.fail(findings.thrownBy(this.#running() + version, thrown, canReject));
     }
@@ -206,7 +234,7 @@ export class Reference {
   #try(key: string, step: Step, member: DefinedMachine): Trial {
     // An earlier step of this kind gets another outcome by now if it reads what others have
     // written.
-    const name = step.kind === 'timers' ? '' : step.request[0];
+    const name = nameOf(step);
     const earlier = this.#latest.get(name);
     if (earlier !== undefined)
       this.#assertRepeatable({ ...earlier, step: { ...earlier.step, index: step.index } });
@@ -214,11 +242,13 @@ export class Reference {
     const snapshot = snapshotOf(member);
     this.stateBytes = member.size();
     this.failed = this.#machine;
+    const { local } = this.#watch;
     const outcome = this.#take(step, snapshot);
     const trial = { step, snapshot, from: member.digest(), outcome, timer: this.#timer };
     const code = outcome.answer?.[1];
     if (step.kind === 'query' || code !== undefined) this.#assertUnchanged(member, code);
     else this.#assertChangesInPlace(trial);
+    if (this.#watch.local > local) this.#assertSameOnHosts(() => this.#take(step, snapshot));
     this.failed = null;
 
     this.#latest.set(name, trial);
@@ -239,6 +269,19 @@ export class Reference {
   #assertRepeatable({ step, snapshot, outcome }: Trial): void {
     const difference = this.#difference(outcome, this.#take(step, snapshot));
     if (difference !== null) this.fail(findings.notRepeatable(this.#running(), difference));
+  }
+
+  #assertSameOnHosts(take: () => Outcome): void {
+    const [usual, ...others] = HOSTS;
+    const expected = take();
+    for (const host of others) {
+      const difference = this.#difference(expected, onHost(host, take));
+      if (difference === null) continue;
+      // Module state, too, makes a repetition differ.
+      const repeated = this.#difference(expected, take());
+      if (repeated !== null) this.fail(findings.notRepeatable(this.#running(), repeated));
+      this.fail(findings.differsBetweenHosts(this.#running(), difference, [usual, host]));
+    }
   }
 
   #assertUnchanged(member: DefinedMachine, code: string | undefined): void {
@@ -290,6 +333,7 @@ export class Reference {
     this.#step = step;
     this.#timer = timer;
     this.#timerRuns = 0;
+    this.#watch.failedTimer = null;
   }
 
   #running(timer = this.#timer): string {
@@ -327,7 +371,7 @@ export class Reference {
     for (const [name, holds] of this.spec.invariants) {
       let returned: unknown;
       try {
-        returned = holds(given);
+        returned = this.#watch.invariant(name, () => holds(given));
       } catch (thrown) {
         this.fail(findings.thrownBy(`the invariant "${name}" after ${this.#running()}`, thrown));
       }
@@ -343,9 +387,11 @@ export function takeStep(machine: DefinedMachine, step: Step): Answer | null {
   return null;
 }
 
-export function snapshotOf(machine: DefinedMachine): unknown[] {
+export function snapshotOf(machine: Pick<DefinedMachine, 'snapshot'>): unknown[] {
   return [...{ [Symbol.iterator]: () => machine.snapshot() }];
 }
+
+const nameOf = (step: Step): string => (step.kind === 'timers' ? '' : step.request[0]);
 
 const isSame = (one: Digest, other: Digest): boolean => one.hi === other.hi && one.lo === other.lo;
 

@@ -5,11 +5,13 @@ import { isMachineDefinition, type Spec } from '#machine';
 import { UsageError } from '../../support/exit-codes.ts';
 import { CheckedMachine, type Checks, ReplayingMachine } from './checked.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
+import { DateProbe } from './date-probe.ts';
 import { adaptedModel, copyModel, inPlaceModel, specificationOf } from './model.ts';
 import { Progress } from './progress.ts';
 import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
 import { viewOf } from './view.ts';
+import { Watch } from './watch.ts';
 import { drawnWorkload, ownWorkload } from './workload.ts';
 
 /** Preparing the schemas takes longer than a short run. */
@@ -43,23 +45,25 @@ function complete(config: DefinitionConfig): OwnSystem {
 
   return {
     machine,
-    workload: workload(() => true),
+    workload: (client) => workload(() => true)(client),
     ...modelsOf(spec, config),
     timed: true,
     ...(settles !== undefined && { settles }),
     ...(settled !== undefined && { settled: (one) => settled(one as CheckedMachine) }),
     view: viewOf(spec),
     forRun(isUpgraded, sampling) {
-      const reference = new Reference(spec, earlier !== undefined);
+      const watch = new Watch();
+      const before = earlier && watch.of(earlier);
+      const reference = new Reference(spec, watch, earlier !== undefined);
       const sampled = sampling === undefined ? null : { sampling, sampler: new Sampler(reference) };
       const progress = new Progress(spec);
-      const checks: Checks = { reference, progress, sampled };
+      const checks: Checks = { reference, progress, dates: new DateProbe(watch), sampled };
       return {
         machine: () => new CheckedMachine(checks),
         replay: () => new ReplayingMachine(checks),
-        workload: workload(isUpgraded),
-        observed: () => ({ handlers: progress.handlers }),
-        ...(earlier !== undefined && { before: () => new CheckedMachine(checks, earlier) }),
+        workload: workload(isUpgraded, progress),
+        observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),
+        ...(earlier !== undefined && { before: () => new CheckedMachine(checks, before) }),
       };
     },
   };
@@ -70,7 +74,9 @@ function modelsOf(
   { model, timed = false }: DefinitionConfig,
 ): Pick<OwnSystem, 'model' | 'inPlaceModel'> {
   if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
-  const copied = model === undefined ? spec : specificationOf(spec, model as AnySpecification);
+  // Members have run the machine itself before, but not a model, which may change built-in objects.
+  const copied =
+    model === undefined ? spec : new Watch().of(specificationOf(spec, model as AnySpecification));
   return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
 }
 

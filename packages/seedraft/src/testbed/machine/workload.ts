@@ -3,7 +3,7 @@
  * upgraded they send only what the earlier version understands, as a careful operator ensures.
  */
 import type { ReadMode } from 'seedraft/replica';
-import type { OwnClient, OwnDraw, OwnOperation } from 'seedraft/sim';
+import type { OwnClient, OwnOperation } from 'seedraft/sim';
 import {
   decodeAnswer,
   encodeRequest,
@@ -14,7 +14,9 @@ import {
 } from '#machine';
 import { OwnMistake } from '#simulator';
 import type { AnyClient } from './config.ts';
-import { type Inputs, inputsOf } from './inputs/inputs.ts';
+import { DrawnCalls, type Menu } from './drawn-calls.ts';
+import { inputsOf } from './inputs/inputs.ts';
+import type { Progress } from './progress.ts';
 import { brief, isRecord } from './values.ts';
 import {
   inputFromJson,
@@ -26,7 +28,10 @@ import {
 } from './view.ts';
 
 /** Creates the clients of one run. */
-export type Workload = (isUpgraded: () => boolean) => (client: number) => OwnClient;
+export type Workload = (
+  isUpgraded: () => boolean,
+  progress?: Progress,
+) => (client: number) => OwnClient;
 
 /** Exercises the cluster's reads when there is nothing to ask. */
 export const EMPTY_READ: OwnOperation = {
@@ -37,36 +42,25 @@ export const EMPTY_READ: OwnOperation = {
   isChecked: false,
 };
 
-/** For so many operations of a run one command is favoured, so that states also fill and drain. */
-const PHASE = 64;
-/** The values from results that a client remembers. Large ones would grow with each use. */
-const MAX_SEEN = 8;
-const isSmall = (value: unknown): boolean =>
-  typeof value === 'string'
-    ? value.length <= 64
-    : Number.isInteger(value) && Math.abs(value as number) <= 10_000;
-
-type Menu = Record<'commands' | 'queries', readonly (readonly [string, Inputs])[]>;
-
 /** Throws UsageError if the inputs of an operation cannot be drawn. */
 export function drawnWorkload(spec: Spec, before: Spec | undefined): Workload {
   const current = menuOf(spec, '');
   const earlier = before && menuOf(withoutRemovedQueries(before, spec), 'before.');
 
-  return (isUpgraded) => () => {
-    let seen: unknown[] = [];
-    return {
+  return (isUpgraded, progress) => {
+    const calls = new DrawnCalls(progress);
+    return () => ({
       next(draw) {
         const isEarlier = earlier !== undefined && !isUpgraded();
-        const chosen = choose(isEarlier ? earlier : current, draw);
-        if (chosen === undefined) return EMPTY_READ;
-        const [f, inputs] = chosen;
-        return operationOf(isEarlier ? before! : spec, f, inputs(draw, seen));
+        const call = calls.next(isEarlier ? earlier : current, draw);
+        return call ? operationOf(isEarlier ? before! : spec, call.f, call.input) : EMPTY_READ;
       },
-      learn(_, output) {
-        seen = [...new Set([...leavesOf(output).filter(isSmall), ...seen])].slice(0, MAX_SEEN);
+      learn({ f, input }, output) {
+        if (f === EMPTY_READ.f || (isRecord(output) && '$rejected' in output)) return;
+        let values: unknown[] | undefined;
+        calls.accepted(() => (values ??= [inputFromJson(spec, f, input), outputFromJson(output)]));
       },
-    };
+    });
   };
 }
 
@@ -79,20 +73,6 @@ function menuOf(spec: Spec, prefix: string): Menu {
   const list = (group: keyof Menu): Menu[keyof Menu] =>
     Array.from(spec[group], ([f, one]) => [f, inputsOf(`${prefix}${group}.${f}`, one)]);
   return { commands: list('commands'), queries: list('queries') };
-}
-
-function choose({ commands, queries }: Menu, draw: OwnDraw): Menu['commands'][number] | undefined {
-  const roll = draw.integer(0, 99);
-  if (roll < 50) return draw.pick(commands);
-  if (roll < 70) return commands[Math.floor(draw.id / PHASE) % commands.length];
-  if (queries.length > 0) return draw.pick(queries);
-  return roll < 90 ? draw.pick(commands) : undefined;
-}
-
-/** The strings and numbers in the JSON form of a result. */
-function leavesOf(json: unknown): unknown[] {
-  if (typeof json !== 'object' || json === null) return [json];
-  return '$rejected' in json ? [] : Object.values(json).flatMap(leavesOf);
 }
 
 export function ownWorkload(

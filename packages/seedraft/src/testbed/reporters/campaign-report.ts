@@ -26,6 +26,8 @@ export interface CampaignReport {
   readonly seeds: string | null;
   /** The requested seeds that were not reached, in the same form. Null if there are none. */
   readonly missing: string | null;
+  /** The time limit has decided the number of seeds. */
+  readonly isOpenEnded?: boolean;
   /** Returns the command that repeats an inconclusive run. */
   readonly lineOf: (undecided: Undecided) => string;
 }

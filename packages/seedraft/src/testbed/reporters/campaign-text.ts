@@ -84,7 +84,12 @@ function briefCounts(report: CampaignReport): string {
     return 'found without a cluster, before the first seed';
   }
   const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
-  return `${plural(units, 'run')}${undecided}, ${seedsText(report)}`;
+  const { isOpenEnded, scenarios } = report;
+  const each =
+    isOpenEnded && scenarios > 1
+      ? `: ${plural(units / scenarios, 'seed')} of each of ${scenarios} scenarios`
+      : '';
+  return `${plural(units, 'run')}${undecided}${each}, ${seedsText(report)}`;
 }
 
 type Group = [DetailedFailure, ...DetailedFailure[]];

@@ -7,6 +7,7 @@ import { plural } from './layout.ts';
 
 const OPERATIONS_SHOWN = 4;
 const CAVEATS_SHOWN = 5;
+const WARNINGS_SHOWN = 12;
 
 const number = (count: number): string => count.toLocaleString('en');
 
@@ -40,13 +41,12 @@ export function caveatLines({
   sharedChanges = [],
   warnings = [],
 }: Pick<RunResult, 'limits' | 'sharedChanges' | 'warnings'>): string[] {
-  const shortened = (all: readonly string[]): string[] =>
-    all.length <= CAVEATS_SHOWN
-      ? [...all]
-      : [...all.slice(0, CAVEATS_SHOWN), `${all.length - CAVEATS_SHOWN} more (--json)`];
+  const shortened = (all: readonly string[], most = CAVEATS_SHOWN): string[] =>
+    all.length <= most ? [...all] : [...all.slice(0, most), `${all.length - most} more (--json)`];
   const changes = `programs changed built-in objects, which all machines of a run share: ${shortened(sharedChanges).join(', ')}`;
   const texts = [
-    ...shortened([...limits, ...warnings]),
+    ...shortened(limits),
+    ...shortened(warnings, WARNINGS_SHOWN),
     ...(sharedChanges.length > 0 ? [changes] : []),
   ];
   return texts.map((text) => `${pc.yellow('note:')} ${sanitizeLine(text)}`);

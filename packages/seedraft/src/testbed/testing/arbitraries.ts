@@ -24,7 +24,7 @@ const milliseconds = (least: number, most: number): fc.Arbitrary<string> =>
  *
  * @example
  * ```ts
- * fc.assert(
+ * await fc.assert(
  *   fc.property(scenarios(), fc.nat(), (scenario, seed) => {
  *     assertPass(simulate(config, scenario, seed));
  *   }),

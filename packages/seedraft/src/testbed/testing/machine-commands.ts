@@ -29,7 +29,7 @@ export interface CommandConstraints {
  *
  * @example
  * ```ts
- * fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
+ * await fc.assert(fc.property(machineCommands(), (all) => void runCommands(config, all)));
  * ```
  */
 export function machineCommands(

@@ -11,6 +11,7 @@ import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure } from '../campaign/unit.ts';
 import { type Exercised, ExercisedSums, exercisedBy, untestedOf } from '../campaign/untested.ts';
 import { type Config, configOf, ownOf, planOptions, systemOf } from '../config/define.ts';
+import { warningsOf } from '../config/load.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
@@ -101,7 +102,8 @@ export function scenarioRuns(
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
         const story = recordStory();
         const result = run(plan, { ...ownOf(config), observers: story.observers });
-        const { verdict, warnings = [] } = result;
+        const { verdict } = result;
+        const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 

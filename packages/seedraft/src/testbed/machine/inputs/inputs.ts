@@ -1,21 +1,28 @@
 /** Valid inputs for an operation: its examples, or values that are drawn from its schema. */
-import type { OwnDraw } from 'seedraft/sim';
-import { assertStorable, type Operation, parseInput, type Schema } from '#machine';
+import {
+  assertStorable,
+  encodeRequest,
+  type Operation,
+  parseInput,
+  type Schema,
+  UnstorableError,
+} from '#machine';
 import { withoutAmbient } from '#simulator';
 import { UsageError } from '../../../support/exit-codes.ts';
 import { brief } from '../values.ts';
-import { DeadEnd, type Dice, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';
+import { Dice, type Draw, type Sources } from './dice.ts';
+import { DeadEnd, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';
 import { fixedRandom } from './pools.ts';
 import { type ZodSchema, zodGenerator } from './zod.ts';
 
-type Draw = Pick<OwnDraw, 'integer' | 'key'>;
-
-/** `seen` holds strings and numbers of earlier results, such as ids that the machine has made. */
-export type Inputs = (draw: Draw, seen: readonly unknown[]) => unknown;
+export type Inputs = (draw: Draw, sources?: Sources) => unknown;
 
 /** Attempts at the start, to see whether the schema can be drawn, and later for each input. */
 const FIRST_ATTEMPTS = 300;
 const ATTEMPTS = 20;
+/** One input in this many nests deeply, if its schema allows that; up to what a member accepts. */
+const DIVE_EVERY = 100;
+const DIVES = [40, 40, 120, 250, 480];
 
 /** Throws UsageError if there are none. `path` names the operation: `commands.book`. */
 export function inputsOf(path: string, { input: schema, examples }: Operation): Inputs {
@@ -29,14 +36,30 @@ export function inputsOf(path: string, { input: schema, examples }: Operation): 
 
   const generate = generatorFor(path, schema);
   const samples = samplesOf(path, schema, generate);
-  return (draw, seen) => {
-    const dice = diceOf(draw, seen);
+  const nests = canNest(schema, generate);
+  return (draw, sources) => {
     for (let left = ATTEMPTS; left > 0; left -= 1) {
+      const dice = new Dice(draw, sources);
+      if (nests && dice.below(DIVE_EVERY) === DIVE_EVERY - 1)
+        dice.dive = DIVES[dice.below(DIVES.length)]!;
       const drawn = attempt(schema, generate, dice);
       if (drawn.ok) return drawn.input;
     }
-    return samples[dice.below(samples.length)];
+    return samples[draw.integer(0, samples.length - 1)];
   };
+}
+
+/** A source of draws that depends only on `seed`. */
+export function fixedDraw(seed = 1): Draw {
+  const below = fixedRandom(seed);
+  return { integer: (least, most) => least + below(most - least + 1), key: () => `k${below(30)}` };
+}
+
+function canNest(schema: Schema, generate: Generate): boolean {
+  const dice = new Dice(fixedDraw());
+  dice.dive = DIVES[0]!;
+  attempt(schema, generate, dice);
+  return dice.dive === 0;
 }
 
 function generatorFor(path: string, schema: Schema): Generate {
@@ -58,12 +81,11 @@ const REMEDIES = new Map([
 ]);
 
 function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] {
-  const below = fixedRandom();
-  const dice = diceOf({ integer: (_, most) => below(most + 1), key: () => `k${below(30)}` }, []);
+  const draw = fixedDraw();
   const samples: unknown[] = [];
   let refusal = '';
   for (let left = FIRST_ATTEMPTS; left > 0 && samples.length < ATTEMPTS; left -= 1) {
-    const drawn = attempt(schema, generate, dice);
+    const drawn = attempt(schema, generate, new Dice(draw));
     if (drawn.ok) samples.push(drawn.input);
     else refusal = drawn.message;
   }
@@ -79,10 +101,13 @@ function attempt(
   dice: Dice,
 ): { readonly ok: true; readonly input: unknown } | { readonly ok: false; message: string } {
   try {
+    const isDeep = dice.dive > 0;
     const input = generate(dice, 0);
+    if (isDeep || dice.isOdd) encodeRequest('', input);
     const parsed = parseInput(schema, input);
     return parsed.ok ? { ok: true, input } : parsed;
   } catch (thrown) {
+    if (thrown instanceof UnstorableError) return { ok: false, message: thrown.message };
     if (!(thrown instanceof DeadEnd)) throw thrown;
     return { ok: false, message: 'no small value fits' };
   }
@@ -108,20 +133,4 @@ function notDrawn(path: string, reason: string, remedy?: string): UsageError {
   return new UsageError(
     `no input can be drawn for ${path}, since ${reason}. Give some beside its input: examples: [...]${other}`,
   );
-}
-
-/** One draw decides most values, and 0 gives the simplest, so that fast-check can shrink them. */
-function diceOf(draw: Draw, seen: readonly unknown[]): Dice {
-  return {
-    below: (limit) => draw.integer(0, limit - 1),
-    from<T>(pool: readonly T[], type?: string): T {
-      const roll = draw.integer(0, 99);
-      const known = roll < 64 || roll >= 76 ? [] : seen.filter((one) => typeof one === type);
-      if (known.length > 0) return known[roll % known.length] as T;
-
-      // The plan's number of keys decides how much of a pool a run uses.
-      const rare = (): number => (roll < 88 ? Number(draw.key().slice(1)) : roll - 88);
-      return pool[(roll < 76 ? roll % 4 : 4 + rare()) % pool.length]!;
-    },
-  };
 }

@@ -2,20 +2,17 @@
  * Draws values for a JSON Schema. It follows the keywords that schema libraries write, and ignores
  * others, so the caller must validate each value.
  */
+import { INHERITED } from '../built-ins.ts';
 import { show } from '../values.ts';
+import type { Dice } from './dice.ts';
 import {
   MAX_LENGTH,
   type NumberConstraints,
   numberPool,
+  oddStrings,
   type StringConstraints,
   stringPool,
 } from './pools.ts';
-
-export interface Dice {
-  below(limit: number): number;
-  /** Mostly one of the first four. Sometimes a string or number from an earlier result. */
-  from<T>(pool: readonly T[], type?: 'string' | 'number'): T;
-}
 
 export type Generate = (dice: Dice, depth: number) => unknown;
 
@@ -53,20 +50,32 @@ const MAX_DEPTH = 32;
 
 const ANYTHING = ['a', 1, 'b', 2, null, true, [], [1, 'a'], {}, { a: 1 }];
 
+const ODD_THINGS = INHERITED.flatMap((key) => [key, Object.fromEntries([[key, { a: 1 }]])]);
+
+const anything: Generate = (dice, depth) => {
+  if (dice.dive === 0) return dice.from<unknown>(ANYTHING, undefined, ODD_THINGS);
+  const isList = dice.below(2) === 0;
+  let value: unknown = 1;
+  for (let level = depth; level < dice.dive; level += 1) value = isList ? [value] : { a: value };
+  dice.dive = 0;
+  return value;
+};
+
 export function generatorOf(root: JsonSchema, generators: readonly Generate[] = []): Generate {
   const compiled = new Map<Node, Generate>();
 
   // Parts are compiled at their first use, since a schema may refer to itself.
   const lazy = (node: Node): Generate => {
     return (dice, depth) => {
-      if (depth > MAX_DEPTH) throw new DeadEnd();
+      if (dice.dive > 0 && depth >= dice.dive) [dice.dive, dice.dived] = [0, depth];
+      if (dice.dive === 0 && depth > MAX_DEPTH + dice.dived) throw new DeadEnd();
       if (!compiled.has(node)) compiled.set(node, compile(node));
       return compiled.get(node)!(dice, depth);
     };
   };
 
   const compile = (node: Node): Generate => {
-    if (typeof node === 'boolean') return fromPool(node ? ANYTHING : []);
+    if (typeof node === 'boolean') return node ? anything : fromPool([]);
     const { $ref, anyOf, oneOf, allOf, ...rest } = node;
     if (node.generator !== undefined) return generators[node.generator]!;
     if (node.examples?.length) return oneAmong(node.examples.map((value) => () => value));
@@ -100,26 +109,38 @@ function ofType(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
     case 'number':
       return fromPool(numberPool(node, node.type === 'integer'), 'number');
     case 'string':
-      return fromPool(stringPool(node), 'string');
+      return fromPool(stringPool(node), 'string', oddStrings(node));
     case 'array':
       return arrayOf(node, lazy);
     case 'object':
       return objectOf(node, lazy);
     default:
-      return fromPool(ANYTHING);
+      return anything;
   }
 }
 
-export function fromPool(pool: readonly unknown[], type?: 'string' | 'number'): Generate {
+export function fromPool(
+  pool: readonly unknown[],
+  type?: string,
+  odd?: readonly unknown[],
+): Generate {
   return (dice) => {
     if (pool.length === 0) throw new DeadEnd();
-    return dice.from(pool, type);
+    return dice.from(pool, type, odd);
   };
 }
 
 function oneAmong(options: readonly Generate[]): Generate {
   if (options.length === 0) return fromPool([]);
-  return (dice, depth) => options[dice.below(options.length)]!(dice, depth);
+  return (dice, depth) => {
+    const first = dice.below(options.length);
+    let value = options[first]!(dice, depth);
+    // A dive looks for an option that nests.
+    for (let next = 1; dice.dive > 0 && next < options.length; next += 1) {
+      value = options[(first + next) % options.length]!(dice, depth);
+    }
+    return value;
+  };
 }
 
 /** Lists of a drawn length. `at` gives the generator of each position. */
@@ -131,7 +152,8 @@ export function listOf(
   const lengths = [1, 2, 0, 3].map((more) => minItems + more).concat(longest, minItems);
   return (dice, depth) => {
     if (minItems > MAX_LENGTH) throw new DeadEnd();
-    const length = depth >= SHALLOW ? minItems : Math.min(dice.from(lengths), maxItems);
+    const drawn = (): number => (depth >= SHALLOW ? minItems : dice.from(lengths));
+    const length = Math.min(dice.dive > 0 ? Math.max(1, minItems) : drawn(), maxItems);
     // The items of a long list stay small.
     const inner = depth + (length > 5 ? SHALLOW : 1);
     return Array.from({ length }, (_, position) => at(position)(dice, inner));
@@ -158,11 +180,14 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
   return (dice, depth) => {
     if (isRecord) return Object.fromEntries(listOf(() => entry, {})(dice, depth) as [string, 0][]);
     const present = names.filter(
-      (name) => required.includes(name) || (depth < SHALLOW && dice.below(2) === 1),
+      (name) =>
+        required.includes(name) || dice.dive > 0 || (depth < SHALLOW && dice.below(2) === 1),
     );
-    return Object.fromEntries(
-      present.map((name) => [name, lazy(properties[name] ?? others ?? true)(dice, depth + 1)]),
-    );
+    const entries = present.map((name) => {
+      dice.field = name;
+      return [name, lazy(properties[name] ?? others ?? true)(dice, depth + 1)];
+    });
+    return Object.fromEntries(entries);
   };
 }
 

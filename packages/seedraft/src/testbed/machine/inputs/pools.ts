@@ -3,6 +3,7 @@
  * first four of a pool are drawn most, and edge cases follow. Fields with equal constraints have
  * equal pools, so `cancel` meets the seats of `book`.
  */
+import { INHERITED } from '../built-ins.ts';
 import { type Below, stringsFor } from './pattern.ts';
 
 export interface NumberConstraints {
@@ -29,8 +30,8 @@ const numbered = <T>(make: (n: number) => T): T[] =>
   Array.from({ length: POOL_SIZE }, (_, n) => make(n));
 
 /** A generator for values that must be the same in every run. */
-export function fixedRandom(): Below {
-  let state = 1;
+export function fixedRandom(seed = 1): Below {
+  let state = seed;
   return (limit) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
     return Math.floor((state / 2 ** 32) * limit);
@@ -63,16 +64,33 @@ export function numberPool(constraints: NumberConstraints, isInteger: boolean): 
   return [...new Set(values.filter(fits))];
 }
 
-/** `least` and `most` are in milliseconds. Early dates fall within the cluster time of a run. */
+/**
+ * Dates as callers send them: an afternoon, the last moment of a year, a leap day, the end of a
+ * long month, the past, and the time after 32 bits of seconds. None is near the cluster time.
+ */
+const CALENDAR = [
+  '2030-06-15T13:45:30.123Z',
+  '2030-12-31T23:59:59.999Z',
+  '2032-02-29T12:00:00.000Z',
+  '2030-01-31T00:00:00.000Z',
+  '2020-03-29T01:30:00.000Z',
+  '2038-01-19T03:14:08.000Z',
+];
+
+/** `least` and `most` are in milliseconds. */
 export function datePool(least = -Infinity, most = Infinity): Date[] {
   const first = Math.max(least, Math.min(Date.UTC(2030, 0, 1), most - 2 * DAY));
-  const all = [first, first + DAY, least, most, 5_000, 0, first + 1, 10_000];
+  const all = [first, first + DAY, least, most, ...CALENDAR.map(Date.parse), first + 1];
   const times = [...all, ...numbered((n) => first + n * DAY)];
   const fits = (time: number): boolean => Number.isFinite(time) && time >= least && time <= most;
   return [...new Set(times.filter(fits))].map((time) => new Date(time));
 }
 
-const isoTime = (n: number): string => new Date(Date.UTC(2030, 0, 1 + n, n)).toISOString();
+const isoTime = (n: number): string =>
+  CALENDAR[n - 4] ?? new Date(Date.UTC(2030, 0, 1 + n, n)).toISOString();
+
+/** What a form in a browser sends. Each member would read it in its own time zone. */
+export const LOCAL_TIMES = ['2030-01-01T09:00', '2030-01-01T09:00:00'];
 
 const FORMATS: ReadonlyMap<string, (n: number) => string> = new Map([
   ['email', (n: number) => `user${n}@example.com`],
@@ -87,14 +105,45 @@ const FORMATS: ReadonlyMap<string, (n: number) => string> = new Map([
   ['duration', (n) => `PT${n + 1}S`],
 ]);
 
-export function stringPool(constraints: StringConstraints): string[] {
-  const { minLength = 0, maxLength = Infinity, format = '', pattern } = constraints;
-  if (minLength > MAX_LENGTH) return [];
-  const expression = new RegExp(pattern ?? '', /\\[pPu]\{/.test(pattern ?? '') ? 'u' : '');
-  const fitting = (all: readonly string[]): string[] =>
+function filterFor({
+  minLength = 0,
+  maxLength = Infinity,
+  pattern = '',
+}: StringConstraints): (all: readonly string[]) => string[] {
+  const expression = new RegExp(pattern, /\\[pPu]\{/.test(pattern) ? 'u' : '');
+  return (all) =>
     [...new Set(all)].filter(
       (text) => text.length >= minLength && text.length <= maxLength && expression.test(text),
     );
+}
+
+/** Longer than the usual limits at which texts are cut. */
+const LONG_TEXT = 300;
+
+/**
+ * Strings that break real handlers: keys that every object inherits, emoji that a cut at any
+ * position splits in one of two texts, half an emoji, and letters whose order depends on the
+ * locale.
+ */
+export function oddStrings(constraints: StringConstraints): string[] {
+  const { maxLength = Infinity, format } = constraints;
+  if (format === 'date-time') return filterFor(constraints)(LOCAL_TIMES);
+  if (FORMATS.has(format ?? '')) return [];
+  const length = Math.min(maxLength, LONG_TEXT);
+  const emoji = ['', 'a'].map(
+    (start) => start + '😀'.repeat(Math.max(0, length - start.length) >> 1),
+  );
+  const fitting = filterFor(constraints);
+  // The first two are the most harmful, so they count twice.
+  return fitting(INHERITED.slice(0, 2)).concat(
+    fitting([...INHERITED, ...emoji, '\ud83d', '\ufeffa', 'ä', 'I']),
+  );
+}
+
+export function stringPool(constraints: StringConstraints): string[] {
+  const { minLength = 0, maxLength = Infinity, format = '', pattern } = constraints;
+  if (minLength > MAX_LENGTH) return [];
+  const fitting = filterFor(constraints);
 
   const longest = maxLength <= MAX_LENGTH ? 'z'.repeat(maxLength) : 'z';
   const words = ['a', 'b', 'c', 'd', '', longest, 'A', '10', '9', 'a b', 'é😀'];

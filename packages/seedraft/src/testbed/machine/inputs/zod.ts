@@ -1,7 +1,7 @@
 /** Draws values for a schema of zod 4, including the types that JSON Schema lacks. */
 import { z } from 'zod';
 import { fromPool, type Generate, generatorOf, type JsonSchema, listOf } from './json-schema.ts';
-import { datePool, numberPool } from './pools.ts';
+import { datePool, LOCAL_TIMES, numberPool } from './pools.ts';
 
 /** The part of zod's internals that it documents for other libraries. */
 export interface ZodSchema {
@@ -11,6 +11,7 @@ export interface ZodSchema {
 
 interface Definition {
   readonly type: string;
+  readonly coerce?: boolean;
   readonly keyType?: ZodSchema;
   readonly valueType?: ZodSchema;
   readonly values?: readonly unknown[];
@@ -55,7 +56,8 @@ export function zodGenerator(schema: ZodSchema): Generate {
   return generatorOf(json as JsonSchema, generators);
 }
 
-function richGenerator({ type, keyType, valueType, values, checks }: Definition): Generate | null {
+function richGenerator(definition: Definition): Generate | null {
+  const { type, coerce, keyType, valueType, values, checks } = definition;
   const all = checks?.map(({ _zod }) => _zod.def) ?? [];
   const find = (name: string): Check | undefined => all.findLast(({ check }) => check === name);
   const bound = (name: string, inwards: number): number | undefined => {
@@ -80,12 +82,12 @@ function richGenerator({ type, keyType, valueType, values, checks }: Definition)
     case 'custom':
       return (dice) => INSTANCES[dice.below(INSTANCES.length)];
     case 'date':
-      return fromPool(datePool(minimum, maximum));
+      return fromPool(datePool(minimum, maximum), undefined, coerce ? LOCAL_TIMES : []);
     case 'bigint': {
       // The bounds may be too large for a number.
       const bounds = [find('greater_than'), find('less_than')].flatMap((one) => one?.value ?? []);
       const small = numberPool({ minimum, maximum }, true).map(BigInt);
-      return fromPool([...new Set([...small.slice(0, 2), ...bounds, ...small])]);
+      return fromPool([...new Set([...small.slice(0, 2), ...bounds, ...small])], 'bigint');
     }
     case 'set': {
       const element = lazily(valueType!);

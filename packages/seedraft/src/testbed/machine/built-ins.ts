@@ -1,0 +1,58 @@
+/**
+ * Prototype pollution. With the name `__proto__`, `(users[name] ??= {}).age = 3` gives every object
+ * of the process an age. That would break the simulator, so it is undone at once.
+ */
+import { propertyStep } from '#machine';
+
+/** Keys that every object inherits. Drawn strings and keys include them. */
+export const INHERITED = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'];
+
+export class BuiltInChanged extends Error {
+  /** Such as `Object.prototype.age`. */
+  readonly path: string;
+
+  constructor(path: string) {
+    super(`${path} was changed`);
+    this.path = path;
+  }
+}
+
+type Bag = Record<string, unknown>;
+
+const PROTOTYPE = Object.prototype as Bag;
+const METHODS = INHERITED.filter((key) => key !== '__proto__').map((key) => ({
+  key,
+  method: PROTOTYPE[key] as Bag,
+}));
+
+/** What an inherited key leads to. Some libraries have added keys to them, which may stay. */
+const REACHED = [
+  { path: 'Object.prototype', object: PROTOTYPE },
+  ...METHODS.map(({ key, method }) => ({
+    path: key === 'constructor' ? 'Object' : `Object.prototype.${key}`,
+    object: method,
+  })),
+].map((one) => ({ ...one, keys: new Set(Object.keys(one.object)) }));
+
+/** Undoes what was changed, and then throws BuiltInChanged. It runs after every handler. */
+export function restoreBuiltIns(): void {
+  let changed: string | null = null;
+  for (const { path, object, keys } of REACHED) {
+    for (const key in object) {
+      if (keys.has(key) || !Object.hasOwn(object, key)) continue;
+      delete object[key];
+      changed ??= path + propertyStep(key);
+    }
+  }
+  for (const { key, method } of METHODS) {
+    if (PROTOTYPE[key] !== method) {
+      Object.defineProperty(PROTOTYPE, key, { value: method, writable: true, configurable: true });
+      changed ??= `Object.prototype.${key}`;
+    }
+    if (Object.getPrototypeOf(method) !== Function.prototype) {
+      Object.setPrototypeOf(method, Function.prototype);
+      changed ??= `the prototype of Object.prototype.${key}`;
+    }
+  }
+  if (changed !== null) throw new BuiltInChanged(changed);
+}

@@ -1,0 +1,99 @@
+/**
+ * Chooses the calls of a run from the schemas. Operations that are seldom accepted get more draws,
+ * and their inputs are tried on a copy of the state first.
+ */
+import type { OwnDraw } from 'seedraft/sim';
+import type { Sources } from './inputs/dice.ts';
+import { fixedDraw, type Inputs } from './inputs/inputs.ts';
+import { type Known, rowOf } from './inputs/known.ts';
+import type { Below } from './inputs/pattern.ts';
+import { searchInput } from './look-ahead.ts';
+import type { Progress } from './progress.ts';
+import { operationNamed } from './view.ts';
+
+type Item = readonly [f: string, inputs: Inputs];
+export type Menu = Record<'commands' | 'queries', readonly Item[]>;
+
+/** For so many operations of a run one command is favoured, so that states also fill and drain. */
+const PHASE = 64;
+/** The accepted operations that are remembered. */
+const MAX_RECENT = 12;
+/** An operation is rare if it is rejected so many times as often as it is accepted. */
+const RARE = 4;
+/** A search copies the state. These keep its share of a run's time constant. */
+const CALLS_PER_SEARCH = 2;
+const BYTES_PER_CALL = 256;
+const MAX_BACKOFF = 32;
+
+export class DrawnCalls {
+  /** Absent outside of the simulator, where the state cannot be read. */
+  readonly #progress: Progress | undefined;
+  readonly #recent: (() => readonly unknown[])[] = [];
+  readonly #sources: Sources = { row: (below) => this.#row(below) };
+  /** By operation: the call from which it may be searched again, and its searches in vain. */
+  readonly #searches = new Map<string, { readonly from: number; readonly misses: number }>();
+  #calls = 0;
+
+  constructor(progress: Progress | undefined) {
+    this.#progress = progress;
+  }
+
+  /** Undefined for a read that asks the machine nothing. */
+  next(menu: Menu, draw: OwnDraw): { readonly f: string; readonly input: unknown } | undefined {
+    this.#calls += 1;
+    const item = this.#choose(menu, draw);
+    return item && { f: item[0], input: this.#input(item, draw) };
+  }
+
+  /** `values` returns the input and the result. Most are never asked for. */
+  accepted(values: () => readonly unknown[]): void {
+    if (this.#recent.push(values) > MAX_RECENT) this.#recent.shift();
+  }
+
+  #choose({ commands, queries }: Menu, draw: OwnDraw): Item | undefined {
+    const roll = draw.integer(0, 99);
+    if (roll < 38) return draw.pick(commands);
+    if (roll < 50) {
+      // A command that is never accepted must not starve the others.
+      const rare = commands.filter(([f]) => this.#isRare(f) && this.#maySearch(f));
+      return draw.pick(rare.length > 0 ? rare : commands);
+    }
+    if (roll < 70) return commands[Math.floor(draw.id / PHASE) % commands.length];
+    if (queries.length > 0) return draw.pick(queries);
+    return roll < 90 ? draw.pick(commands) : undefined;
+  }
+
+  #isRare(f: string): boolean {
+    const count = this.#progress?.countOf(f);
+    return count !== undefined && count.rejected > RARE * count.accepted + 1;
+  }
+
+  #maySearch(f: string): boolean {
+    return this.#calls >= (this.#searches.get(f)?.from ?? 0);
+  }
+
+  #input([f, inputs]: Item, draw: OwnDraw): unknown {
+    const latest = this.#progress?.latest;
+    const isSearched = latest && this.#isRare(f) && this.#maySearch(f);
+    if (!isSearched || operationNamed(latest.member.spec, f)?.input === undefined) {
+      return inputs(draw, this.#sources);
+    }
+
+    const own = fixedDraw(draw.integer(0, 0xffff));
+    const sources = { ...this.#sources, isSearch: true };
+    const { input, isFound, bytes } = searchInput(latest.member, latest.time, f, () =>
+      inputs(own, sources),
+    );
+    const misses = isFound ? 0 : (this.#searches.get(f)?.misses ?? 0) + 1;
+    const wait = CALLS_PER_SEARCH * Math.min(1 + 2 * misses, MAX_BACKOFF) + bytes / BYTES_PER_CALL;
+    this.#searches.set(f, { from: this.#calls + wait, misses });
+    return input;
+  }
+
+  #row(below: Below): readonly Known[] {
+    const state = this.#progress?.latest?.member.state;
+    if (state !== undefined && below(2) === 1) return rowOf(state, below);
+    const values = this.#recent.at(-1 - below(this.#recent.length || 1))?.() ?? [];
+    return values.flatMap((value) => rowOf(value, below));
+  }
+}

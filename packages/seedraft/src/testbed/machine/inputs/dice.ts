@@ -1,0 +1,71 @@
+/** The random choices from which one input is made. */
+import type { OwnDraw } from 'seedraft/sim';
+import { type Known, knownFor } from './known.ts';
+import type { Below } from './pattern.ts';
+
+export type Draw = Pick<OwnDraw, 'integer' | 'key'>;
+
+export interface Sources {
+  /** Returns values that the machine knows, and that belong together. */
+  readonly row?: (below: Below) => readonly Known[];
+  /**
+   * Set while an input is searched that a command accepts. Known values are then the usual ones.
+   */
+  readonly isSearch?: boolean;
+}
+
+/**
+ * Of a hundred rolls: the first four of a pool, known values, odd ones, and the rest of the pool.
+ */
+const KNOWN_FROM = 50;
+const ODD_FROM = 70;
+const RARE_FROM = 76;
+const EDGE_FROM = 88;
+
+/** One draw decides most values, and 0 gives the simplest, so that fast-check can shrink them. */
+export class Dice {
+  /** The key whose value is being drawn. */
+  field = '';
+  /** While above 0, values nest until they have reached this depth. */
+  dive = 0;
+  /** The depth that a dive has added. */
+  dived = 0;
+  /** Whether a value was drawn that the machine may be unable to store. */
+  isOdd = false;
+  readonly below: Below;
+  readonly #draw: Draw;
+  readonly #sources: Sources;
+  #row: readonly Known[] | null = null;
+
+  constructor(draw: Draw, sources: Sources = {}) {
+    this.#draw = draw;
+    this.#sources = sources;
+    this.below = (limit) => draw.integer(0, limit - 1);
+  }
+
+  /** Mostly one of the first four. Sometimes a known value of the type, or one of the odd ones. */
+  from<T>(pool: readonly T[], type?: string, odd: readonly T[] = []): T {
+    const roll = this.below(100);
+    const first = this.#sources.isSearch ? 10 : KNOWN_FROM;
+    const known =
+      type !== undefined && roll >= first && roll < ODD_FROM ? this.#known(type) : undefined;
+    if (known !== undefined) return known as T;
+    if (roll >= ODD_FROM && roll < RARE_FROM && odd.length > 0) {
+      this.isOdd = true;
+      return odd[this.below(odd.length)]!;
+    }
+    if (roll < RARE_FROM) return pool[(roll % 4) % pool.length]!;
+
+    // The plan's number of keys decides how much of a pool a run uses.
+    const rare = roll < EDGE_FROM ? Number(this.#draw.key().slice(1)) : roll - EDGE_FROM;
+    return pool[(4 + rare) % pool.length]!;
+  }
+
+  #known(type: string): unknown {
+    const { row, isSearch = false } = this.#sources;
+    if (row === undefined) return undefined;
+    // Some inputs name two rows, as a transfer does.
+    if (this.#row === null || this.below(3) === 2) this.#row = row(this.below);
+    return knownFor(this.#row, { type, field: this.field, mayBeLarge: isSearch }, this.below);
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Values that the machine knows, such as the ids that it has made: from its state, and from the
+ * inputs and results of accepted operations. They come in rows, so that the fields of one input can
+ * belong together, as the id and the owner of a lock do.
+ */
+import { isRecord } from '../values.ts';
+import type { Below } from './pattern.ts';
+
+export interface Known {
+  readonly value: string | number | bigint;
+  /** The field that holds it, or null for the key of an entry or an element of a collection. */
+  readonly field: string | null;
+}
+
+/** Longer texts, and larger numbers than ids, would grow with each use. */
+const MAX_TEXT = 100;
+const MAX_AMOUNT = 10_000;
+/** An object with more keys is a table. */
+const MAX_FIELDS = 24;
+const MAX_STEPS = 8;
+
+/** Walks from `root` to a random place, and collects the values on the way. */
+export function rowOf(root: unknown, below: Below): Known[] {
+  const row: Known[] = [];
+  const add = (value: unknown, field: string | null): void => {
+    const isShort = typeof value === 'string' && value.length <= MAX_TEXT;
+    if (isShort || typeof value === 'bigint' || Number.isSafeInteger(value)) {
+      row.push({ value: value as Known['value'], field });
+    }
+  };
+
+  let node = root;
+  for (let step = 0; step < MAX_STEPS && isObject(node); step += 1) {
+    if (node instanceof Map) {
+      const [key, value] = pick(node, node.size, below) ?? [];
+      add(key, null);
+      node = value;
+    } else if (node instanceof Set) node = pick(node, node.size, below);
+    else if (Array.isArray(node)) node = node[position(node.length, below)];
+    else node = isRecord(node) ? enter(node, step === 0, below, add) : undefined;
+  }
+  add(node, null);
+  return row;
+}
+
+/** An object may be a record with fields or a table with keys, so it counts as both. */
+function enter(
+  object: Record<string, unknown>,
+  isRoot: boolean,
+  below: Below,
+  add: (value: unknown, field: string | null) => void,
+): unknown {
+  const keys = Object.keys(object);
+  const inner = keys.filter((key) => isObject(object[key]));
+  if (keys.length <= MAX_FIELDS) for (const key of keys) add(object[key], key);
+
+  const among = inner.length > 0 ? inner : keys;
+  const key = among[isRoot ? below(among.length || 1) : position(among.length, below)];
+  if (key === undefined) return undefined;
+  if (!isRoot) {
+    add(key, null);
+    if (key === String(Number(key))) add(Number(key), null);
+  }
+  return inner.length > 0 ? object[key] : undefined;
+}
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** Half of the time one of the last, which are the newest, and so most likely still open. */
+function position(size: number, below: Below): number {
+  if (size === 0) return 0;
+  return below(2) === 0 ? below(size) : size - 1 - below(Math.min(size, 4));
+}
+
+function pick<T>(all: Iterable<T>, size: number, below: Below): T | undefined {
+  let left = position(size, below);
+  for (const one of all) if (left-- === 0) return one;
+  return undefined;
+}
+
+const IS_ID = /(^|_)id$|I[dD]$/;
+
+/** A value of the row for a field: mostly one of the same name, or else mostly a key. */
+export function knownFor(
+  row: readonly Known[],
+  { type, field, mayBeLarge }: { type: string; field: string; mayBeLarge: boolean },
+  below: Below,
+): Known['value'] | undefined {
+  const isAnySize = mayBeLarge || type === 'string' || IS_ID.test(field);
+  const fitting = row.filter(
+    ({ value }) => typeof value === type && (isAnySize || Math.abs(Number(value)) <= MAX_AMOUNT),
+  );
+  const choices = [
+    fitting.filter((one) => one.field === field),
+    fitting.filter((one) => one.field === null || IS_ID.test(one.field)),
+  ];
+  const chosen = choices.find(({ length }) => length > 0 && below(4) > 0) ?? fitting;
+  return chosen.length === 0 ? undefined : chosen[below(chosen.length)]!.value;
+}

@@ -1,0 +1,149 @@
+/**
+ * Tries things on a copy of a machine's state: to find an input that a command accepts, the time at
+ * which a timer runs, and whether an outcome depends on the time being a date. What the user's code
+ * throws here is not reported: the members meet it next.
+ */
+import {
+  DefinedMachine,
+  decodeState,
+  encodeRequest,
+  encodeState,
+  inputOf,
+  type Operation,
+  parseInput,
+  Rejection,
+  type Request,
+} from '#machine';
+import { TIMER_HORIZON } from '#simulator';
+import { type MemberState, withTimerRuns } from './progress.ts';
+import { show } from './values.ts';
+import { copyOf, operationNamed } from './view.ts';
+
+function perform(
+  { input, run }: Operation,
+  state: object,
+  request: Request,
+  time: number,
+): unknown {
+  const parsed = parseInput(input, inputOf(request));
+  if (!parsed.ok) return new Rejection('INVALID_INPUT', undefined);
+  try {
+    return run(state, parsed.value, { time });
+  } catch (thrown) {
+    if (thrown instanceof Rejection) return thrown;
+    throw thrown;
+  }
+}
+
+export interface Search {
+  /** The first candidate that was not rejected, or else the last. */
+  readonly input: unknown;
+  readonly isFound: boolean;
+  /** The size of the state, on which the cost depends. */
+  readonly bytes: number;
+}
+
+const CANDIDATES = 40;
+
+/** One copy serves all candidates, since a rejection changes nothing. */
+export function searchInput(
+  { spec, state }: MemberState,
+  time: number,
+  f: string,
+  candidate: () => unknown,
+): Search {
+  let input = candidate();
+  let bytes = 0;
+  try {
+    const encoded = encodeState(state);
+    bytes = encoded.length;
+    const copy = decodeState(encoded) as object;
+    const operation = operationNamed(spec, f)!;
+    for (let left = CANDIDATES; left > 0; left -= 1) {
+      const returned = perform(operation, copy, encodeRequest(f, input), time);
+      if (!(returned instanceof Rejection)) return { input, isFound: true, bytes };
+      input = candidate();
+    }
+    return { input, isFound: false, bytes };
+  } catch {
+    return { input, isFound: true, bytes };
+  }
+}
+
+/** A timer that has run before, and is due sooner than this, needs no jump. */
+const NEAR = 30_000;
+/**
+ * The runs of other timers that a jump may cause. A timer that has never run is worth a day of one
+ * that runs each second.
+ */
+const OTHER_RUNS = { first: 100_000, later: 1_000 };
+
+/** A time by which each far or untried timer has run up to `runs` more times, or Infinity. */
+export function farDeadline(
+  { spec, state }: MemberState,
+  time: number,
+  runs: number,
+  runsOf: (timer: string) => number,
+): number {
+  let reached = Infinity;
+  let trying = Infinity;
+  try {
+    const wanted = [...spec.timers].filter(([name, { at }]) => {
+      const deadline = at(state) ?? Infinity;
+      return deadline <= TIMER_HORIZON && (deadline > time + NEAR || runsOf(name) === 0);
+    });
+    if (wanted.length === 0) return Infinity;
+
+    const left = new Map(wanted.map(([name]) => [name, runs]));
+    const untried = new Set([...left.keys()].filter((name) => runsOf(name) === 0));
+    let others = 0;
+    const observed = withTimerRuns(spec, (name) => {
+      const count = left.get(name) ?? 0;
+      untried.delete(name);
+      if (count === 0) others += 1;
+      else reached = trying;
+      if (count > 1) left.set(name, count - 1);
+      else left.delete(name);
+    });
+
+    const copy = new DefinedMachine({ ...observed, state: () => copyOf(state) });
+    const mayGoOn = (): boolean =>
+      others < (untried.size > 0 ? OTHER_RUNS.first : OTHER_RUNS.later);
+    while (left.size > 0 && mayGoOn() && copy.nextDeadline() <= TIMER_HORIZON) {
+      trying = copy.nextDeadline();
+      copy.onTime(trying);
+    }
+    return reached;
+  } catch {
+    return trying;
+  }
+}
+
+/** Cluster times after every duration but before the drawn dates, and one after these dates. */
+const TIMES = [TIMER_HORIZON + 1e11, TIMER_HORIZON + 2e11, Date.UTC(2200, 0)];
+
+/**
+ * Whether an operation behaves alike at any time that a cluster can reach, and otherwise once the
+ * time has passed the dates in its inputs.
+ */
+export function comparesTimeWithDate({ spec, state }: MemberState, request: Request): boolean {
+  const operation = operationNamed(spec, request[0]);
+  if (operation === undefined) return false;
+  try {
+    const outcomes = TIMES.map((time) => {
+      const copy = copyOf(state);
+      const returned = perform(operation, copy, request, time);
+      return returned instanceof Rejection
+        ? [returned.code, returned.code, show(copy)]
+        : [null, show(returned), show(copy)];
+    });
+    const [early, later, last] = outcomes as [unknown[], unknown[], unknown[]];
+    // A part that holds the time itself differs in all three.
+    return early.some((part, at) => part === later[at] && part !== last[at]);
+  } catch {
+    return false;
+  }
+}
+
+/** Whether a value holds a Date, or a text that begins with one. */
+export const hasDate = (value: unknown): boolean => /"\d{4}-\d\d-\d\d/.test(show(value));

@@ -1,0 +1,131 @@
+/**
+ * Watches every function of a definition while it runs: what it takes from its host, whether it
+ * changes built-in objects, and whether it takes the cluster time for a date.
+ */
+import type { Operation, Schema, Spec } from '#machine';
+import { current, type HostUse, HostUses, subjectOf, TIMER_HORIZON } from '#simulator';
+import { restoreBuiltIns } from './built-ins.ts';
+
+export const NO_DATE =
+  'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';
+
+/** So many Dates just after the cluster time are no coincidence of drawn numbers. */
+const DATES_OF_TIME = 5;
+/** Deadlines in the years 2000 to 2100. A larger one may stand for never. */
+const CALENDAR = [Date.UTC(2000, 0), Date.UTC(2100, 0)] as const;
+
+export class Watch extends HostUses {
+  /** The timer whose `at` has thrown, or has returned no time. */
+  failedTimer: string | null = null;
+  /** The cluster time that the running handler was given. */
+  #time = Infinity;
+  #isQuiet = false;
+  readonly #dates = new Map<string, Set<number>>();
+
+  /** For trials at times that no cluster reaches, from which no warning must come. */
+  quietly<T>(action: () => T): T {
+    this.#isQuiet = true;
+    try {
+      return action();
+    } finally {
+      this.#isQuiet = false;
+    }
+  }
+
+  /** Members do not run invariants, so these may use their host. */
+  invariant<T>(name: string, holds: () => T): T {
+    return this.quietly(() => this.#handle(`the invariant "${name}"`, Infinity, holds));
+  }
+
+  of(spec: Spec): Spec {
+    const operations = (kind: string, all: Spec['commands']): Spec['commands'] =>
+      new Map(
+        Array.from(all, ([name, one]) => [name, this.#operation(`the ${kind} ${name}`, name, one)]),
+      );
+    const timers = Array.from(spec.timers, ([name, { at, run }]) => {
+      const timer = { at: this.#deadline(name, at), run: this.#timer(`the timer ${name}`, run) };
+      return [name, timer] as const;
+    });
+    const { migrate } = spec;
+    return {
+      ...spec,
+      state: () => this.during('state()', spec.state),
+      migrate: migrate && ((...given) => this.during('migrate()', () => migrate(...given))),
+      commands: operations('command', spec.commands),
+      queries: operations('query', spec.queries),
+      timers: new Map(timers),
+    };
+  }
+
+  #operation(handler: string, name: string, operation: Operation): Operation {
+    const { input, run } = operation;
+    return {
+      ...operation,
+      input: input && this.#schema(`the schema of ${name}`, input),
+      run: (state, given, context) =>
+        this.#handle(handler, context.time, () => run(state, given, context)),
+    };
+  }
+
+  #schema(handler: string, schema: Schema): Schema {
+    const standard = schema['~standard'];
+    return {
+      '~standard': { validate: (value) => this.during(handler, () => standard.validate(value)) },
+    };
+  }
+
+  #timer<State, Context extends { readonly time: number }>(
+    handler: string,
+    run: (state: State, context: Context) => void,
+  ): typeof run {
+    return (state, context) => this.#handle(handler, context.time, () => run(state, context));
+  }
+
+  #deadline<State, At>(name: string, at: (state: State) => At): typeof at {
+    const handler = `at() of the timer ${name}`;
+    return (state) => {
+      this.failedTimer = name;
+      const deadline = this.during(handler, () => at(state));
+      const time: unknown = deadline ?? Infinity;
+      if (typeof time !== 'number' || Number.isNaN(time)) return deadline;
+
+      this.failedTimer = null;
+      if (time >= CALENDAR[0] && time < CALENDAR[1]) {
+        this.warn(
+          handler,
+          () => `the timer ${name} is set to a date, and will not run for decades. ${NO_DATE}`,
+        );
+      }
+      return deadline;
+    };
+  }
+
+  #handle<T>(handler: string, time: number, run: () => T): T {
+    this.#time = time;
+    this.failedTimer = null;
+    try {
+      return this.during(handler, run);
+    } finally {
+      this.#time = Infinity;
+      // Whatever else went wrong, this is the cause.
+      restoreBuiltIns();
+    }
+  }
+
+  protected override heard(use: HostUse): void {
+    if (this.#isQuiet) return;
+    super.heard(use);
+    const { epoch = 0 } = use;
+    if (epoch < this.#time || epoch > TIMER_HORIZON) return;
+
+    const handler = current.handler!;
+    const dates = this.#dates.get(handler) ?? new Set();
+    if (dates.size === DATES_OF_TIME) return;
+    this.#dates.set(handler, dates.add(epoch));
+    if (dates.size < DATES_OF_TIME) return;
+    this.warn(
+      `${handler} epoch`,
+      () => `${subjectOf(use)} makes a Date of the cluster time, which is in 1970. ${NO_DATE}`,
+    );
+  }
+}

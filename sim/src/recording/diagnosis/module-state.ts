@@ -1,0 +1,54 @@
+/** Finds out whether the instances of a class share a variable, by running two side by side. */
+import { EMPTY_CONFIGURATION } from 'seedraft/core';
+import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+import { withoutAmbient } from '../../time/ambient.ts';
+import { copyOf, isSame } from '../format/differences.ts';
+import type { Evidence } from './evidence.ts';
+import { code, entryText, PLAIN_TERMS } from './terms.ts';
+
+/** Each costs two snapshots. */
+const MAX_ENTRIES = 500;
+
+/** Returns the likely cause if two new machines differ after the same entries, or else null. */
+export function moduleState(
+  { machines: { entries }, recording, terms }: Evidence,
+  create: () => StateMachine,
+): string | null {
+  const query = recording.operations.findLast(({ readOnly }) => readOnly)?.input;
+  const differing = (): string | null => {
+    const sides = [create(), create()].map((machine) => ({
+      machine,
+      state: new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined),
+    }));
+    for (let index = 1; index <= MAX_ENTRIES && entries.has(index); index += 1) {
+      const entry = entries.get(index)!;
+      const [one, other] = sides.map(({ machine, state }) => [
+        copyOf(state.apply(entry, 0, false)),
+        PLAIN_TERMS.held(machine).get(''),
+        answerTo(query, machine),
+      ]);
+      if (!isSame(one, other)) return entryText(entry, terms);
+    }
+    return null;
+  };
+
+  try {
+    const entry = withoutAmbient(differing, true);
+    return (
+      entry &&
+      `Likely cause: module state, a variable outside of the machine, which members do not share and no snapshot holds. Two new machines that applied the same commands differed after ${entry}. Make it a field, and add it to ${code('snapshot()')}.`
+    );
+  } catch {
+    // The machine throws, which is the failure or hides it.
+    return null;
+  }
+}
+
+/** The input for a model need not be a valid query. */
+function answerTo(query: unknown, machine: StateMachine): unknown {
+  try {
+    return query === undefined ? null : copyOf(machine.query(query, { index: 0, time: 0 }));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,79 @@
+/** Proves: a report blames the function that failed, and shows the commands and rows behind it. */
+import { defineMachine } from 'seedraft';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { differencesOf, pathText } from '../../../sim/src/recording/format/differences.ts';
+import { recordingOf } from './mistakes.ts';
+
+const jobs = defineMachine({
+  state: () => ({
+    jobs: new Map(),
+    first: undefined,
+    ...Object.fromEntries([...'abcdefghij'].map((key) => [key, 0])),
+  }),
+  commands: {
+    add: { input: z.int(), run: ({ jobs }, id) => jobs.set(id, { due: 1e12 }).size },
+    mark: { input: z.int(), run: (state, id) => void Object.assign(state, { first: id }) },
+    purge: { input: z.int(), run: ({ jobs }, id) => jobs.delete(id) },
+  },
+  timers: { promote: { at: ({ jobs, first }) => first && jobs.get(first).due, run() {} } },
+});
+
+test('at() of a timer is blamed, with the command that made the row long ago', () => {
+  const script = { 1: 'add', 2: 'mark', 80: 'purge' };
+  const workload = () => {
+    let count = 0;
+    return {
+      next() {
+        count += 1;
+        return script[count] ? { f: script[count], input: 1 } : { f: 'add', input: count };
+      },
+    };
+  };
+  const scenario = { workload: { clients: 1, rate: 100, for: '5s' }, liveness: false };
+  const { headline, details, steps, states } = recordingOf({ machine: jobs, workload }, scenario)
+    .header.diagnosis;
+
+  expect(headline).toMatch(/^at\(\) of the timer promote threw TypeError.*, after purge\(1\)$/);
+  expect(details.join()).not.toContain('reject(');
+  expect(steps.map(({ why }) => /`(.*?)`/.exec(why)[1])).toEqual(['add(1)', 'purge(1)']);
+  expect(states[0].rows.filter(({ isChanged }) => !isChanged)).toHaveLength(4);
+});
+
+test('a list of pairs is a list', () => {
+  const [before, after] = [0, 1].map((tries) => ({
+    queue: [
+      [50, 0],
+      [90, tries],
+    ],
+  }));
+  expect(differencesOf(before, after).map(({ path }) => pathText('state', path))).toEqual([
+    'state.queue[1][1]',
+  ]);
+});
+
+let counter = 0;
+
+test.each([
+  ['a result', { apply: () => ++counter, query: () => 0 }],
+  ['a query', { apply: () => void ++counter, query: () => counter }],
+])('a counter in the module of a class is named as the cause, if %s shows it', (_, methods) => {
+  const config = {
+    machine: () => ({ ...methods, snapshot: () => [].values(), restore() {} }),
+    workload: () => ({
+      next: ({ id }) => (id % 3 === 0 ? { f: 'get', query: 0 } : { f: 'add', command: 0 }),
+    }),
+    model: {
+      name: 'counter',
+      initial: () => 0,
+      step: (state, { f, output }) =>
+        f === 'add' ? state + 1 : output === undefined || output === state ? state : null,
+      key: String,
+      isReadOnly: ({ f }) => f === 'get',
+    },
+  };
+  const causes = recordingOf(config).header.diagnosis.details.filter((line) =>
+    line.startsWith('Likely'),
+  );
+  expect(causes).toEqual([expect.stringMatching(/^Likely cause: module state/)]);
+});
