@@ -11,11 +11,11 @@ export const GUARD_CODES: readonly string[] = [
 ];
 
 /**
- * Members compare their states only if they know each other's versions. Sampled checks spend their
- * time on the user's machine instead.
+ * Members compare their states only if they know each other's versions. Guards send messages, so
+ * sampled checks have them too: a run that fails must have the same events with every check.
  */
 export function hasGuards(plan: Plan): boolean {
-  return plan.workload.kind === 'own' ? plan.checks !== 'sampled' : hasVersions(plan);
+  return plan.workload.kind === 'own' || hasVersions(plan);
 }
 
 /** `records` are those on the member's disk. */
