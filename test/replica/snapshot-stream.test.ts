@@ -3,6 +3,7 @@
  * per turn than one chunk needs.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { fc, test } from '@fast-check/vitest';
 import { crc32c } from 'seedraft/codec';
 import { expect } from 'vitest';
@@ -50,3 +51,21 @@ test.prop([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1
     expect([...readPieces(bytes)]).toEqual(pieces);
   },
 );
+
+test.each([2 ** 8, 2 ** 16])(
+  'a piece with %i bytes, units, elements or keys comes back equal',
+  (count) => {
+    for (const length of [count - 1, count, count + 1]) {
+      const list = Array.from({ length }, (_, n) => n);
+      for (const value of [new Uint8Array(list), 'é'.repeat(length), list, { ...list }]) {
+        const [piece] = readPieces(encodePiece(MACHINE, value));
+        expect(isDeepStrictEqual(piece.value, value), `${length}`).toBe(true);
+      }
+    }
+  },
+);
+
+test('a piece whose length would need more than 32 bits is refused', () => {
+  // Its pages are never touched, so it takes no memory.
+  expect(() => encodePiece(MACHINE, new Uint8Array(2 ** 32 - 4))).toThrow(/4 GiB or more/);
+});

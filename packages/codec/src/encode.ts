@@ -131,8 +131,14 @@ function reserve(length: number): number {
   return at;
 }
 
+/** Lengths have 32 bits here, and in the frames, records and snapshots around a value. */
+const MAX_ENCODED_BYTES = 0xffff_ffff;
+
 function grow(needed: number): void {
-  const larger = new Uint8Array(Math.max(needed, target.length * 2));
+  if (needed > MAX_ENCODED_BYTES) {
+    throw new CodecError('UNSUPPORTED', 'the value has 4 GiB or more; split it into parts');
+  }
+  const larger = new Uint8Array(Math.min(Math.max(needed, target.length * 2), MAX_ENCODED_BYTES));
   larger.set(target.subarray(0, position));
   target = larger;
 }
