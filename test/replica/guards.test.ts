@@ -406,3 +406,22 @@ test.each(['leader', 'follower'])(
     expect(lastIndex()).toBe(index + 1);
   },
 );
+
+test('few commands are under way while little of the heap is left, and all are answered in order', () => {
+  const { cluster } = clusterOf({ all: wallet() }, { maxHeapBytes: 7 * 2 ** 20 });
+  const { id, raft } = cluster.replica(cluster.leader());
+  const before = raft.log.lastIndex;
+  const command = {
+    type: 'Command',
+    sessionId: 0,
+    sequence: 0,
+    firstIncomplete: 0,
+    command: encodeRequest('deposit', 1),
+  };
+  const asked = cluster.askAll(id, new Array(20).fill(command));
+  expect(raft.log.lastIndex - before).toBe(3);
+  cluster.run(500);
+  expect(asked.map((one) => decodeAnswer(cluster.replies.get(one).value))).toEqual(
+    asked.map((_, n) => n + 1),
+  );
+});

@@ -32,6 +32,7 @@ import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Capture } from '../state/capture.ts';
 import { describe, type Outcome } from '../state/state.ts';
+import { CommandWindow } from './command-window.ts';
 import { whyInvalid } from './invalid-change.ts';
 import { whyMalformed } from './malformed-change.ts';
 import { Proposals } from './proposals.ts';
@@ -78,6 +79,7 @@ export class Clients {
   readonly #jump: IndexJump;
   readonly #peers: KnownPeers;
   readonly #queryTime: QueryTime;
+  readonly #window: CommandWindow | null;
   readonly #proposals = new Proposals();
   /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
   readonly #beyondLimitOf = new Map<number, MemberId>();
@@ -113,6 +115,11 @@ export class Clients {
     this.#jump = jump;
     this.#peers = peers;
     this.#queryTime = new QueryTime(member);
+    const { maxHeapBytes = Infinity } = limits;
+    this.#window =
+      member.state.definition === undefined
+        ? null
+        : new CommandWindow(member, maxHeapBytes, (asked) => this.#beginAdmitted(asked));
   }
 
   /**
@@ -121,12 +128,25 @@ export class Clients {
    */
   ask(at: number, asked: readonly AskedRequest[]): void {
     const proposals: Proposal[] = [];
-    for (const { requestId, request } of asked) {
+    for (const one of asked) {
       this.#open += 1;
-      const reply = this.#begin(at, requestId, request, proposals);
-      if (reply !== null) this.#answer(requestId, reply);
+      if (this.#open > this.#limits.maxOpenRequests) {
+        this.#answer(one.requestId, this.#refusal('OVERLOADED'));
+      } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);
     }
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
+  }
+
+  #beginAdmitted(asked: readonly AskedRequest[]): void {
+    const at = this.#member.now;
+    const proposals: Proposal[] = [];
+    for (const one of asked) this.#start(at, one, proposals);
+    if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
+  }
+
+  #start(at: number, { requestId, request }: AskedRequest, proposals: Proposal[]): void {
+    const reply = this.#begin(at, requestId, request, proposals);
+    if (reply !== null) this.#answer(requestId, reply);
   }
 
   /** Handles the core's final outcome of a request. */
@@ -270,7 +290,6 @@ export class Clients {
     request: AskedRequest['request'],
     proposals: Proposal[],
   ): ClientReply | null {
-    if (this.#open > this.#limits.maxOpenRequests) return this.#refusal('OVERLOADED');
     const isRead = request.type === 'Query' || request.type === 'Capture';
     if (!isRead && this.#jump.isPending) return this.#refusal('NOT_READY');
 
@@ -516,6 +535,7 @@ export class Clients {
   /** Every answer leaves through this method. */
   #answer(requestId: number, reply: ClientReply): void {
     this.#open -= 1;
+    this.#window?.answered(requestId);
     this.#member.transport.reply(requestId, reply);
   }
 }

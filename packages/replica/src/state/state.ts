@@ -201,6 +201,7 @@ export class ReplicatedState {
       else if (this.isSkipped(entry)) outcome = this.#skip(envelope);
       else outcome = this.#execute(envelope, entry.index);
       this.runningEntry = null;
+      this.runningOperation = undefined;
       if (outcome === null) return null;
       this.#partial = null;
       if (envelope.kind === JUMP) {
@@ -543,7 +544,6 @@ export class ReplicatedState {
       throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
     }
     if (isPromise(result)) throw new MachineError(context.index, PROMISE);
-    this.runningOperation = undefined;
     return result === undefined ? null : result;
   }
 }
