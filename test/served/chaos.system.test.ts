@@ -13,10 +13,10 @@ const MACHINE = `import { defineMachine } from 'seedraft';
   const state = () => ({ n: 0 });
   const machine = (add) => defineMachine({ state, commands: { add }, queries: { n: ({ n }) => n } });`;
 
-async function chaos(exported) {
+async function chaos(exported, flags = '-n 1 --faults none --for 1s') {
   const cwd = temporaryFolder();
   writeFileSync(path.join(cwd, 'm.ts'), `${MACHINE}\nexport default ${exported};`);
-  const words = ['chaos', '--machine', 'm.ts', '-n', '1', '--faults', 'none', '--for', '1s'];
+  const words = ['chaos', '--machine', 'm.ts', ...flags.split(' ')];
   const ended = promisify(execFile)(process.execPath, [BIN, ...words], { cwd });
   const { code = 0, stdout, stderr } = await ended.catch((failure) => failure);
   return [code, stdout + stderr];
@@ -38,4 +38,21 @@ test.each([
   ],
 ])('%s', async (_, exported, code, text) => {
   expect(await chaos(exported)).toEqual([code, expect.stringContaining(text)]);
+});
+
+test('healthy members trip no guard while they are killed and restarted', async () => {
+  const flags = '--faults kill,restart --every 1s --for 4s --seed 1 --json';
+  const [code, output] = await chaos('machine((s) => ++s.n)', flags);
+  const { kills, faults } = JSON.parse(
+    output.slice(output.indexOf('{'), output.lastIndexOf('}') + 1),
+  );
+  expect([code, kills > 0, faults.restart > 0], output).toEqual([0, true, true]);
+});
+
+test.each([
+  ['STATE_DIVERGED', 'process.argv.includes("n3")', '--faults none --for 6s'],
+  ['REPLAY_DIFFERS', 'process.pid', '-n 1 --faults kill --every 2s --for 5s --seed 1'],
+])('a machine that depends on its process trips %s', async (guard, value, flags) => {
+  const exported = `machine((s) => { s.host = ${value}; return ++s.n; })`;
+  expect(await chaos(exported, flags)).toEqual([10, expect.stringContaining(guard)]);
 });

@@ -73,12 +73,19 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
       `${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`,
     );
   }
+  // A member leaves out a digest that would pause it. Its comparison with the others counts then.
+  const unknown = named.find(
+    (one) => one.stateDigest === '' && one.comparedIndex !== one.appliedIndex,
+  );
+  if (unknown !== undefined && named.length > 1) {
+    return notYet(`${unknown.name} has not compared its state`);
+  }
 
   return {
     converged: true,
     isDiverged: false,
     stateDigest: leader.stateDigest,
-    message: `all members are at entry ${leader.appliedIndex} with state ${leader.stateDigest}`,
+    message: `all members are at entry ${leader.appliedIndex} with ${leader.stateDigest ? `state ${leader.stateDigest}` : 'one state'}`,
   };
 }
 
@@ -89,6 +96,10 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
 function divergence(statuses: readonly MemberStatus[]): string | null {
   const byIndex = new Map<number, MemberStatus>();
   for (const status of statuses) {
+    const reported = status.problems?.find(({ code }) => code === 'STATE_DIVERGED');
+    if (reported !== undefined)
+      return `${status.name} reports STATE_DIVERGED: ${reported.sentence}`;
+    if (status.stateDigest === '') continue;
     const other = byIndex.get(status.appliedIndex);
     if (other !== undefined && other.stateDigest !== status.stateDigest) {
       return `at entry ${status.appliedIndex} ${other.name} has state ${other.stateDigest}, ${status.name} ${status.stateDigest}`;
