@@ -363,7 +363,7 @@ export class Member implements RunningNode {
 
   /** Closes everything but the storage. Clients are sent the code and the reason. */
   #close(code: string, reason: string): void {
-    this.#requests.close();
+    this.#requests.close(`This member has stopped (${code}): ${reason}`);
     this.#monitor.stop();
     this.#move.stop();
     this.#environment.close();

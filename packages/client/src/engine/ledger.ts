@@ -95,7 +95,7 @@ export class Ledger {
 
   #defaultMessage(code: FailureCode, { ask }: Call): string {
     if (code === 'TIMEOUT' && 'address' in ask && ask.address !== null) {
-      return `${ask.address} gave no answer in time; check that this member runs and is reachable, or allow more time.`;
+      return `${ask.address} gave no answer in time; check that this member runs and is reachable, and whether its log says that it hangs; or allow more time.`;
     }
     const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member replied ${code}.`;
     if (code !== 'TIMEOUT' || this.#lastErrors.size === 0) return own;

@@ -3,12 +3,10 @@
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
 import type { Asker, ReplicaDriver } from '../driver/driver.ts';
 
-const NOT_READY: ClientReply = { type: 'Refused', code: 'NOT_READY', leader: 0 };
 const UNKNOWN: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 
 interface OpenRequest {
-  /** The reply if the member stops first. */
-  readonly fallback: ClientReply;
+  readonly isQuery: boolean;
   readonly resolve: (reply: ClientReply) => void;
 }
 
@@ -16,18 +14,18 @@ export class LocalRequests implements Asker {
   readonly #driver: ReplicaDriver;
   readonly #open = new Map<number, OpenRequest>();
   #lastTag = 0;
-  #isClosed = false;
+  /** Set once the member has stopped. */
+  #refusal: ClientReply | null = null;
 
   constructor(driver: ReplicaDriver) {
     this.#driver = driver;
   }
 
   send(request: AskedRequest['request']): Promise<ClientReply> {
-    if (this.#isClosed) return Promise.resolve(NOT_READY);
+    if (this.#refusal !== null) return Promise.resolve(this.#refusal);
     const tag = ++this.#lastTag;
-    const fallback = request.type === 'Query' ? NOT_READY : UNKNOWN;
     return new Promise((resolve) => {
-      this.#open.set(tag, { fallback, resolve });
+      this.#open.set(tag, { isQuery: request.type === 'Query', resolve });
       this.#driver.request(request, this, tag);
     });
   }
@@ -38,9 +36,10 @@ export class LocalRequests implements Asker {
   }
 
   /** Resolves the open requests, and refuses further ones. */
-  close(): void {
-    this.#isClosed = true;
-    for (const { fallback, resolve } of this.#open.values()) resolve(fallback);
+  close(reason = 'This member has stopped.'): void {
+    const refusal: ClientReply = { type: 'Refused', code: 'NOT_READY', leader: 0, reason };
+    this.#refusal = refusal;
+    for (const { isQuery, resolve } of this.#open.values()) resolve(isQuery ? refusal : UNKNOWN);
     this.#open.clear();
   }
 }

@@ -4,11 +4,13 @@ import { type MemberId, memberOf } from 'seedraft/core';
 import type { Replica } from 'seedraft/replica';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { StopReason } from '../runtime/fatal-error.ts';
-import { STUCK_AFTER_SECONDS, type Watched } from '../runtime/watchdog.ts';
+import type { Watched } from '../runtime/watchdog.ts';
 import { REPLAY_FILE } from '../storage/replay-file.ts';
 
 /** Above this size a snapshot of a definition takes a good part of an election timeout. */
-export const LARGE_STATE_BYTES = 5 * 1024 * 1024;
+const LARGE_STATE_BYTES = 5 * 1024 * 1024;
+/** Counted in interrupts and not by a clock, so that a paused process does not look stuck. */
+const STUCK_AFTER_SECONDS = 3;
 
 const CAUSES =
   'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
@@ -67,10 +69,17 @@ function skipRemedy({ running }: Replica, skipped: readonly string[] = []): stri
 
 export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {
   const { problems, machine, options } = environment;
+  let last: Replica['running'] = { entry: null, operation: undefined };
+  let seconds = 0;
   return {
-    onStuck(stack) {
+    onInterrupt(stack) {
       const { entry, operation } = replica().running;
-      if (entry === null && operation === undefined) return false;
+      // A turn can also be long because it applies many entries.
+      seconds = entry === last.entry && operation === last.operation ? seconds + 1 : 0;
+      last = { entry, operation };
+      if (seconds < STUCK_AFTER_SECONDS || (entry === null && operation === undefined))
+        return false;
+
       const kind = entry === null ? 'query' : 'command';
       const name = machine.machineInfo && Array.isArray(operation) ? ` ${operation[0]}` : '';
       const what = operation === undefined ? 'A timer' : `The ${kind}${name}`;

@@ -4,21 +4,20 @@
  */
 import { isMainThread, Worker } from 'node:worker_threads';
 
-export const STUCK_AFTER_SECONDS = 3;
 const HOOK = 'seedraft.watchdog';
+const MAX_FRAMES = 20;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-/** It counts its own ticks and not the time, so that a paused process does not look stuck. */
+/** Interrupts a long turn every second. */
 const THREAD = `
   const { Session } = require('node:inspector');
   const { workerData: turns } = require('node:worker_threads');
   let last = 0;
-  let ticks = 0;
   setInterval(() => {
     const turn = Atomics.load(turns, 0);
-    ticks = turn % 2 !== 0 && turn === last ? ticks + 1 : 0;
+    const isLong = turn % 2 !== 0 && turn === last;
     last = turn;
-    if (ticks < ${STUCK_AFTER_SECONDS}) return;
+    if (!isLong) return;
     const session = new Session();
     session.connectToMainThread();
     const expression = 'globalThis[Symbol.for("${HOOK}")]()';
@@ -26,8 +25,8 @@ const THREAD = `
   }, 1000);`;
 
 export interface Watched {
-  /** Gets the stack of the interrupted code. Returns false if that is no cause for alarm. */
-  onStuck(stack: string): boolean;
+  /** Gets the stack of the interrupted code. Returns whether it has raised the alarm. */
+  onInterrupt(stack: string): boolean;
   onResumed(): void;
 }
 
@@ -64,9 +63,13 @@ export function endTurn(): void {
 function interrupt(): void {
   const watched = current;
   if (watched === null || resume !== null) return;
+  const { stackTraceLimit } = Error;
+  // The user's line may lie below the frames of a library.
+  Error.stackTraceLimit = MAX_FRAMES;
   // The first lines are the error's, this function's and the inspector's.
-  const frames = new Error('stuck').stack!.split('\n').slice(3).join('\n');
-  if (!watched.onStuck(frames)) return;
+  const frames = String(new Error('stuck').stack).split('\n').slice(3).join('\n');
+  Error.stackTraceLimit = stackTraceLimit;
+  if (!watched.onInterrupt(frames)) return;
 
   // Without listeners, the signals end the process.
   const listeners = SIGNALS.map((signal) => [signal, process.rawListeners(signal)] as const);

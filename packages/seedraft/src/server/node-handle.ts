@@ -84,7 +84,7 @@ export class NodeHandle implements RunningNode {
     // The ports also close if the member stops by itself.
     void node.stopped.then(() => Promise.all([apis.stop(), probes?.close()]));
     this.#credentials = credentials;
-    const askLeader = leaderAsker(() => node.status(), credentials);
+    const askLeader = leaderAsker(() => node.status(BRIEF), credentials);
     this.#gateway = new MemberGateway(node, {
       askLeader,
       within: TIMEOUT_MS,

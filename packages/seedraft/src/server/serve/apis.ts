@@ -66,7 +66,7 @@ export async function openApis(
 
   const { credentials, origins, hasTesting } = ports;
   const askLeader = leaderAsker(
-    () => node.status(),
+    () => node.status({ digest: false }),
     () => asClient(credentials),
   );
   const gateway = new MemberGateway(node, { askLeader });
