@@ -127,5 +127,11 @@ export function benchPauses(records: number, rounds: number) {
     return median(times);
   };
   const snapshot = pauseOf(() => machine.snapshot().next());
-  return { records, bytes: machine.size(), snapshot, status: pauseOf(() => machine.digest()) };
+  const status = pauseOf(() => machine.digest());
+  const comparison = pauseOf(() => machine.definedMachine.digestOfState());
+  const measurement = pauseOf(() => {
+    machine.definedMachine.measure();
+    machine.size();
+  });
+  return { records, bytes: machine.size(), snapshot, status, comparison, measurement };
 }

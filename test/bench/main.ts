@@ -138,7 +138,7 @@ if (wants('machine')) {
   const pauses = [1000, 10_000, 100_000, 500_000].map((records) => {
     const figures = benchPauses(records, rounds);
     say(
-      `  ${whole(records).padStart(7)} records (${(figures.bytes / 1e6).toFixed(2)} MB): a snapshot pauses ${figures.snapshot.toFixed(1)} ms, status ${figures.status.toFixed(1)} ms`,
+      `  ${whole(records).padStart(7)} records (${(figures.bytes / 1e6).toFixed(2)} MB): a snapshot pauses ${figures.snapshot.toFixed(1)} ms, status ${figures.status.toFixed(1)} ms, a comparison ${figures.comparison.toFixed(1)} ms, measuring the size ${figures.measurement.toFixed(1)} ms`,
     );
     return figures;
   });

@@ -169,6 +169,21 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     ).toBe('right');
   });
 
+  test('SeedraftStateDiverged fires at once, and once for a member that two others report', () => {
+    const reports = ['blue1', 'blue2'].flatMap((name) => [
+      ...member(name, ALWAYS, { leads: name === 'blue1' }),
+      metric('problem', name, `_x4 ${ALWAYS(1)}`, ', code="STATE_DIVERGED", subject="3"'),
+    ]);
+    const summary = "blue: the state of member 3 differs from another member's";
+    expect(
+      runPromtool(reports, [
+        ['SeedraftStateDiverged', '45s'],
+        ['SeedraftStateDiverged', '1m', summary, { subject: '3' }],
+        ['SeedraftProblem', '8m'],
+      ]),
+    ).toBe('right');
+  });
+
   test('all answer and nobody leads: nobody makes backups either', () => {
     const backups = ['blue1', 'blue2', 'green1'].flatMap((name) => [
       metric(

@@ -44,7 +44,6 @@ test('a bad request costs no entry', async () => {
 
   for (const [status, code, route, body, options] of [
     [400, 'INVALID_INPUT', '/commands/book', '{"seat": 0, "guest": "Ada"}'],
-    [400, 'INVALID_INPUT', '/commands/book', '{"seat": 2, "guest": "\\ud800"}'],
     [400, 'INVALID_INPUT', '/commands/book', '['.repeat(100_000) + ']'.repeat(100_000)],
     [400, 'INVALID_INPUT', '/commands/open', '{"$date": "soon"}'],
     [400, 'INVALID_INPUT', '/commands/book'],

@@ -39,7 +39,7 @@ test('a member calls its machine, with a timeout and a signal', async () => {
   await expect(book()).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
 });
 
-describe('a directory without a snapshot', () => {
+describe('a data directory', () => {
   async function writtenBy(machine, command) {
     const data = temporaryFolder();
     const node = await startMember({ data, machine });
@@ -58,7 +58,10 @@ describe('a directory without a snapshot', () => {
       });
     }
     expect(contentsOf(data)).toEqual(before);
-    const node = await startMember({ data, machine: counter({ name: 'a', version: 2 }) });
+    const node = await startMember({
+      data,
+      machine: counter({ name: 'a', version: 2, migrate: (state) => state }),
+    });
     expect(await node.commands.add()).toBe(2);
   });
 
@@ -131,7 +134,7 @@ test('without a log, warnings and errors go to stderr, and nothing else', async 
 describe('a mistake in a definition', () => {
   const commands = { add: (state) => void Object.assign(state, { n: () => 1 }) };
 
-  test('that cannot be stored is a problem in status, and stops the member at a snapshot', async () => {
+  test('that cannot be stored is a problem in status, and fails backups and snapshots', async () => {
     const node = await startMember({ machine: counter({ commands }) });
     await node.commands.add();
     expect(node.status().problems).toContainEqual(
@@ -139,9 +142,9 @@ describe('a mistake in a definition', () => {
     );
     expect(await node.backup()).toMatchObject({ code: 'MACHINE_ERROR' });
 
-    node.snapshot().catch(() => {});
-    const sentence = expect.stringContaining('state.n cannot be stored');
-    expect(await node.stopped).toEqual({ code: 'MACHINE_ERROR', sentence });
+    await expect(node.snapshot()).rejects.toMatchObject({ code: 'MACHINE_ERROR' });
+    await node.stop();
+    expect(await node.stopped).toMatchObject({ code: 'STOPPED' });
   });
 
   test('such as a missing migrate is not called a bug of seedraft', async () => {

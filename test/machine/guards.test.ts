@@ -1,0 +1,81 @@
+/**
+ * Proves: simulated members run the guards of real ones. A guard catches its mistake when the
+ * simulator's own rules are switched off, and a rolling upgrade trips none.
+ */
+import { defineModel } from 'seedraft/check';
+import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
+import { expect, test } from 'vitest';
+import { configOf, ownOf, planOptions } from '../../packages/seedraft/src/testbed/config/define.ts';
+import { SHORT, seatsWith } from './fixtures.ts';
+
+function runWith(tested, scenario, options) {
+  const config = configOf(tested);
+  const plan = scenarioToPlan(readScenario(scenario).scenario, '1', planOptions(config));
+  return run(plan, { ...ownOf(config), ...options });
+}
+
+/** The third and every later machine adds `step`; only `total` shows it. */
+function counters(step, answer) {
+  let made = 0;
+  const machine = () => {
+    made += 1;
+    const own = made < 3 ? 1 : step;
+    return {
+      total: 0,
+      apply() {
+        this.total += own;
+        return answer(this.total);
+      },
+      query: () => null,
+      *snapshot() {
+        yield this.total;
+      },
+      restore([total]) {
+        this.total = total;
+      },
+    };
+  };
+  const operations = { add: { apply: (state) => ({ state, output: null }) } };
+  return {
+    machine,
+    workload: () => ({ next: () => ({ f: 'add', command: 'add', output: () => null }) }),
+    model: defineModel({ name: 'any', initial: 0, operations }),
+  };
+}
+
+const CALM = {
+  name: 'calm',
+  cluster: { voters: 3 },
+  workload: { clients: 2, rate: 40, for: '3s' },
+};
+const CRASH = {
+  ...CALM,
+  cluster: { voters: 2 },
+  faults: [{ at: '900ms', crash: 'n1', restart: '50ms' }],
+};
+
+test.each([
+  ['the comparison', CALM, () => null, /n3 stopped .* differs from that of a majority/],
+  ['the check of a replay', CRASH, (total) => total, /n1 stopped .* has another result/],
+])('%s stops the member that differs, and no other', (_, scenario, answer, sentence) => {
+  expect(runWith(counters(2, answer), scenario, { rules: [] }).sentence).toMatch(sentence);
+  expect(runWith(counters(1, answer), scenario, { rules: [] }).verdict).toBe('pass');
+});
+
+test('members of a definition rise to level 3 and compare their states amid an upgrade', () => {
+  const migrate = ({ seats }) => ({ seats: new Map([...seats].reverse()) });
+  const config = {
+    before: seatsWith({}, { queries: {} }),
+    machine: seatsWith({}, { queries: {}, version: 2, migrate }),
+  };
+  let world;
+  const observers = (view) => {
+    world = view;
+    return [];
+  };
+  const result = runWith(config, SHORT, { observers });
+  expect(result, result.sentence).toMatchObject({ verdict: 'pass', faults: { upgrade: 3 } });
+  for (const { replica } of world.members) {
+    expect([replica.level, replica.comparedIndex > 0, replica.differences]).toEqual([3, true, []]);
+  }
+});
