@@ -21,9 +21,9 @@ const MAX_RECENT = 12;
 /** An operation is rare if it is rejected so many times as often as it is accepted. */
 const RARE = 4;
 /** A search copies the state. These keep its share of a run's time constant. */
-const CALLS_PER_SEARCH = 2;
+const TRIES_PER_CALL = 3;
 const BYTES_PER_CALL = 256;
-const MAX_BACKOFF = 32;
+const MAX_BACKOFF = 6;
 
 export class DrawnCalls {
   /** Absent outside of the simulator, where the state cannot be read. */
@@ -81,11 +81,12 @@ export class DrawnCalls {
 
     const own = fixedDraw(draw.integer(0, 0xffff));
     const sources = { ...this.#sources, isSearch: true };
-    const { input, isFound, bytes } = searchInput(latest.member, latest.time, f, () =>
+    const { input, isFound, tried, bytes } = searchInput(latest.member, latest.time, f, () =>
       inputs(own, sources),
     );
     const misses = isFound ? 0 : (this.#searches.get(f)?.misses ?? 0) + 1;
-    const wait = CALLS_PER_SEARCH * Math.min(1 + 2 * misses, MAX_BACKOFF) + bytes / BYTES_PER_CALL;
+    const wait =
+      (tried / TRIES_PER_CALL) * Math.min(1 + misses, MAX_BACKOFF) + bytes / BYTES_PER_CALL;
     this.#searches.set(f, { from: this.#calls + wait, misses });
     return input;
   }

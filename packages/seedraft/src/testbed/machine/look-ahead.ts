@@ -39,7 +39,8 @@ export interface Search {
   /** The first candidate that was not rejected, or else the last. */
   readonly input: unknown;
   readonly isFound: boolean;
-  /** The size of the state, on which the cost depends. */
+  /** The cost depends on the candidates that were tried, and on the size of the state. */
+  readonly tried: number;
   readonly bytes: number;
 }
 
@@ -54,19 +55,20 @@ export function searchInput(
 ): Search {
   let input = candidate();
   let bytes = 0;
+  let tried = 1;
   try {
     const encoded = encodeState(state);
     bytes = encoded.length;
     const copy = decodeState(encoded) as object;
     const operation = operationNamed(spec, f)!;
-    for (let left = CANDIDATES; left > 0; left -= 1) {
+    for (; tried < CANDIDATES; tried += 1) {
       const returned = perform(operation, copy, encodeRequest(f, input), time);
-      if (!(returned instanceof Rejection)) return { input, isFound: true, bytes };
+      if (!(returned instanceof Rejection)) return { input, isFound: true, tried, bytes };
       input = candidate();
     }
-    return { input, isFound: false, bytes };
+    return { input, isFound: false, tried, bytes };
   } catch {
-    return { input, isFound: true, bytes };
+    return { input, isFound: true, tried, bytes };
   }
 }
 
