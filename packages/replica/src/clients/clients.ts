@@ -336,9 +336,9 @@ export class Clients {
     const { state, raft, config, isLeader } = this.#member;
     const time = this.#timestamps.forRequest(at);
     const validations = state.definition && this.#validate(request);
-    if (validations === null) return this.#refusal(raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
-    const data = encodeRequest(request, time ?? 0, validations);
+    const data = encodeRequest(request, time ?? 0, validations ?? undefined);
     if (data === null) return this.#refusal('BAD_REQUEST');
+    if (validations === null) return this.#refusal(raft.leader === 0 ? 'NO_LEADER' : 'NOT_READY');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
 
     const limits = this.#stateLimits;
