@@ -57,3 +57,11 @@ test.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
   const play = await membersWith(bug);
   expect((await play(apart, 1)).result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
 });
+
+const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
+
+test('a lock has one holder although answers are slow', async () => {
+  const bug = PROGRAMS.find(({ id }) => id === 'TTL-FROM-ANSWER');
+  expect((await (await membersWith(null))(CALM, 1)).result).toMatchObject({ verdict: 'pass' });
+  expect((await (await membersWith(bug))(CALM, 1)).result).toMatchObject({ rule: bug.rule });
+});

@@ -30,6 +30,18 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'TTL-FROM-ANSWER',
+    title: 'a holder counts the ttl of its lock from the answer to a renewal',
+    file: 'packages/client/src/lock.ts',
+    find: "      if (status === 'done') this.#confirm(askedAt);",
+    replace: "      if (status === 'done') this.#confirm(performance.now());",
+    rule: 'a lock has one holder although answers are slow',
+    test: {
+      file: 'test/programs/members.sim.test.ts',
+      name: 'a lock has one holder although answers are slow',
+    },
+  },
+  {
     id: 'ONE-RENEWAL',
     title: 'a lock is lost when one renewal has failed',
     file: 'packages/client/src/lock.ts',

@@ -17,6 +17,7 @@ import { exchange } from '../clients/http.ts';
 import { RedisConnection, RedisError } from '../clients/redis.ts';
 import { UnexpectedAnswer } from '../store.ts';
 import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
+import { checkSlowHolders } from './slow-answers.ts';
 
 /** Longer than a healthy member needs for any answer, ms. */
 const TIMEOUT = 3000;
@@ -152,16 +153,23 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     if (bytes === 0) throw new Error('it is empty');
   },
 
+  'a lock has one holder although answers are slow': () =>
+    withClient(MEMBERS, TIMEOUT, checkSlowHolders),
+
   'at the limit of the state there is room again after a deletion': () =>
     withClient(MEMBERS, TIMEOUT, async (client) => {
       const kv = client.kv('default');
       const keys = Array.from({ length: 5 }, (_, at) => `${KEY}/${at}`);
+      const lock = await client.lock(KEY, { ttl: 1000 });
       try {
         for (const key of keys) await kv.put(key, 'x'.repeat(STATE_LIMIT / 4));
         throw new Error('there is no limit');
       } catch (error) {
         if (codeOf(error) !== 'STATE_LIMIT') throw error;
       }
+      await wait(1000);
+      if (!lock.isHeld) throw new Error('a lock was lost at the limit');
+      await lock.release();
       for (const key of keys) await kv.delete(key);
       await kv.put(KEY, '');
     }),
