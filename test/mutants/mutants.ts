@@ -10,6 +10,7 @@ import { membership } from './planted/membership.ts';
 import { promises } from './planted/promises.ts';
 import { reads } from './planted/reads.ts';
 import { replication } from './planted/replication.ts';
+import { situations } from './planted/situations.ts';
 
 const number = ({ id }: Mutant): number => Number(/^M(\d+)/.exec(id)?.[1] ?? Infinity);
 
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...disks,
   ...promises,
   ...clients,
+  ...situations,
 ].sort((one, other) => {
   const [left, right] = [number(one), number(other)];
   return left === right ? 0 : left - right;

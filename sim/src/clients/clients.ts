@@ -41,7 +41,8 @@ const IDLE = 30_000;
 
 /** Shares (ppm) of a watcher's operations with which it ends a watch, and adds one. */
 const WATCH_ENDS = 150_000;
-const WATCH_ADDED = 30_000;
+const WATCH_ADDED = 200_000;
+const MAX_WATCHES = 4;
 
 /** The most bytes that an entry adds to the input of its operation. */
 const ENVELOPE = 150;
@@ -188,7 +189,9 @@ export class Clients extends Invocations implements ClientHandlers {
   }
 
   #watch({ index, driver }: Client, watching: Stream): void {
-    if (driver.watches > 0 && watching.chance(WATCH_ENDS)) driver.endWatch();
+    if (driver.watches > 0 && watching.chance(WATCH_ENDS))
+      driver.endWatch(watching.below(driver.watches));
+    if (driver.watches >= MAX_WATCHES) return;
     if (driver.watches > 0 && !watching.chance(WATCH_ADDED)) return;
     const { ask, onSettled } = this.#watches.begin(index, watching);
     driver.watch(ask, this.#timeout(), onSettled);

@@ -24,6 +24,7 @@ import {
 import { addressOf } from '../plan/addresses.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
+import { ServedWatches } from './rules/watches.ts';
 
 export interface Connection {
   readonly id: number;
@@ -89,8 +90,8 @@ interface ConnectedMember {
  */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
-/** The watches that one connection may have. Some clients start more, and are refused. */
-const MAX_WATCHES = 1;
+/** The watches that one connection may have, chosen likewise. Some clients are refused more. */
+const MAX_WATCHES = [1, 3, 8];
 
 /** The watches of a connection, and the requests that began them, by their ids. */
 interface Watching {
@@ -107,6 +108,7 @@ export class MemberConnections {
   /** The hello of each connection since the member started. */
   #hellos: Submission[] = [];
   readonly #watches = new Map<Connection, Watching>();
+  readonly watches = new ServedWatches();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;
 
@@ -124,7 +126,7 @@ export class MemberConnections {
     else if (request.type === 'Status') this.#reply(submission, this.#status());
     else if (request.type === 'Watch') this.#watch(connection, submission, request.query);
     else if (request.type !== 'cancel') return false;
-    else this.#watches.get(connection)?.watches.cancel(request.requestId);
+    else this.#cancel(connection, request.requestId);
     return true;
   }
 
@@ -164,17 +166,34 @@ export class MemberConnections {
     watches.begin(submission.requestId, query);
   }
 
+  #cancel(connection: Connection, requestId: number): void {
+    const watching = this.#watches.get(connection);
+    const submission = watching?.submissions.get(requestId);
+    if (submission !== undefined) this.watches.cancelled(submission);
+    watching?.watches.cancel(requestId);
+  }
+
   #watching(connection: Connection): Watching {
     const submissions = new Map<number, Submission>();
     const send = (requestId: number, frame: Submitted['reply']): null => {
-      if (connection.isBroken) watches.close();
-      else this.#reply(submissions.get(requestId)!, frame);
+      if (connection.isBroken) {
+        for (const submission of submissions.values()) this.watches.ended(submission);
+        watches.close();
+      } else this.#reply(submissions.get(requestId)!, frame);
       return null;
     };
 
-    const event = (requestId: number, index: Index, value: unknown): null =>
-      send(requestId, { type: 'event', requestId, index, value });
-    const watches = new ClientWatches(this.#member.replica!, { event, reply: send }, MAX_WATCHES);
+    const event = (requestId: number, index: Index, value: unknown): null => {
+      this.watches.sent(submissions.get(requestId)!, index, value);
+      return send(requestId, { type: 'event', requestId, index, value });
+    };
+    const reply = (requestId: number, last: ClientReply): void => {
+      this.watches.ended(submissions.get(requestId)!, last);
+      send(requestId, last);
+    };
+    const { id, epoch, replica } = this.#member;
+    const most = MAX_WATCHES[(id + epoch) % MAX_WATCHES.length]!;
+    const watches = new ClientWatches(replica!, { event, reply }, most);
 
     this.#watches.set(connection, { watches, submissions });
     return { watches, submissions };
@@ -197,6 +216,9 @@ export class MemberConnections {
   /** Drops all connections when the member stops. */
   close(): void {
     this.#hellos = [];
+    for (const { submissions } of this.#watches.values()) {
+      for (const submission of submissions.values()) this.watches.ended(submission);
+    }
     this.#watches.clear();
   }
 

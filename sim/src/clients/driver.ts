@@ -180,8 +180,10 @@ export class ClientDriver implements Port {
     onSettled: (outcome: Outcome) => void,
   ): void {
     this.#isAsking = true;
-    const call = new Call(ask, this.#now() + within, (outcome) => {
+    const deadline = this.#now() + within;
+    const call = new Call(ask, deadline, (outcome) => {
       this.#asked.delete(asked);
+      this.#progressRules.onSettled(this.#now(), operation, deadline, outcome);
       if (!outcome.ok) {
         this.#abandoned.set(call.unit, [...(this.#abandoned.get(call.unit) ?? []), asked]);
       }
@@ -210,10 +212,9 @@ export class ClientDriver implements Port {
     this.#engine.ask(this.#now(), call);
   }
 
-  /** Ends the oldest watch. */
-  endWatch(): void {
-    const [oldest] = this.#watches;
-    this.#engine.abort(oldest!);
+  /** Ends the watch at this position among the open ones. */
+  endWatch(position: number): void {
+    this.#engine.abort([...this.#watches][position]!);
   }
 
   /** Closes the client once its open operations have ended. */
@@ -276,10 +277,12 @@ export class ClientDriver implements Port {
       const operation = isAwaited ? submission.operation : null;
       this.#limitRules.onReply(this.#world.now, request.type, operation, known);
       const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';
-      if (isLost && isAwaited && 'sequence' in request) {
-        this.#limitRules.onLost(request.sessionId);
+      if (isLost && 'sequence' in request) {
+        this.#limitRules.onExpired(request.sessionId);
+        if (isAwaited) this.#limitRules.onLost(request.sessionId);
       }
       this.#receive(id, replyFrame(requestId, known));
+      if (known.type === 'Ok') this.#progressRules.onAnswered(submission.operation);
     }
     this.turn();
   }
@@ -397,6 +400,7 @@ export class ClientDriver implements Port {
   hangUp(id: number): void {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
+    if (!this.#isClosing) this.#progressRules.onHangUp(this.#now(), id);
     this.#connections.delete(id);
     this.#progressRules.onLost(id);
   }

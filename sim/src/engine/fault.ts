@@ -54,8 +54,11 @@ export interface FaultWorld extends WorldView {
    * one counts.
    */
   tune(from: MemberId | null, to: MemberId | null, knobs: Partial<NetworkKnobs>): () => void;
-  /** Holds messages on the link until this is undone, then delivers them in order. */
-  clog(from: MemberId, to: MemberId): () => void;
+  /**
+   * Holds messages on the link (only `types`, if given) until this is undone, then delivers them in
+   * order.
+   */
+  clog(from: MemberId, to: MemberId, types?: readonly string[]): () => void;
   crash(id: MemberId, disk: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /**
    * Starts the member from its disk. If that is damaged, the member stays down, and later joins

@@ -164,8 +164,8 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   tune(from: MemberId | null, to: MemberId | null, knobs: Partial<NetworkKnobs>): () => void {
     return this.#engine.network.tune(from, to, knobs);
   }
-  clog(from: MemberId, to: MemberId): () => void {
-    return this.#engine.network.clog(from, to);
+  clog(from: MemberId, to: MemberId, types?: readonly string[]): () => void {
+    return this.#engine.network.clog(from, to, types);
   }
 
   // --- process

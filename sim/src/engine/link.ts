@@ -100,6 +100,7 @@ export class Link {
   healed = false;
   blocks = 0;
   readonly blockedTypes: number[];
+  readonly cloggedTypes: number[];
   clogs = 0;
   readonly held: Flight[] = [];
   readonly flights: Flight[] = [];
@@ -125,6 +126,7 @@ export class Link {
     types: number,
   ) {
     this.blockedTypes = new Array<number>(types).fill(0);
+    this.cloggedTypes = new Array<number>(types).fill(0);
     this.ordinals = new Array<number>(types).fill(0);
     this.from = from;
     this.to = to;

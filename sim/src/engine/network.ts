@@ -287,7 +287,7 @@ export class Network {
       this.recycle(flight);
       return false;
     }
-    if (link.clogs > 0) {
+    if (link.clogs > 0 || link.cloggedTypes[flight.type]! > 0) {
       this.counts.held += 1;
       link.held.push(flight);
       return false;
@@ -393,12 +393,17 @@ export class Network {
   }
 
   /** Holds messages that would arrive until this is undone, then delivers them in order. */
-  clog(from: number, to: number): () => void {
+  clog(from: number, to: number, types?: readonly string[]): () => void {
     const links = this.#between(from, to);
-    for (const link of links) link.clogs += 1;
+    const numbers = types?.map((type) => this.#wire.numberOf(type));
+    const change = (link: Link, by: number): void => {
+      if (numbers === undefined) link.clogs += by;
+      else for (const n of numbers) link.cloggedTypes[n] = link.cloggedTypes[n]! + by;
+    };
+    for (const link of links) change(link, 1);
     return once(() => {
       for (const link of links) {
-        link.clogs -= 1;
+        change(link, -1);
         if (link.clogs === 0) this.#flush(link);
       }
     });
@@ -430,6 +435,7 @@ export class Network {
         for (const link of this.#between(from, to)) {
           this.#refreshed(link);
           link.clogs = 0;
+          link.cloggedTypes.fill(0);
           link.lastArrival = 0;
           this.#flush(link);
         }

@@ -39,10 +39,12 @@ import { pause } from './pause.ts';
 import { peerDown } from './peer-down.ts';
 import { PROGRAM_FAULTS } from './programs/index.ts';
 import { promote } from './promote.ts';
+import { reconfigure } from './reconfigure.ts';
 import { remove } from './remove.ts';
 import { replace } from './replace.ts';
 import { shortRead } from './short-read.ts';
 import { slow } from './slow.ts';
+import { slowAnswers } from './slow-answers.ts';
 import { snapshot } from './snapshot.ts';
 import { staleRead } from './stale-read.ts';
 import { stranded } from './stranded.ts';
@@ -91,6 +93,7 @@ export const FAULTS: readonly Fault[] = [
   demote,
   replace,
   update,
+  reconfigure,
   jointChange,
   interruptJoint,
   concurrentChanges,
@@ -100,6 +103,7 @@ export const FAULTS: readonly Fault[] = [
   snapshot,
   backup,
   clientsCut,
+  slowAnswers,
   clientStorm,
 ];
 

@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { described } from '../engine/fault.ts';
+import { PEER_TYPES } from '../engine/link.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { ratio } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -21,6 +22,8 @@ export const lateMessages = defineFault({
   schema: z.strictObject({
     target: target().default('leader'),
     direction: z.enum(DIRECTIONS).default('inbound'),
+    /** Only these wait. Heartbeats then go on, and requests are repeated without an election. */
+    types: z.array(z.enum(PEER_TYPES)).min(1).optional(),
     /** The wait, between half of the shortest election timeout (0) and the longest (100 %). */
     length: ratio().default(500_000),
     /** Number of waits, with a heartbeat between them. The target is chosen anew for each. */
@@ -35,7 +38,7 @@ export const lateMessages = defineFault({
     length: draw.between('length', 0, 100) * 10_000,
     times: draw.between('times', 3, 12),
   }),
-  inject(world, { target: word, direction, length, times }, draw) {
+  inject(world, { target: word, direction, types, length, times }, draw) {
     const { electionTimeoutMin, electionTimeoutMax, heartbeatInterval } = world.plan.raft;
     const shortest = electionTimeoutMin * 500;
     const wait = shortest + Math.floor(((electionTimeoutMax * 1000 - shortest) * length) / 1e6);
@@ -44,7 +47,7 @@ export const lateMessages = defineFault({
       const late = resolve(world, word, draw);
       const others = world.current.filter((member) => !late.includes(member));
       const [from, to] = direction === 'inbound' ? [others, late] : [late, others];
-      const releases = from.flatMap((source) => to.map((sink) => world.clog(source.id, sink.id)));
+      const releases = from.flatMap((source) => to.map((sink) => world.clog(source.id, sink.id, types)));
       if (releases.length === 0 && left === times) return [];
       world.after(wait, together(releases));
       if (left > 1) world.after(wait + heartbeatInterval * 1000, () => hold(left - 1));
@@ -55,7 +58,7 @@ export const lateMessages = defineFault({
     if (first.length === 0) return null;
     const more = times > 1 ? `, and ${times - 1} more times those of ${word}` : '';
     return {
-      ...described(msg`${direction} messages of ${names(first)} wait ${wait / 1000} ms${more}`),
+      ...described(msg`${direction} ${types?.join(' and ') ?? 'messages'} of ${names(first)} wait ${wait / 1000} ms${more}`),
       classes: [`late-messages:${direction}`],
     };
   },

@@ -141,7 +141,9 @@ export class KvModel {
   }
 
   nextDeadline(): number {
-    return Math.min(...[...this.cells.values()].map((c) => c.expires ?? Infinity));
+    let first = Infinity;
+    for (const { expires } of this.cells.values()) first = Math.min(first, expires ?? Infinity);
+    return first;
   }
 
   /** The whole state as one text. */

@@ -90,6 +90,8 @@ export class Ledger {
   readonly digests: ({ readonly digest: Digest; readonly by: MemberId } | undefined)[] = [];
   /** What each entry changed in the key-value store, according to the reference model (S28). */
   readonly changes: (readonly Change[] | undefined)[] = [];
+  /** By index: the earliest expiry of a key after that entry, according to the same model. */
+  readonly deadlines: (number | undefined)[] = [];
   /** Bytes of the largest command so far. */
   largestEntry = 0;
   /** Outcomes of commands in sessions by index, as first reported. */

@@ -1,17 +1,18 @@
 /**
  * S17, reads wait for their index (dissertation 6.4): a member that serves a read has applied at
- * least the read index that it received, and that index is committed.
+ * least the read index that it received, and that index is committed. It is also no lower
+ * than what was committed when the read arrived, as the answer to an earlier request may be.
  *
  * The leader proves which index is sufficient; a follower or learner that answers sooner returns an
  * old state in spite of the proof. Counted: linearizable reads served by a member that is not the
  * leader.
  */
 
-import type { Index } from 'seedraft/core';
+import type { Index, Raft } from 'seedraft/core';
 import type { ReadMode } from 'seedraft/replica';
 import type { ClientOperation } from '../plan/observer.ts';
 import { msg, ref } from '../violations/text.ts';
-import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
+import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
 export class FollowerReads extends Rule implements Hooks {
@@ -19,10 +20,32 @@ export class FollowerReads extends Rule implements Hooks {
     id: 'S17',
     name: 'Reads wait for their index',
     definition:
-      'A member serves a read only once it has applied the read index, and a read index is committed.',
+      'A member serves a read only once it has applied the read index, and a read index is committed and covers all that was committed when the read arrived.',
     antecedent: 'linearizable reads served by followers and learners',
-    catches: ['FOLLOWER-READ'],
+    catches: ['FOLLOWER-READ', 'READ-RETRIED'],
   };
+  readonly steps = ['Read', 'replies'] as const;
+  /** By boot: what was committed when each open read arrived. */
+  readonly #floors = new WeakMap<Raft, Map<number, Index>>();
+
+  onStep({ shadow, raft, role, message, effects }: Step): void {
+    // Whether a leader may serve a read under its lease depends on clocks (S16).
+    if (message.type === 'Read' && (role !== 'leader' || message.mode !== 'lease')) {
+      if (!this.#floors.has(raft)) this.#floors.set(raft, new Map());
+      this.#floors.get(raft)!.set(message.id, this.ledger.committed);
+    }
+
+    for (const { type, id, result } of effects.replies) {
+      if (type !== 'ReadReply') continue;
+      const floors = this.#floors.get(raft);
+      const floor = floors?.get(id) ?? 0;
+      floors?.delete(id);
+      if (result.outcome !== 'ready' || result.index >= floor) continue;
+      throw this.violation(
+        msg`${shadow} gives a read the index ${ref.index(result.index)}, although ${ref.index(floor)} was committed when it arrived`,
+      );
+    }
+  }
 
   onRead(
     shadow: MemberShadow,

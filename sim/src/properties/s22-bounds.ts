@@ -57,6 +57,7 @@ export class Bounds extends Rule implements Hooks {
       'LEVEL-GUESS',
       'SNAPSHOT-AGAIN',
       'COMPACT-ONCE',
+      'TRANSACTION-AT-LIMIT',
       'SNAPSHOT-GIVEN-UP',
     ],
   };

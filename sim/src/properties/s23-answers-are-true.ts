@@ -14,7 +14,6 @@ import {
   type ChangeMembership,
   type Configuration,
   incomingVoters,
-  type Member,
   type MemberId,
   type PeerMessage,
   type Persist,
@@ -28,11 +27,9 @@ import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
+import { checkAskedChange, checkOwnChange, described } from './membership-changes.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
-import type { MemberShadow } from './shadow.ts';
 import { rolesAfter } from './valid-change.ts';
-
-const FIELDS = ['incarnation', 'name', 'peerAddress', 'clientAddress', 'priority'] as const;
 
 export class AnswersAreTrue extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -52,6 +49,8 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'SWALLOW',
       'SECOND-DIRECTORY',
       'UPDATE-PRIORITY',
+      'WATCH-NEIGHBOUR',
+      'UPDATE-PROMOTES',
     ],
   };
   readonly steps = ['Read', 'Tick', 'replies'] as const;
@@ -70,11 +69,8 @@ export class AnswersAreTrue extends Rule implements Hooks {
 
   onPersist(step: Step, { entries }: Persist): void {
     const { shadow, message, role } = step;
-    if (message.type === 'ChangeMembership') {
-      const next = entries.find(({ kind }) => kind === 'configuration')?.configuration;
-      // After a refusal the leader may append a configuration for a reason of its own.
-      if (next && !isRefused(step)) this.#checkAcceptedChange(step, message, next);
-    }
+    const next = role === 'leader' && entries.find(({ kind }) => kind === 'configuration');
+    if (next) this.#checkChange(step, next.configuration!);
 
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;
@@ -140,39 +136,14 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  #checkAcceptedChange({ shadow }: Step, change: ChangeMembership, next: Configuration): void {
+  #checkChange(step: Step, next: Configuration): void {
+    const { shadow, message } = step;
     const before = shadow.configurations.latest?.configuration;
-    if (before === undefined || change.changes.length === 0) return;
-    const roles = rolesAfter(before, change);
-    if (roles === null) {
-      throw violated(
-        'S23.change',
-        msg`${shadow} accepts a change of members that is impossible in ${ref.configuration(before)}: ${described(change)}`,
-      );
-    }
-
-    const staying = next.members.filter(({ role }) => role !== 'leaving');
-    if (staying.length === roles.size && staying.every(({ id, role }) => roles.get(id) === role)) {
-      for (const member of staying) this.#checkFields(shadow, member, before, change);
-      return;
-    }
-
-    throw violated(
-      'S23.change',
-      msg`${shadow} turns ${ref.configuration(before)} into ${ref.configuration(next)}, but was asked for ${described(change)}`,
-    );
-  }
-
-  /** A member has the fields that were asked for, or else those that it had. */
-  #checkFields(shadow: MemberShadow, has: Member, before: Configuration, change: ChangeMembership) {
-    const named = change.changes.flatMap((one) => ('member' in one ? [one.member] : []));
-    const asked = [...before.members, ...named].findLast(({ id }) => id === has.id)!;
-    const field = FIELDS.find((name) => has[name] !== asked[name]);
-    if (field === undefined) return;
-    throw violated(
-      'S23.change',
-      msg`${shadow} gives ${ref.member(has.id)} the ${field} "${has[field]}" instead of "${asked[field]}", asked for ${described(change)}`,
-    );
+    if (before === undefined) return;
+    // After a refusal the leader may append a configuration for a reason of its own.
+    if (message.type === 'ChangeMembership' && message.changes.length > 0 && !isRefused(step)) {
+      checkAskedChange(shadow, before, next, message);
+    } else checkOwnChange(shadow, before, next, this.ledger.config.autoPromote);
   }
 
   #checkRefusedTransfer({ shadow, raft, role }: Step, target: MemberId, code: string): void {
@@ -254,6 +225,3 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 }
-
-const described = ({ changes }: ChangeMembership): string =>
-  changes.map((one) => JSON.stringify(one)).join(', ');

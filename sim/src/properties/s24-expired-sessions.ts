@@ -1,18 +1,19 @@
 /**
  * S24, expired sessions are removed (dissertation 6.3). Cluster time advances only by entries, so
- * an idle leader must write one when a session is due. Otherwise a dead client's lock would stay
- * taken until another client writes.
+ * an idle leader must write one when a session, a key or a timer is due. Otherwise a dead client's
+ * lock would stay taken until another client writes.
  *
  * Deadlines are computed from the entries. The rule waits until the leader has been idle, on its
- * own clock, for the session's remaining time plus an election timeout. It starts again whenever
- * the leader cannot write: its disk is faulty, its log is full, or it is handing over.
+ * own clock, for the session's remaining time plus an election timeout, or a key's plus two
+ * heartbeats. It starts again whenever the leader cannot write: its disk is faulty, its log is
+ * full, or it is handing over.
  *
  * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A
  * leader change loses at most the second that the manual allows, plus the time without a leader.
  * Counted: entries written only to advance the time.
  */
 
-import type { Entry, Raft, Reply } from 'seedraft/core';
+import type { Entry, PeerMessage, Persist, Raft, Reply } from 'seedraft/core';
 import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from 'seedraft/replica';
 import { longestTimeout } from '../plan/settings.ts';
 import { msg, ref } from '../violations/text.ts';
@@ -40,16 +41,28 @@ interface IdlePeriod {
   ticked: number;
 }
 
+/** The last command in a member's log, and how long it has followed or led since, on its clock. */
+interface Elapsed {
+  readonly entry: Entry;
+  ms: number;
+  /** Its last contact with a leader, which may be itself. */
+  term: number;
+  at: number;
+}
+
 export class ExpiredSessions extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S24',
     name: 'Expired sessions are removed',
     definition:
-      'A leader removes an expired session within an election timeout, even if no client writes. Cluster time lags only by clock drift, and at a leader change by one second plus the time without a leader.',
+      'Even if no client writes, a leader removes an expired session within an election timeout, and an expired key or lock within two heartbeats. Cluster time lags only by clock drift, and at a leader change by the time without a leader, plus one second after a restart or a snapshot.',
     antecedent: 'entries that leaders wrote only because something expired',
-    catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART'],
+    catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART', 'TTL-RENEWED', 'EXPIRY-EACH-SECOND'],
   };
   readonly steps = ['Propose', 'Tick'] as const;
+  readonly receives = ['AppendEntries'] as const;
+  /** By member. Undefined after a restart or a snapshot, until it appends a command. */
+  readonly #elapsed: (Elapsed | undefined)[] = [];
   readonly #sessions = new Map<number, Lifetime>();
   #applied = 0;
   readonly #idlePeriods: (IdlePeriod | undefined)[] = [];
@@ -93,6 +106,45 @@ export class ExpiredSessions extends Rule implements Hooks {
     if (used !== undefined) used.deadline = time + used.timeout;
   }
 
+  onBoot({ id }: MemberShadow): void {
+    this.#elapsed[id] = undefined;
+  }
+
+  onRestore(shadow: MemberShadow): void {
+    this.onBoot(shadow);
+  }
+
+  onReset(shadow: MemberShadow): void {
+    this.onBoot(shadow);
+  }
+
+  onPersist({ shadow, role, term, message }: Step, { entries, snapshot }: Persist): void {
+    if (snapshot !== null) this.#elapsed[shadow.id] = undefined;
+    const entry = entries.findLast(isCommand);
+    if (entry === undefined) return;
+    const before = this.#elapsed[shadow.id];
+    this.#elapsed[shadow.id] = { entry, ms: 0, term, at: message.at };
+    if (role !== 'leader' || before === undefined || before.entry.term === term) return;
+
+    const advance = decodeEnvelope(entry).time - decodeEnvelope(before.entry).time;
+    if (advance >= before.ms) return;
+    throw this.violation(
+      msg`${shadow} advances cluster time by ${advance} ms from index ${ref.index(before.entry.index)} to index ${ref.index(entry.index)}, although it had a leader for ${before.ms} ms in between: keys and sessions expire too late`,
+    );
+  }
+
+  onReceive(step: Step, message: PeerMessage): void {
+    if (message.term === step.term) this.#noteLeader(step);
+  }
+
+  #noteLeader({ shadow, term, message: { at } }: Step): void {
+    const elapsed = this.#elapsed[shadow.id];
+    if (elapsed === undefined) return;
+    if (elapsed.term === term && at - elapsed.at <= this.#timeout) elapsed.ms += at - elapsed.at;
+    elapsed.term = term;
+    elapsed.at = at;
+  }
+
   onSession(_shadow: MemberShadow, sessionId: number, sequence: number): void {
     if (sequence === 0) this.#sessions.delete(sessionId);
   }
@@ -104,6 +156,7 @@ export class ExpiredSessions extends Rule implements Hooks {
     }
 
     if (message.type !== 'Tick' || role !== 'leader') return;
+    this.#noteLeader(step);
     const { lastIndex } = raft.log;
     if (member.diskFaults === 'hindered') this.#idlePeriods[shadow.id] = undefined;
     if (lastIndex !== shadow.applied || member.diskFaults === 'hindered') return;
@@ -117,6 +170,7 @@ export class ExpiredSessions extends Rule implements Hooks {
       return;
     }
 
+    this.#checkDeadline(step, known);
     known.ticked = at;
     if (
       lastIndex >= this.#last.index &&
@@ -153,6 +207,18 @@ export class ExpiredSessions extends Rule implements Hooks {
     }
   }
 
+  /** Judges by the previous Tick, since a leader writes the entry that is due after its Tick. */
+  #checkDeadline({ shadow, member, raft }: Step, { index, since, ticked }: IdlePeriod): void {
+    const allowed = 2 * this.ledger.config.heartbeatInterval;
+    if (ticked - since <= allowed) return;
+    const deadline = this.ledger.deadlines[index] ?? member.machine?.nextDeadline?.() ?? Infinity;
+    const late = member.replica!.clusterTime + ticked - since - deadline;
+    if (!(late > allowed) || raft.status().transferringTo !== 0) return;
+    throw this.violation(
+      msg`${shadow} has led for ${ticked - since} ms without writing, although a key or timer was due ${late} ms ago`,
+    );
+  }
+
   #checkSessions({ shadow, member, raft }: Step, silence: IdlePeriod, now: number): void {
     const time = member.replica!.clusterTime + now - silence.since;
     for (const [id, { deadline }] of this.#sessions) {
@@ -165,6 +231,8 @@ export class ExpiredSessions extends Rule implements Hooks {
     }
   }
 }
+
+const isCommand = ({ kind }: Entry): boolean => kind === 'command';
 
 const isRefusal = (reply: Reply): boolean =>
   reply.type === 'ProposalReply' && reply.result.outcome === 'rejected';

@@ -33,7 +33,7 @@ export class NoIdleWork extends Rule implements Hooks {
     name: 'Work makes progress',
     definition: 'Members and clients do no needless work, and do not wait without a reason.',
     antecedent: 'snapshots that a leader began to send',
-    catches: ['IDLE-SESSION', 'SNAPSHOT-LOOP'],
+    catches: ['IDLE-SESSION', 'SNAPSHOT-LOOP', 'LATE-ANSWER'],
   };
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntries'] as const;

@@ -1,31 +1,22 @@
 /**
  * S28, the key-value store matches a reference model. Members with the same bug agree with each
  * other, and the linearizability models know only a few commands. So where clients send arbitrary
- * commands or watch, the log is also applied to the model (kv-model.ts). Counted: commands
- * compared.
+ * commands, set ttls or watch, the log is also applied to the model (kv-model.ts). Counted:
+ * commands compared.
  */
 
 import type { Entry, Index } from 'seedraft/core';
-import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
+import { type KvCommand, KvMachine, type KvResult } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
+import { Randomness } from '../time/random.ts';
 import { msg, ref } from '../violations/text.ts';
 import { isEqual } from './equality.ts';
 import { KvModel, withoutReasons } from './kv-model.ts';
 import { type Ledger, put } from './ledger.ts';
+import { LocalWatches } from './local-watches.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
-import { anyWatch, brief, describeMismatch } from './watch-oracle.ts';
-
-/** A watch inside a member's process, with the events of the current entry. */
-interface LocalWatch {
-  readonly query: KvWatch;
-  readonly index: Index;
-  readonly events: KvChange[];
-  cancel(): void;
-}
-
-/** Watches of one member. Each new one replaces the oldest. */
-const MAX_WATCHES = 6;
+import { brief, type Change } from './watch-oracle.ts';
 
 export class StoreMatchesModel extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -34,74 +25,56 @@ export class StoreMatchesModel extends Rule implements Hooks {
     definition:
       'The key-value store answers every command as a simple reference model does, and a watch receives every change after its index.',
     antecedent: 'commands compared with the model, in workloads with arbitrary commands',
-    catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD'],
+    catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD', 'WATCH-LENGTH'],
   };
   readonly steps = ['Applied'] as const;
   readonly #model = new KvModel();
   #applied: Index = 0;
-  readonly #watches = new Map<MemberShadow, Set<LocalWatch>>();
-  #begun = 0;
+  readonly #watches = new Map<MemberShadow, LocalWatches>();
+  #latestChange: Change | undefined;
   readonly #isWanted: boolean;
 
   constructor(ledger: Ledger) {
     super(ledger);
-    const { mix, watchers } = ledger.world.plan.workload;
-    this.#isWanted = !!(mix.any || watchers);
+    const { kind, mix, watchers } = ledger.world.plan.workload;
+    this.#isWanted = !!(mix.any || mix.expire || watchers) || kind === 'expiry' || kind === 'locks';
   }
 
   /** Only odd members get watches, so that the others are tested without any. */
   onBoot(shadow: MemberShadow): void {
-    if (this.#isChecked(shadow) && shadow.id % 2 === 1) this.#watches.set(shadow, new Set());
+    if (!this.#isChecked(shadow) || shadow.id % 2 === 0) return;
+    const stream = new Randomness(this.ledger.world.plan.root).stream(
+      'watches',
+      shadow.id,
+      this.#applied,
+    );
+    this.#watches.set(shadow, new LocalWatches(shadow.view.replica!, stream));
   }
 
   /** Starts watches after each Applied, which also occurs while an entry waits for its rows. */
   onStep({ message, shadow, raft }: Step): void {
     if (message.type !== 'Applied') return;
-    const watches = this.#watches.get(shadow);
-    if (watches === undefined) return;
-    const count = message.index < raft.commitIndex ? MAX_WATCHES : 1;
-    for (let n = 0; n < count; n += 1) this.#watch(shadow, watches);
+    this.#watches.get(shadow)?.turn(this.#latestChange, message.index < raft.commitIndex);
   }
 
   onApply(shadow: MemberShadow, entry: Entry, result: unknown): void {
     if (!this.#isChecked(shadow)) return;
     const { index } = entry;
-    const { changes } = this.ledger;
+    const { changes, deadlines } = this.ledger;
     if (index === this.#applied + 1) {
       this.#applied = index;
       if (entry.kind === 'command') this.#apply(shadow, entry, result);
+      this.#latestChange = this.#model.changes.at(-1) ?? this.#latestChange;
       put(changes, index, this.#model.changes.splice(0));
+      put(deadlines, index, this.#model.nextDeadline());
     }
 
-    for (const { query, index: first, events } of this.#watches.get(shadow) ?? []) {
-      const mismatch = describeMismatch(query, events, index > first ? changes[index] : []);
-      while (events.length > 0) events.pop();
-      if (mismatch === null) continue;
-      throw this.violation(
-        msg`a watch at ${shadow} begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
-      );
-    }
+    const mismatch = this.#watches.get(shadow)?.check(index, changes[index]) ?? null;
+    if (mismatch !== null) throw this.violation(msg`a watch at ${shadow} ${mismatch}`);
   }
 
   #isChecked({ view }: MemberShadow): boolean {
     return this.#isWanted && view.machine?.constructor === KvMachine;
-  }
-
-  #watch({ view }: MemberShadow, watches: Set<LocalWatch>): void {
-    if (watches.size >= MAX_WATCHES) {
-      const oldest = watches.values().next().value!;
-      oldest.cancel();
-      watches.delete(oldest);
-    }
-
-    const query = anyWatch(this.#begun++);
-    const events: KvChange[] = [];
-    const { index, cancel } = view.replica!.watches.begin(query, {
-      onChange: (_, change) => events.push(change as KvChange),
-      onLost: () => watches.delete(watch),
-    })!;
-    const watch = { query, index, events, cancel };
-    watches.add(watch);
   }
 
   #apply({ id, view }: MemberShadow, entry: Entry, result: unknown): void {

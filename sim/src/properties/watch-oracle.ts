@@ -1,5 +1,6 @@
 /** Computes the events that a watch must receive from the changes of the reference model. */
 import type { KvChange, KvWatch, WatchOptions } from 'seedraft/kv';
+import type { Stream } from '../time/random.ts';
 import { isEqual } from './equality.ts';
 
 /** A change with every field that a watch can ask for. */
@@ -8,14 +9,18 @@ export type Change = Omit<KvChange, 'ring'>;
 /** The changes of each entry, or undefined where the model has not followed the log. */
 export type ChangesByIndex = readonly (readonly Change[] | undefined)[];
 
-/** Namespaces and prefixes: all keys of the clients, some, one, and none. */
+/** Namespaces and prefixes: all keys of the clients, some, one, and none; several of a length. */
 const SELECTIONS: readonly (readonly [string, string])[] = [
   ['default', ''],
   ['default', ''],
+  ['default', 'k'],
+  ['default', 'k0'],
   ['default', 'k1'],
+  ['default', 'k2'],
   ['default', 'expiring '],
   ['any', ''],
   ['any', 'a'],
+  ['any', 'b'],
   ['any', 'ab'],
   ['any more', ''],
   ['any more', '\u0800'],
@@ -30,13 +35,15 @@ const OPTIONS: readonly (readonly [WatchOptions?])[] = [
   [{ previous: false, conflicts: false }],
 ];
 
-/** Returns a valid watch. Consecutive numbers cycle through all of them. */
-export function anyWatch(number: number): KvWatch {
-  return [
-    'watch',
-    ...SELECTIONS[number % SELECTIONS.length]!,
-    ...OPTIONS[number % OPTIONS.length]!,
-  ];
+/** Draws a valid watch. With `near`, it mostly selects that key, by the whole key or a prefix. */
+export function anyWatch(stream: Stream, near?: Pick<Change, 'namespace' | 'key'>): KvWatch {
+  const options = OPTIONS[stream.below(OPTIONS.length)]!;
+  if (near === undefined || stream.chance(200_000)) {
+    return ['watch', ...SELECTIONS[stream.below(SELECTIONS.length)]!, ...options];
+  }
+  const characters = stream.chance(600_000) ? null : [...near.key.slice(0, 20)];
+  const prefix = characters?.slice(0, stream.below(3)).join('') ?? near.key;
+  return ['watch', near.namespace, prefix, ...options];
 }
 
 /** Describes how the events of one entry differ from its changes. Returns null if they match. */

@@ -3,7 +3,14 @@
  * if that is reached (S27).
  */
 
-import type { AskedRequest, ClientReply } from 'seedraft/replica';
+import type { Entry, ForwardProposal } from 'seedraft/core';
+import {
+  type AskedRequest,
+  BATCH,
+  type ClientReply,
+  COMMAND,
+  decodeEnvelope,
+} from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
 import type { Plan } from '../plan/plan.ts';
 import { memberLimits } from '../plan/settings.ts';
@@ -14,14 +21,23 @@ import type { SimMember } from './member.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
 
-/** The clients' commands that the manual allows even when the state is at its limit. */
-const DELETIONS: readonly unknown[] = ['delete', 'deleteMany', 'flush'];
+/** What the manual allows at the limit of the state: reads, deletions and changes of expiry. */
+const ALLOWED: ReadonlySet<unknown> = new Set([
+  ...['delete', 'deleteMany', 'flush', 'expire', 'persist'],
+  ...['get', 'getMany', 'exists', 'count', 'describe', 'scan', 'keys'],
+  ...['ring', 'hllCount', 'bloomHas', 'bloomInfo'],
+]);
+/** Commands that can make the state larger. */
+const GROWING: ReadonlySet<unknown> = new Set([
+  ...['put', 'cas', 'increment', 'append'],
+  ...['ringAdd', 'hllAdd', 'hllMerge', 'bloomReserve', 'bloomAdd', 'bloomMerge'],
+]);
 
 interface Arrival {
   /** The number of open requests, including this one. */
   readonly open: number;
   readonly stateBytes: number;
-  /** The names of its commands. */
+  /** The names of its commands, also of those in transactions. */
   readonly names: readonly unknown[];
 }
 
@@ -49,7 +65,7 @@ export class Limits {
     const arrival = this.#arrivals?.get(requestId);
     if (arrival === undefined) return;
     this.#arrivals!.delete(requestId);
-    const { maxOpenRequests, maxStateBytes } = this.#limits;
+    const { maxOpenRequests } = this.#limits;
     const { stateBytes, names } = arrival;
     const code = reply.type === 'Refused' ? reply.code : null;
 
@@ -59,15 +75,38 @@ export class Limits {
         msg`is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`,
       );
     }
-    if (code === 'STATE_LIMIT' && names.every((name) => DELETIONS.includes(name))) {
-      throw this.#violation('S27', 'refuses a request with STATE_LIMIT that adds nothing');
+    if (code === 'STATE_LIMIT') this.#checkRefusal(names, stateBytes);
+    else if (reply.type === 'Ok') this.#checkAccepted(names, stateBytes);
+  }
+
+  /** Checks a forwarded request. Between members, LOG_LIMIT stands for STATE_LIMIT. */
+  forwarded({ data, checksum, refusal }: ForwardProposal, isAppended: boolean): void {
+    if (this.#arrivals === null || (refusal !== 'LOG_LIMIT' && !isAppended)) return;
+    const { kind, body } = decodeEnvelope({ data, checksum } as Entry);
+    const names = kind === COMMAND || kind === BATCH ? namesOf(kind === BATCH ? body : [body]) : [];
+    const stateBytes = this.#member.machine!.size?.() ?? 0;
+    if (isAppended) this.#checkAccepted(names, stateBytes);
+    else this.#checkRefusal(names, stateBytes);
+  }
+
+  #checkRefusal(names: readonly unknown[], stateBytes: number): void {
+    const { maxStateBytes } = this.#limits;
+    if (stateBytes <= maxStateBytes) {
+      const what = msg`refuses a request with STATE_LIMIT at ${stateBytes} of ${maxStateBytes} bytes`;
+      throw this.#violation('S27', what);
     }
-    if (reply.type === 'Ok' && stateBytes > maxStateBytes && names.includes('put')) {
-      throw this.#violation(
-        'S22.state-size',
-        msg`accepts a put with ${stateBytes} bytes, above ${maxStateBytes}`,
-      );
-    }
+    if (!names.every((name) => ALLOWED.has(name))) return;
+    throw this.#violation('S27', 'refuses a request with STATE_LIMIT that adds nothing');
+  }
+
+  #checkAccepted(names: readonly unknown[], stateBytes: number): void {
+    const { maxStateBytes } = this.#limits;
+    const growing = names.find((name) => GROWING.has(name));
+    if (stateBytes <= maxStateBytes || growing === undefined) return;
+    throw this.#violation(
+      'S22.state-size',
+      msg`accepts a ${String(growing)} with ${stateBytes} bytes, above ${maxStateBytes}`,
+    );
   }
 
   #violation(rule: string, what: Part): Violation {
@@ -76,8 +115,15 @@ export class Limits {
 }
 
 function namesIn(request: Request): readonly unknown[] {
-  const nameOf = (command: unknown): unknown => (Array.isArray(command) ? command[0] : null);
-  if (request.type === 'Command') return [nameOf(request.command)];
-  const hasMany = request.type === 'Batch' && Array.isArray(request.commands);
-  return hasMany ? request.commands.map(nameOf) : [];
+  if (request.type === 'Command') return namesOf([request.command]);
+  return request.type === 'Batch' ? namesOf(request.commands) : [];
+}
+
+/** Anything malformed has the name null, which may be accepted or refused. */
+function namesOf(commands: unknown): readonly unknown[] {
+  if (!Array.isArray(commands)) return [null];
+  return commands.flatMap((command: unknown) => {
+    if (!Array.isArray(command)) return [null];
+    return command[0] === 'transact' ? namesOf(command[2]) : [command[0] as unknown];
+  });
 }

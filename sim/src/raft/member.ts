@@ -5,6 +5,7 @@
  */
 
 import type {
+  ChangeMembership,
   Effects,
   Entry,
   MemberId,
@@ -39,6 +40,7 @@ import type { Waiting } from '../engine/turn.ts';
 import type { Digest, MemberView, RowStep } from '../plan/observer.ts';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
+import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
@@ -50,6 +52,7 @@ import { DiskFaults } from './disk-faults.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
+import { checkOrderedChange } from './ordered-changes.ts';
 import { throughOldWire, type Versions } from './versions.ts';
 import type { World } from './world.ts';
 
@@ -158,6 +161,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
    */
   get unanswered(): number {
     return this.#requests.size + this.waitingRequests;
+  }
+
+  /** Checks what it has sent to the watches of clients, in all its boots. */
+  checkWatches(changes: ChangesByIndex): void {
+    this.#connections.watches.check(changes);
   }
 
   // --- life cycle
@@ -387,14 +395,25 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if (this.rows !== null && messages.length > 0 && messages.some(isSnapshot))
       this.rows.wanted('follower');
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
+    if (message.type === 'ChangeMembership') this.#checkChange(message);
+    else if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') {
+      this.#limits!.forwarded(message.rpc, (effects.persist?.entries.length ?? 0) > 0);
+    }
     this.versions?.noteProposals(message, this.raft!.configuration);
     const watching = this.#world.observers.step;
     for (let n = 0; n < watching.length; n += 1) watching[n]?.onStep(this, message, effects);
     this.#world.hosting -= 1;
   }
 
+  #checkChange(change: ChangeMembership): void {
+    const requests = [...this.#requests.values()].map(({ request }) => request);
+    const orders = requests.filter((request) => request.type === 'ChangeMembership');
+    checkOrderedChange(this, change, orders);
+  }
+
   onApply(entry: Entry, result: unknown, digest: Digest): void {
     this.#world.hosting += 1;
+    this.#connections.watches.applied(entry.index);
     const watching = this.#world.observers.apply;
     for (let n = 0; n < watching.length; n += 1) watching[n]?.onApply(this, entry, result, digest);
     this.#world.hosting -= 1;

@@ -117,7 +117,8 @@ export class RaftSystem implements System {
   }
 
   checkHistory(): RunOutcome {
-    this.clients.checkWatches(this.#rulebook.ledger.changes);
+    const { changes } = this.#rulebook.ledger;
+    for (const side of [...this.world.members, this.clients]) side.checkWatches(changes);
     const { check } = this.#subject;
     if (check === null) return PASS;
     const history = this.clients.history();

@@ -42,7 +42,8 @@ import {
   type Switches,
 } from './knobs.ts';
 import { drawMachineScenario, withRestarts } from './machine.ts';
-import type { Scenario } from './schema.ts';
+import { type Scenario, SWARM_GROUPS } from './schema.ts';
+import { withSituations } from './situations.ts';
 import { drawFaults, drawIntensity, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
@@ -155,7 +156,7 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
     workload.kind === 'own' && state === 'memory' && scenario.schedule === undefined;
   const isSampled = scenario.checks === 'sampled' && scenario.expect === 'pass' && canSample;
 
-  return {
+  const plan: Plan = {
     ...head,
     members,
     raft,
@@ -184,6 +185,14 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),
     expect: scenario.expect,
   };
+  const hasSituations = base.intensity !== 'calm' && leavesAllToSeed(scenario);
+  return hasSituations ? derived(withSituations(plan, base.randomness)) : plan;
+}
+
+/** A situation sets parts of each of these sections, and the length of the run. */
+function leavesAllToSeed({ swarm, cluster, network, disk, workload, faults }: Scenario): boolean {
+  const fixed = [cluster, network, disk, workload].flatMap((part) => Object.keys(given(part)));
+  return SWARM_GROUPS.every((group) => swarm.includes(group)) && fixed.length + faults.length === 0;
 }
 
 /** The highest drop rate, in ppm, at which TCP still makes progress. */

@@ -67,7 +67,7 @@ const DEFINITIONS = {
     'Entries, messages, appends in flight and the log stay within their configured limits.',
   ),
   'S22.state-size': safety(
-    'A member accepts no put while its state is above the configured limit.',
+    'A member accepts no command that adds data while its state is above the configured limit.',
   ),
   'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(
@@ -105,7 +105,7 @@ const DEFINITIONS = {
     'A forwarded command is appended at most once, and never if it was rejected.',
   ),
   'S23.change': safety(
-    'Exactly the invalid membership changes are refused as invalid. A change does what was asked, and is answered once fully committed.',
+    'Exactly the invalid membership changes are refused as invalid. A change does what was asked and nothing else, and is answered once fully committed.',
   ),
   'S23.transfer': safety(
     'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
@@ -151,6 +151,9 @@ const DEFINITIONS = {
   ),
   'S25.client-wait': efficiency(
     'A client waits no longer than its longest back-off, probes a silent member, and tries every member that it knows.',
+  ),
+  'S25.client-timeout': efficiency(
+    'A call ends with the first answer that arrives, or else at its timeout. A client waits for a slow member for three times `timeouts.silence`.',
   ),
   'S25.client-idle': efficiency('A client closes all but one of its idle connections.'),
 

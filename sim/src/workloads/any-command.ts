@@ -199,6 +199,7 @@ const ANY_TYPE: Family = {
     (some) => kv.remove(some.namespace, some.key, ...some.maybe(some.flags('valueOnly'))),
     (some) => kv.removeMany(some.namespace, some.keys),
     (some) => kv.flush(some.namespace),
+    (some) => kv.flush(some.of(NAMESPACES)),
     (some) => kv.expire(some.namespace, some.key, some.ttl),
     (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['unset', 'set'])),
     (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['later', 'earlier'])),

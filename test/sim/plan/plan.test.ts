@@ -21,10 +21,16 @@ const PLANS: readonly Plan[] = Array.from({ length: 400 }, (_, seed) =>
   scenarioToPlan(SWARM, `seed-${seed}`),
 );
 
+/** A scenario that sets anything of the workload gets no situations. */
+const PLAIN = defineScenario({ name: 'plain', swarm: 'all', workload: { callers: 1 } });
+const PLAIN_PLANS = PLANS.map(({ seed }) => scenarioToPlan(PLAIN, seed));
+
 /** The share of plans for which it holds. */
-function share(holds: (plan: Plan) => boolean): number {
-  return PLANS.filter(holds).length / PLANS.length;
+function share(holds: (plan: Plan) => boolean, plans = PLANS): number {
+  return plans.filter(holds).length / plans.length;
 }
+
+const isLongSeries = ({ fault, parameters }) => fault === 'reconfigure' && parameters.times === 8;
 
 describe('a drawn plan', () => {
   test('is pinned', () => {
@@ -34,14 +40,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "329d14c2 5ae96428",
-        "1c66b055 7fe10909",
-        "f50277c3 702a7cbc",
-        "46a8fa02 c6a90cf",
-        "4546546d d59d6ce8",
+        "a512c254 548514d3",
+        "36c90b19 afa417ee",
+        "d1913108 f6b5d5c8",
+        "a4ee9307 33fd8cd7",
+        "ac9bf6e2 ff9445f2",
         "a77eb884 64498fe3",
-        "c0ea5255 817eff7",
-        "21ea3a36 255b69e8",
+        "3209e9a8 729f726",
+        "fd78eb94 84a42e3d",
       ]
     `);
   });
@@ -83,7 +89,7 @@ describe('a drawn plan', () => {
   });
 
   test('injects only enabled faults, in windows that end within the run', () => {
-    for (const plan of PLANS) {
+    for (const plan of PLAIN_PLANS) {
       for (const planned of plan.faults) {
         const fault = faultNamed(planned.fault);
         expect(fault, planned.fault).not.toBeNull();
@@ -97,9 +103,9 @@ describe('a drawn plan', () => {
 
   test('is short three times in four, and otherwise long enough for a session to expire', () => {
     const isShort = ({ duration }: Plan) => duration <= 8_000_000;
-    const long = PLANS.filter((plan) => !isShort(plan));
-    expect(share(isShort)).toBeCloseTo(0.75, 1);
-    expect(Math.min(...PLANS.map(({ duration }) => duration))).toBe(4_000_000);
+    const long = PLAIN_PLANS.filter((plan) => !isShort(plan));
+    expect(share(isShort, PLAIN_PLANS)).toBeCloseTo(0.75, 1);
+    expect(Math.min(...PLAIN_PLANS.map(({ duration }) => duration))).toBe(4_000_000);
     expect(Math.min(...long.map(({ duration }) => duration))).toBeGreaterThanOrEqual(12_000_000);
     expect(long.some(({ duration, workload }) => workload.sessionTimeout < duration)).toBe(true);
   });
@@ -107,11 +113,33 @@ describe('a drawn plan', () => {
   test('uses byte-level disks whenever it has disk faults, and in a tenth of the other plans', () => {
     const disk = new Set(FAULTS.filter(({ group }) => group === 'disk').map(({ name }) => name));
     const touched = (plan: Plan) => plan.faults.some(({ fault }) => disk.has(fault));
-    expect(PLANS.filter(touched).every(({ bytes }) => bytes)).toBe(true);
-    const others = PLANS.filter((plan) => !touched(plan));
+    expect(PLAIN_PLANS.filter(touched).every(({ bytes }) => bytes)).toBe(true);
+    const others = PLAIN_PLANS.filter((plan) => !touched(plan));
     const inBytes = others.filter(({ bytes }) => bytes).length / others.length;
     expect(inBytes).toBeGreaterThan(0.04);
     expect(inBytes).toBeLessThan(0.18);
+  });
+
+  test.each([
+    ['busy snapshots', ({ workload }) => workload.mix.any === 6],
+    ['changes in a row', ({ faults }) => faults.filter(isLongSeries).length === 2],
+    [
+      'late answers',
+      ({ faults }) =>
+        faults.some(({ fault, parameters }) => fault === 'late-messages' && parameters.types),
+    ],
+    [
+      'at the limit',
+      ({ workload, memberLimits }) => workload.kind === 'locks' && memberLimits?.maxStateBytes,
+    ],
+    [
+      'quiet',
+      ({ faults }) =>
+        faults.some(({ parameters, duration }) => parameters.rate === 0 && duration >= 3e6),
+    ],
+  ])('has the situation %s in some seeds, unless the scenario sets the workload', (_, has) => {
+    expect(share(has)).toBeGreaterThan(0.025);
+    expect(share(has, PLAIN_PLANS)).toBe(0);
   });
 
   test('is tagged exactly when a clock may drift beyond what leases assume', () => {

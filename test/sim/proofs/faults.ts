@@ -381,6 +381,11 @@ export const FAULT_PROOFS = {
     fault: { update: 'n2', name: 'second' },
     effect: ({ configurations }) => configurations.at(-1)?.members[1].name === 'second',
   }),
+  reconfigure: raft({
+    fault: { reconfigure: 'n2', times: 3 },
+    effect: ({ configurations }) =>
+      new Set(configurations.map(({ members }) => JSON.stringify(members[1]))).size === 3,
+  }),
   'joint-change': raft({
     fault: { 'joint-change': { add: ['new'], remove: ['n2'] } },
     effect: (seen) => wasJoint(seen) && endsWith('n1 voter, n3 voter, n4 voter')(seen),
@@ -423,6 +428,11 @@ export const FAULT_PROOFS = {
   }),
 
   'clients-cut': { fault: { 'clients-cut': 'all', ...HALF_A_SECOND }, effect: isUnanswered },
+  'slow-answers': raft({
+    fault: { 'slow-answers': 'all', delay: '200ms', ...HALF_A_SECOND },
+    effect: ({ operations }) =>
+      during(operations, 500, 950).every(({ took }) => took >= 200 && took < 500),
+  }),
   'client-storm': {
     fault: { 'client-storm': '500%', ...HALF_A_SECOND },
     effect: ({ operations }) => during(operations).length > 50,

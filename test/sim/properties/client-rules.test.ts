@@ -12,7 +12,7 @@ describe('a watch', () => {
   function watching(...indexes: number[]): void {
     const watches = new Watches();
     // Draws the watch of all keys.
-    const { ask } = watches.begin(0, { chance: () => false, uint32: () => 0 });
+    const { ask } = watches.begin(0, { chance: () => false, below: () => 0 });
     const put = { kind: 'put', namespace: 'default', key: 'k', item: null };
     ask.onEvent(2, null);
     for (const index of indexes) ask.onEvent(index, put);

@@ -3,10 +3,16 @@
  * hand-written violation and accept the closest legal case.
  */
 import fc from 'fast-check';
+import { RULES } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
 import { isQuorum, quorumsIntersect } from '../../../sim/src/properties/quorum.ts';
 import { appended, change, configuration, entry, FakeCluster, voted } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';
+
+/** These leaders append configurations that nobody has asked for (S23), and have no timers. */
+const WITHOUT_REQUESTS = RULES.map(({ definition }) => definition.id).filter(
+  (id) => !['S23', 'S26', 'S27'].includes(id),
+);
 
 describe('quorums', () => {
   it('of configurations one single-server change apart always intersect; two changes apart they need not', () => {
@@ -67,7 +73,7 @@ function leading(only?: string[], voters = 3, learners = 0): FakeCluster {
 
 describe('S14 configuration safety', () => {
   it('accepts a single change, a joint one and its end, one after another', () => {
-    const cluster = leading();
+    const cluster = leading(WITHOUT_REQUESTS);
     const add = configuration([1, 2, 3, 4]);
     const joint = configuration([1, 5, 6], { outgoing: [1, 2, 3, 4] });
     for (let more = 0; more < 3; more += 1) cluster.spawn().stepDurably({ term: 1 });
@@ -187,7 +193,7 @@ describe('S15 only voters count', () => {
   });
 
   it('accepts a removed leader that replicates its own removal without counting itself', () => {
-    const cluster = leading();
+    const cluster = leading(WITHOUT_REQUESTS);
     cluster.member(1).stepDurably({ write: { entries: [change(2, 1, configuration([2, 3]))] } });
     cluster.settle(1);
     expect(cluster.rulebook.checks().S15).toBe(1);

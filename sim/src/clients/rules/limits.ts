@@ -47,6 +47,11 @@ export class ClientLimitRules {
   readonly #fruitless = new Map<number, number>();
   #fruitlessSince: Micros = Infinity;
   readonly #lost = new Set<number>();
+  /**
+   * The sessions that it has used, and the one of them that has neither expired nor been closed.
+   */
+  readonly #sessions = new Set<number>();
+  #session = 0;
   readonly #refused = new Map<ClientOperation, number>();
 
   constructor(client: number, limits: Limits) {
@@ -132,8 +137,14 @@ export class ClientLimitRules {
     this.#lost.add(sessionId);
   }
 
+  /** Records any report that a session has expired, even one that the client may ignore. */
+  onExpired(sessionId: number): void {
+    if (sessionId === this.#session) this.#session = 0;
+  }
+
   /** Checks that none of the `open` operations uses a session that is being closed. */
   onCloseSession(sessionId: number, open: Iterable<ClientOperation>): void {
+    this.onExpired(sessionId);
     for (const { id, sessionId: used } of open) {
       if (used !== sessionId) continue;
       throw this.#violation(
@@ -174,6 +185,8 @@ export class ClientLimitRules {
         msg`uses session ${sessionId}, although it was told that it has expired`,
       );
     }
+    this.#checkSession(sessionId);
+
     if (request.type === 'Command' || request.commands.length > 0) {
       this.#usedAt = now;
       if (sequence - firstIncomplete <= window) return;
@@ -188,6 +201,17 @@ export class ClientLimitRules {
       'S25.client-session',
       msg`keeps a session that it has not used for ${seconds(idle)}`,
     );
+  }
+
+  /** A request for a session that was repeated has two answers, and only one may count. */
+  #checkSession(sessionId: number): void {
+    if (sessionId === 0 || this.#sessions.has(sessionId)) return;
+    if (this.#session !== 0) {
+      const what = msg`changes to session ${sessionId}, although session ${this.#session} is open`;
+      throw this.#violation('S25.client-session', what);
+    }
+    this.#sessions.add(sessionId);
+    this.#session = sessionId;
   }
 
   #checkProbe(now: Micros, at: Connection): void {

@@ -4,10 +4,11 @@
  * clock.
  */
 
-import type { Backoff, Call } from 'seedraft/client/engine';
+import type { Backoff, Call, Outcome } from 'seedraft/client/engine';
 import type { MemberId } from 'seedraft/core';
 import type { ClientFrame } from 'seedraft/wire';
 import { memberAt } from '../../plan/addresses.ts';
+import type { ClientOperation } from '../../plan/observer.ts';
 import type { Text } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
@@ -111,6 +112,34 @@ export class ClientProgressRules {
     // Losing the leader's connection starts another back-off.
     this.#waitsSince = Infinity;
     this.#tried.push(connection.member);
+  }
+
+  onHangUp(at: number, id: number): void {
+    const connection = this.#connections.get(id);
+    if (connection === undefined || connection.open.size === 0) return;
+    const silence = at - connection.quietSince;
+    if (silence >= 3 * this.#options.silence) return;
+    throw this.#mistimed(
+      msg`stops waiting for ${ref.member(connection.member)} after ${silence} ms`,
+    );
+  }
+
+  onSettled(at: number, { id }: ClientOperation, deadline: number, outcome: Outcome): void {
+    // A timer is set for the next millisecond at the earliest.
+    const isLate = at > deadline + 1;
+    if (!isLate && (outcome.ok || outcome.code !== 'TIMEOUT' || at >= deadline)) return;
+    const when = `${Math.abs(at - deadline)} ms ${isLate ? 'after' : 'before'}`;
+    throw this.#mistimed(msg`ends ${ref.operation(id)} ${when} its timeout`);
+  }
+
+  /** Checks that an answer has ended its operation, even if the request was repeated meanwhile. */
+  onAnswered(operation: ClientOperation | null): void {
+    if (operation?.outcome !== 'open') return;
+    throw this.#mistimed(msg`ignores the answer to ${ref.operation(operation.id)}`);
+  }
+
+  #mistimed(what: Text): Violation {
+    return violated('S25.client-timeout', msg`${this.#name} ${what}`);
   }
 
   onTurnStart(at: number): void {

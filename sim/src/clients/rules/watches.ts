@@ -1,18 +1,26 @@
 /**
  * Checks the watches of clients (S23.watch). After its first event a watch receives every change
  * that it selects, once and in log order, so a mirror built from them equals the store. Only a
- * malformed watch is refused as malformed.
+ * malformed watch is refused as malformed. Both ends are checked: only a member knows up to which
+ * index a watch should have received changes, and only a client what has arrived.
  */
 
 import type { Ask, Outcome } from 'seedraft/client/engine';
 import type { Index } from 'seedraft/core';
 import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from 'seedraft/kv';
+import type { ClientReply } from 'seedraft/replica';
 import { anyWatch, type ChangesByIndex, describeMismatch } from '../../properties/watch-oracle.ts';
 import type { Stream } from '../../time/random.ts';
 import type { Text } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
 import { violated } from '../../violations/violation.ts';
+
+/** The request that began a watch. */
+interface Submission {
+  readonly client: number;
+  readonly request: { readonly type: string; readonly query?: unknown };
+}
 
 interface Watch {
   readonly client: number;
@@ -50,7 +58,7 @@ export class Watches {
   begin(client: number, stream: Stream): Begun {
     if (stream.chance(MALFORMED_SHARE)) return malformed(client, stream);
 
-    const query = anyWatch(stream.uint32());
+    const query = anyWatch(stream);
     const watch: Watch = { client, query, first: -1, last: -1, events: new Map() };
     this.#all.push(watch);
 
@@ -68,16 +76,58 @@ export class Watches {
    * incomplete.
    */
   check(changes: ChangesByIndex): void {
-    for (const { client, query, first, last, events } of this.#all) {
-      for (let index = first + 1; index < last; index += 1) {
-        const mismatch = describeMismatch(query, events.get(index) ?? [], changes[index]);
-        if (mismatch === null) continue;
-        throw violation(
-          client,
-          msg`begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
-        );
-      }
+    for (const watch of this.#all) checkWatch(watch, watch.last - 1, changes);
+  }
+}
+
+/** The watches that one member serves. Each is known by the request that began it. */
+export class ServedWatches {
+  /** Each watch, with the last entry that the member applied while it was open. */
+  readonly #all = new Map<Watch, Index>();
+  readonly #open = new Map<Submission, Watch>();
+  readonly #cancelled = new Set<Submission>();
+
+  sent(submission: Submission, index: Index, value: unknown): void {
+    const { client, request } = submission;
+    if (value === null) {
+      const query = request.query as KvWatch;
+      this.#open.set(submission, { client, query, first: -1, last: -1, events: new Map() });
     }
+    const watch = this.#open.get(submission);
+    if (watch === undefined) throw violation(client, msg`gets a change after its end`);
+    receive(watch, index, value as KvChange | null);
+  }
+
+  cancelled(submission: Submission): void {
+    this.#cancelled.add(submission);
+  }
+
+  /** Records the end of a watch: by this reply, or without one with its connection. */
+  ended(submission: Submission, reply?: ClientReply): void {
+    this.#open.delete(submission);
+    if (this.#cancelled.delete(submission) || reply?.type !== 'Ok') return;
+    throw violation(submission.client, msg`ends, although it was not cancelled`);
+  }
+
+  applied(index: Index): void {
+    if (this.#open.size === 0) return;
+    for (const watch of this.#open.values()) this.#all.set(watch, index);
+  }
+
+  check(changes: ChangesByIndex): void {
+    for (const [watch, applied] of this.#all) checkWatch(watch, applied, changes);
+  }
+}
+
+function checkWatch(watch: Watch, through: Index, changes: ChangesByIndex): void {
+  const { client, query, first, events } = watch;
+  for (let index = first + 1; index <= through; index += 1) {
+    const mismatch = describeMismatch(query, events.get(index) ?? [], changes[index]);
+    if (mismatch === null) continue;
+    throw violation(
+      client,
+      msg`begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mismatch}`,
+    );
   }
 }
 

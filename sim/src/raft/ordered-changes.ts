@@ -1,0 +1,46 @@
+/**
+ * Checks that a member passes the changes of operators to its core as they were asked for, and by
+ * itself only binds ids to data directories (S23.change). What the core makes of a change is
+ * checked in properties/membership-changes.ts.
+ */
+
+import { type ChangeMembership, type MemberChange, memberOf } from 'seedraft/core';
+import type { ClientRequest, Replica } from 'seedraft/replica';
+import { isSame } from '../properties/equality.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
+import type { SimMember } from './member.ts';
+
+type Order = Extract<ClientRequest, { type: 'ChangeMembership' }>;
+
+export function checkOrderedChange(
+  member: SimMember,
+  change: ChangeMembership,
+  orders: readonly Order[],
+): void {
+  const replica = member.replica!;
+  const isAskedFor = ({ mode, changes }: Order): boolean =>
+    mode === change.mode &&
+    Array.isArray(changes) &&
+    isSame(
+      changes.map((one: MemberChange) => forCore(replica, one)),
+      change.changes,
+    );
+  const binds = change.changes.length > 0 && change.changes.every((one) => onlyBinds(replica, one));
+  if (binds || orders.some(isAskedFor)) return;
+  throw violated(
+    'S23.change',
+    msg`${member} begins a change of members that nobody asked for: ${JSON.stringify(change.changes)}`,
+  );
+}
+
+/** From feature level 2 on, a demotion is not undone by `autoPromote`. */
+function forCore({ level }: Replica, change: MemberChange): MemberChange {
+  return change?.type === 'demote' ? { ...change, lasting: level >= 2 } : change;
+}
+
+function onlyBinds({ raft }: Replica, change: MemberChange): boolean {
+  if (change.type !== 'update') return false;
+  const known = memberOf(raft.configuration, change.member.id);
+  return isSame({ ...change.member, incarnation: '' }, { ...known, incarnation: '' });
+}

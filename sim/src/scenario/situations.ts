@@ -1,0 +1,319 @@
+/**
+ * Situations that independent draws almost never make, because they need a certain workload,
+ * settings and several faults in order. A seed of `swarm: all` adds each to its plan with the same
+ * probability. Half of the faults that it drew anyway stay, so a situation also meets those.
+ */
+
+import { HIGHEST_LEVEL } from 'seedraft/replica';
+import type { FaultPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
+import { longestTimeout } from '../plan/settings.ts';
+import type { Micros } from '../time/clock.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
+import type { Draw, Randomness } from '../time/random.ts';
+import { CALM_DISK, CALM_RAFT } from './defaults.ts';
+
+type Fault = Omit<FaultPlan, 'id'>;
+type Situation = (plan: Plan, draw: Draw) => Plan;
+
+/** The share of the seeds with faults that have a given situation, in ppm. */
+const SHARE = 120_000;
+const MILLISECOND: Micros = 1_000;
+const SECOND: Micros = 1_000_000;
+/** The most latency of links and disks beside a situation. */
+const SLOW: LatencyKnobs = { distribution: 'uniform', minimum: 1_000, mean: 5_000 };
+
+/** `quiet` is the last, since it adds a time without the faults of the others. */
+const SITUATIONS: Readonly<Record<string, Situation>> = {
+  'busy snapshots': busySnapshots,
+  'changes in a row': changesInARow,
+  'late answers': lateAnswers,
+  'at the limit': atTheLimit,
+  quiet,
+};
+
+export function withSituations(plan: Plan, randomness: Randomness): Plan {
+  let changed = plan;
+  for (const [name, situation] of Object.entries(SITUATIONS)) {
+    const draw = randomness.draw(`plan.situation ${name}`, 0);
+    if (!draw.chance('included', SHARE)) continue;
+    changed = situation(changed === plan ? working(plan) : changed, draw);
+  }
+  return changed;
+}
+
+/**
+ * Eases the conditions under which a cluster commits next to nothing in a few seconds, since no
+ * situation would come about. Other seeds keep them.
+ */
+function working(plan: Plan): Plan {
+  const { raft, network, disk, mixed, workload } = plan;
+  const { electionTimeoutMin, electionTimeoutMax, heartbeatInterval, transferTimeout } = CALM_RAFT;
+  const timeouts = { electionTimeoutMin, electionTimeoutMax, heartbeatInterval, transferTimeout };
+  return {
+    ...plan,
+    raft: { ...raft, ...timeouts, maxUncommittedBytes: Math.max(raft.maxUncommittedBytes, 2_048) },
+    ...(mixed && {
+      mixed: mixed.map((own) => ({ ...own, electionTimeoutMin, electionTimeoutMax })),
+    }),
+    turn: Math.min(plan.turn, 5 * MILLISECOND),
+    network: {
+      ...network,
+      latency: network.latency.mean > SLOW.mean ? SLOW : network.latency,
+      drop: Math.min(network.drop, 10_000),
+      reorderWindow: Math.min(network.reorderWindow, 50 * MILLISECOND),
+    },
+    disk: disk.fsync.mean > SLOW.mean ? { ...CALM_DISK, fsync: SLOW, crash: disk.crash } : disk,
+    workload: { ...workload, timeout: Math.min(workload.timeout, 500 * MILLISECOND) },
+    faults: plan.faults.filter(({ id }) => id % 2 === 0),
+  };
+}
+
+/** Snapshots are taken, sent and installed slowly, while clients change much of the state. */
+function busySnapshots(given: Plan, draw: Draw): Plan {
+  const plan = shortened(given, 4 * SECOND);
+  const timeout = timeoutOf(plan);
+  const state = isOwn(plan) ? undefined : draw.pick('state', [undefined, 'mixed', 'disk'] as const);
+  const faults: Fault[] = [];
+  for (let at = 700 * MILLISECOND; at < plan.duration; ) {
+    // A leader keeps the entries that a follower lacks until it has been silent for a timeout.
+    const back = at + timeout + draw.between('away', 100, 400) * MILLISECOND;
+    const slow = { target: draw.pick('slow', ['leader', 'lagging follower']), factor: 10 };
+    faults.push(draw.pick('absence', absences(at, back - at)));
+    faults.push(fault(back, 'disk-slow', slow, 500 * MILLISECOND));
+    for (let n = 0; n < 2; n += 1) {
+      const during = back + draw.between('during', 0, 200) * MILLISECOND;
+      faults.push(draw.pick('interruption', interruptions(during, state !== undefined)));
+    }
+    at = back + draw.between('calm', 200, 600) * MILLISECOND;
+  }
+
+  const snapshot = {
+    everyEntries: draw.pick('every', [8, 15, 30]),
+    keep: draw.pick('keep', [0, 0, 3]),
+  };
+  const { state: _, memberLimits: __, ...unlimited } = plan;
+  return withFaults(faults, {
+    ...unlimited,
+    ...(state !== undefined && { state }),
+    // With a sync for each chunk, a snapshot lasts for several commands.
+    disk: { ...plan.disk, fsync: SLOW },
+    raft: { ...plan.raft, snapshotChunkBytes: draw.pick('chunk', [128, 256, 1_024]) },
+    snapshot: { ...plan.snapshot, ...snapshot },
+    workload: busy(plan, {
+      kind: draw.pick('kind', ['kv', 'kv', 'kv', 'expiry'] as const),
+      clients: 8,
+      rate: 80,
+      keys: 30,
+      skew: 0,
+      mix: { ...plan.workload.mix, get: 1, put: 3, cas: 0, delete: 1, expire: 1, any: 6 },
+    }),
+  });
+}
+
+function absences(at: Micros, length: Micros): Fault[] {
+  const isolated = (target: string): Fault =>
+    fault(
+      at,
+      'partition',
+      { shape: 'isolate', target, direction: 'symmetric', clients: false },
+      length,
+    );
+  return [
+    isolated('follower'),
+    isolated('follower'),
+    crash(at, 'follower', length),
+    fault(at, 'stranded', { with: 'entries', count: 20, stall: 0 }, length),
+    fault(at + length, 'add', { with: 'new', role: 'learner' }),
+  ];
+}
+
+function interruptions(at: Micros, hasRows: boolean): Fault[] {
+  const crashWhen = (when: string): Fault => {
+    const { parameters } = crash(at, 'random', 20 * MILLISECOND);
+    return fault(at, 'crash', { ...parameters, when, within: 500 * MILLISECOND });
+  };
+  return [
+    fault(at, 'snapshot', { target: 'all' }),
+    fault(at, 'snapshot', { target: 'lagging follower' }),
+    fault(at, 'backup', { target: 'random', pause: 20 * MILLISECOND }),
+    fault(at, 'transfer', { to: 'follower' }),
+    crash(at, 'lagging follower', 20 * MILLISECOND),
+    ...(hasRows ? ['rows-filling', 'rows-clearing', 'rows-pending'].map(crashWhen) : []),
+  ];
+}
+
+/** The cluster is at a feature level with lasting demotions, which `autoPromote` must respect. */
+function changesInARow(given: Plan, draw: Draw): Plan {
+  const plan = shortened(given, 6 * SECOND);
+  const faults = [SECOND, Math.floor(plan.duration / 2) + SECOND].map((at) => {
+    const target = draw.pick('target', ['leader', 'follower', 'random']);
+    return fault(at, 'reconfigure', { target, times: 8 });
+  });
+  return withFaults(faults, {
+    ...plan,
+    raft: { ...plan.raft, autoPromote: draw.chance('auto-promote', 600_000) },
+    mixed: (plan.mixed ?? [{}]).map((settings) => ({ ...settings, level: HIGHEST_LEVEL })),
+  });
+}
+
+/** Who waits for which answers. */
+const ANSWERS = [
+  ['followers', ['ReadIndexReply']],
+  ['followers', ['ReadIndexReply']],
+  ['followers', ['ForwardProposalReply']],
+  ['leader', ['AppendEntriesReply']],
+  ['leader', ['InstallSnapshotReply']],
+] as const;
+
+/**
+ * Followers forward reads and writes, and both they and the clients get answers after they have
+ * asked again.
+ */
+function lateAnswers(given: Plan, draw: Draw): Plan {
+  const plan = shortened(given, 4 * SECOND);
+  const { timeout, mix, reads } = plan.workload;
+  const faults: Fault[] = [];
+  // Clients open their sessions at the start, and visitors whenever they return.
+  for (let at = 300 * MILLISECOND; at < plan.duration; at += SECOND) {
+    const slow = {
+      target: draw.pick('slow', ['leader', 'leader', 'all']),
+      delay: Math.floor((timeout * draw.between('delay', 3, 25)) / 10),
+    };
+    const reordered = {
+      reorder: 200_000,
+      reorderWindow: draw.between('window', 1, 3) * timeoutOf(plan),
+    };
+    const [target, types] = draw.pick('answers', ANSWERS);
+    const length = draw.between('length', 60, 100) * 10_000;
+    faults.push(
+      fault(at, 'late-messages', { target, direction: 'inbound', types, length, times: 3 }),
+    );
+    faults.push(
+      draw.pick('lateness', [
+        fault(at, 'slow-answers', slow, SECOND),
+        fault(at, 'network', reordered, SECOND),
+      ]),
+    );
+  }
+
+  return withFaults(faults, {
+    ...plan,
+    raft: { ...plan.raft, forwardProposals: true, maxForwardHops: 2 },
+    workload: busy(plan, {
+      clients: 12,
+      callers: draw.pick('callers', [1, 1, 2]),
+      rate: 100,
+      sticky: 600_000,
+      visitors: 300_000,
+      mix: { ...mix, get: 2 * mix.put },
+      reads: { ...reads, stale: 0 },
+    }),
+  });
+}
+
+/** The state keeps reaching its limit, while clients renew and release locks, and delete keys. */
+function atTheLimit(given: Plan, draw: Draw): Plan {
+  if (isOwn(given)) return given;
+  const plan = shortened(given, 6 * SECOND);
+  const kind = draw.pick('kind', ['kv', 'kv', 'locks', 'locks', 'expiry'] as const);
+  const sizes = kind === 'kv' ? [500, 1_000, 2_000] : [200, 300, 400];
+  return {
+    ...plan,
+    raft: { ...plan.raft, forwardProposals: draw.chance('forward', 600_000), maxForwardHops: 2 },
+    memberLimits: { ...plan.memberLimits, maxStateBytes: draw.pick('state bytes', sizes) },
+    workload: busy(plan, {
+      kind,
+      keys: 10,
+      valueBytes: 8,
+      sticky: 400_000,
+      mix: { ...plan.workload.mix, delete: 2, expire: 1, transact: 1, increment: 1, any: 4 },
+    }),
+  };
+}
+
+/**
+ * After the other faults, clients set ttls and then send nothing for many election timeouts, twice.
+ * Leaders change meanwhile, and only they can make keys, locks and sessions expire.
+ */
+function quiet(given: Plan, draw: Draw): Plan {
+  const plan = shortened(given, 3 * SECOND);
+  const timeout = timeoutOf(plan);
+  const length = 10 * timeout;
+  // Clients that can reach a member keep their sessions alive, which takes entries.
+  const areCutOff = draw.chance('cut off', 500_000);
+  const faults: Fault[] = [];
+  let at = plan.duration;
+  for (let n = 0; n < 2; n += 1) {
+    at += SECOND;
+    faults.push(fault(at, 'client-storm', { rate: 0 }, length));
+    if (areCutOff) {
+      faults.push(fault(at, 'clients-cut', { target: 'all', direction: 'symmetric' }, length));
+    }
+    const end = at + length;
+    const gap = (): Micros => Math.floor((timeout * draw.between('gap', 5, 50)) / 10);
+    for (at += gap(); at < end - timeout; at += timeout + gap()) {
+      faults.push(draw.pick('election', elections(at, timeout)));
+    }
+    at = end;
+  }
+
+  const isFull = plan.memberLimits?.maxStateBytes !== undefined;
+  const kind = isFull ? plan.workload.kind : draw.pick('kind', ['kv', 'expiry', 'locks'] as const);
+  return withFaults(faults, {
+    ...plan,
+    duration: at,
+    workload: busy(plan, {
+      kind,
+      keys: 10,
+      mix: { ...plan.workload.mix, expire: 4 },
+      sessionTimeout: areCutOff ? 2 * SECOND : 60 * SECOND,
+    }),
+  });
+}
+
+function elections(at: Micros, timeout: Micros): Fault[] {
+  const isolated = { shape: 'isolate-leader', direction: 'symmetric', clients: false };
+  const notice = { target: 'leader', alarm: 'right', to: 'all', within: 0, restart: timeout };
+  return [
+    fault(at, 'transfer', { to: 'follower' }),
+    fault(at, 'transfer', { to: 'follower' }),
+    fault(at, 'peer-down', notice),
+    fault(at, 'partition', isolated, 2 * timeout),
+    fault(at, 'crash-all', { disk: 'drawn', restart: 10 * MILLISECOND, spread: 0 }),
+    fault(at, 'snapshot', { target: 'all' }),
+    crash(at, 'follower', 10 * MILLISECOND),
+  ];
+}
+
+const isOwn = ({ workload }: Plan): boolean => workload.kind === 'own';
+const timeoutOf = (plan: Plan): Micros => longestTimeout(plan) * MILLISECOND;
+
+/** The plan's workload with these changes, and with enough clients that write. */
+function busy(plan: Plan, changes: Partial<WorkloadPlan>): WorkloadPlan {
+  const { workload } = plan;
+  const kind = isOwn(plan) ? 'own' : (changes.kind ?? workload.kind);
+  const clients = Math.max(workload.clients, changes.clients ?? 5);
+  return { ...workload, ...changes, kind, clients, readers: 0 };
+}
+
+function fault(at: Micros, name: string, parameters: Fault['parameters'], duration = 0): Fault {
+  return { at, duration, fault: name, parameters };
+}
+
+function crash(at: Micros, target: string, restart: Micros): Fault {
+  return fault(at, 'crash', { target, disk: 'drawn', within: 0, restart });
+}
+
+/** Limits the length of a run whose situation needs many events. */
+function shortened(plan: Plan, most: Micros): Plan {
+  return withFaults([], { ...plan, duration: Math.min(plan.duration, most) });
+}
+
+/** Adds faults, and ends all of them with the run at the latest. */
+function withFaults(added: readonly Fault[], plan: Plan): Plan {
+  const firstId = plan.faults.reduce((next, { id }) => Math.max(next, id + 1), 0);
+  const faults = [...plan.faults, ...added.map((one, n) => ({ id: firstId + n, ...one }))]
+    .filter(({ at }) => at < plan.duration)
+    .map((one) => ({ ...one, duration: Math.min(one.duration, plan.duration - one.at) }));
+  return { ...plan, faults };
+}
