@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
+import { CHECKS } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith } from './fixtures.ts';
@@ -35,7 +36,7 @@ function withSharedState() {
 
 const timers = (run) => ({ sweep: { at: ({ seats }) => (seats.size > 1 ? 0 : undefined), run } });
 
-test.each([
+const MISTAKES = [
   [
     'a broken invariant',
     () => seatsWith({}, { invariants }),
@@ -167,7 +168,14 @@ test.each([
     { operation: BOOK, actual: expect.stringMatching(/^rejected: TAKEN/) },
     /^The upgrade changes a meaning.*Give the new behaviour a new command/,
   ],
-])('%s', (_, create, check, finding, sentence) => {
+];
+
+test('every check of MACHINE has a mistake that it finds', () => {
+  const checks = CHECKS.filter(({ rule }) => rule === 'MACHINE').map(({ id }) => id);
+  expect(new Set(MISTAKES.map(([, , check]) => `MACHINE.${check}`))).toEqual(new Set(checks));
+});
+
+test.each(MISTAKES)('%s', (_, create, check, finding, sentence) => {
   expect(runOf(create())).toMatchObject({
     verdict: 'violation',
     rule: 'MACHINE',

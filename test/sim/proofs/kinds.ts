@@ -8,7 +8,7 @@ import { counters } from '../own-machines.ts';
 const name = z.enum(['a', 'b']);
 
 /** Its timer gives the leader a reason to write while clients are silent. */
-export const COUNTERS = {
+const COUNTERS = {
   state: () => ({ counts: new Map(), resetAt: undefined }),
   commands: {
     add: {
@@ -73,21 +73,18 @@ export const beats = (changes = {}) =>
     ...changes,
   });
 
-export const definition = (changes = {}, config = {}) =>
-  definedSystem({ machine: defineMachine({ ...COUNTERS, ...changes }), ...config });
-
 /** The user's system in each kind of run. */
 export const SYSTEMS = {
   'key-value store': undefined,
-  definition: definition(),
+  definition: definedSystem({ machine: defineMachine(COUNTERS) }),
   class: counters(),
   protocol: beats(),
 };
 
 export const KINDS = Object.keys(SYSTEMS);
 
-/** Runs a scenario, given as people write it. */
+/** Runs a scenario that was parsed from a file, or one without a name as people write it. */
 export function play(own, scenario, seed, options = {}) {
-  const defined = defineScenario({ name: 'proof', ...scenario });
+  const defined = 'name' in scenario ? scenario : defineScenario({ name: 'proof', ...scenario });
   return run(scenarioToPlan(defined, String(seed), planOptionsOf(own)), { own, ...options });
 }

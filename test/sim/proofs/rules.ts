@@ -1,0 +1,469 @@
+/**
+ * The proof of each rule of a Raft cluster, and of each check with a sub-id: a bug, and a scenario
+ * in which the rule catches it. The bug must lie inside a function (test/mutants/switchable.ts).
+ *
+ * - `bug`: the id of a mutant of test/mutants/planted, or `patch(file, find, replace)`.
+ * - `in`: the name of a shipped scenario, or a scenario. Default: CALM.
+ * - `needs`: other rules that must be on, because this one uses their results.
+ * - `onlyStore`: why the rule is not offered for the machines of users.
+ */
+
+const patch = (file, find, replace) => ({ file: `packages/${file}`, find, replace });
+
+const scenario = ({ cluster, workload, ...rest } = {}) => ({
+  cluster: { voters: 3, ...cluster },
+  workload: { for: '1500ms', callers: 1, ...workload },
+  blackBox: false,
+  liveness: false,
+  ...rest,
+});
+
+export const CALM = scenario();
+const HEALED = scenario({ liveness: true });
+const BUSY = { clients: 8, rate: 200 };
+const COMPACTING = { snapshot: { everyEntries: 5, keep: 0 } };
+const cutOff = (around, at, length) => ({ at, partition: { around }, for: length });
+const NEW_LEADER = scenario({ faults: [cutOff('leader', '500ms', '600ms')] });
+const BEHIND = {
+  cluster: COMPACTING,
+  workload: { for: '2s' },
+  faults: [cutOff('follower', '400ms', '700ms')],
+};
+const ON_BYTES = scenario({ bytes: true, cluster: COMPACTING });
+const SMALL_CHUNKS = scenario({
+  bytes: true,
+  cluster: { ...COMPACTING, raft: { snapshotChunkBytes: 4 } },
+});
+const ON_DISK = { state: 'disk', ...COMPACTING };
+const PUTS = { ...BUSY, keys: 40, valueBytes: 100, mix: { put: 1 } };
+const ANY = { ...BUSY, mix: { any: 1 }, for: '3s' };
+const FORWARDING = { cluster: { raft: { forwardProposals: true } }, workload: { sticky: '100%' } };
+const UNANSWERED = (length) => ({
+  faults: [{ at: '500ms', 'clients-cut': 'all', direction: 'outbound', for: length }],
+});
+
+const ITS_COMMANDS = 'it knows the commands of the store';
+const ROWS = 'it needs a state on disk';
+
+export const RULE_PROOFS = {
+  S1: { bug: 'M6', in: 'elections/even-halves' },
+  S2: {
+    bug: patch('core/src/append.ts', '{ index, term: raft.currentTerm,', '{ index, term: 1,'),
+    in: NEW_LEADER,
+  },
+  S3: { bug: 'PREVIOUS', in: 'paper/figure-7' },
+  S4: { bug: 'M4', in: 'paper/up-to-date-check' },
+  S5: {
+    bug: 'M9',
+    in: scenario({
+      workload: { clients: 8, rate: 80 },
+      faults: [cutOff('leader', '400ms', '600ms')],
+    }),
+  },
+  S6: {
+    bug: 'M7',
+    in: scenario({
+      faults: [
+        { at: '500ms', 'disk-slow': 'leader', factor: 100 },
+        cutOff('follower', '500ms', '500ms'),
+      ],
+    }),
+  },
+  S7: { bug: 'M5', in: 'paper/figure-8' },
+  S8: { bug: 'COMPACT-AHEAD', in: scenario({ cluster: COMPACTING, workload: BUSY }) },
+  S9: { bug: 'M15', in: 'snapshots/late-chunks' },
+  S10: { bug: 'M1' },
+  S11: { bug: 'M8' },
+  S12: { bug: 'M4', in: 'paper/up-to-date-check' },
+  S13: { bug: 'M28' },
+  S14: { bug: 'M20', in: scenario({ faults: [{ at: '500ms', 'concurrent-changes': 3 }] }) },
+  S15: { bug: 'M23', in: 'membership/learners-do-not-count' },
+  S16: { bug: 'M26' },
+  S17: {
+    bug: patch(
+      'core/src/read.ts',
+      'answerRead(raft, id, 0, rpc.index);',
+      'answerRead(raft, id, 0, rpc.index - 1);',
+    ),
+    in: scenario(FORWARDING),
+  },
+  S18: { bug: 'M17', in: scenario({ workload: { duplicates: '50%' } }) },
+  S19: { bug: 'M16', in: scenario(BEHIND) },
+  S20: { bug: 'OWN-CLOCK', in: 'clocks/every-clock-its-own' },
+  S21: {
+    bug: patch(
+      'replica/src/clients/proposals.ts',
+      "{ type: 'Ok', index, value",
+      "{ type: 'Ok', index: index + 1, value",
+    ),
+    in: scenario({ workload: { sessionless: '100%' } }),
+  },
+  S24: {
+    bug: 'TTL-RENEWED',
+    in: scenario({
+      faults: [
+        { at: '500ms', 'client-storm': '0%', for: '700ms' },
+        { at: '1s', transfer: 'follower' },
+      ],
+    }),
+  },
+  S26: { bug: 'ONE-PRE-VOTE', in: scenario({ cluster: { voters: 5 } }) },
+  S27: {
+    bug: 'FULL-TOO-SOON',
+    in: scenario({
+      cluster: { raft: { maxUncommittedBytes: 512 } },
+      workload: BUSY,
+      network: { latency: '20ms' },
+    }),
+  },
+  S28: {
+    bug: 'FIRST-GUARD',
+    needs: ['S18'],
+    in: scenario({ workload: ANY }),
+    onlyStore: ITS_COMMANDS,
+  },
+  S29: {
+    bug: patch(
+      'replica/src/sessions/cluster-time.ts',
+      '(at - this.#anchorAt);',
+      '2 * (at - this.#anchorAt);',
+    ),
+  },
+  LIN: { bug: 'M17', in: scenario({ workload: { duplicates: '50%', mix: { increment: 1 } } }) },
+  L1: { bug: 'IN-THE-WAY', in: 'regressions/learner-in-the-way' },
+  L2: {
+    bug: patch('replica/src/applier.ts', 'this.#clients.onApplied(entry, outcome);', ''),
+    in: HEALED,
+  },
+  L3: {
+    bug: patch(
+      'core/src/read.ts',
+      '  raft.round += 1;',
+      "  raft.round += 1;\n  if (raft.round % 20 === 0) raft.role = 'follower';",
+    ),
+    in: HEALED,
+  },
+  L4: {
+    bug: patch(
+      'core/src/membership.ts',
+      ' || !configuration.autoLeave || raft.transfer !== null) return;',
+      ' || configuration.autoLeave) return;',
+    ),
+    in: scenario({ liveness: true, faults: [{ at: '500ms', 'joint-change': { add: ['new'] } }] }),
+  },
+  L5: {
+    bug: patch(
+      'core/src/replication.ts',
+      'advanceCommitIndex(raft, Math.min(leaderCommit, lastNewIndex));',
+      '',
+    ),
+    in: HEALED,
+  },
+  L6: { bug: 'M34', in: scenario({ liveness: true, workload: { for: '300ms' } }) },
+  L7: {
+    bug: patch(
+      'replica/src/clients/clients.ts',
+      'for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));',
+      '',
+    ),
+    in: scenario({ liveness: true, faults: [{ at: '500ms', snapshot: 'all' }] }),
+  },
+
+  'S16.round': { bug: patch('core/src/read.ts', 'if (!underWay) startReadRound(raft);', '') },
+  'S22.error': { bug: patch('core/src/read.ts', '  timeRound(raft);', '  timeRound(null);') },
+  'S22.livelock': {
+    bug: patch('replica/src/writes.ts', '    return this.#retryAt;', '    return 0;'),
+  },
+  'S22.frame': { bug: 'FRAME', in: scenario({ bytes: true, network: { corrupt: '20%' } }) },
+  'S22.handshake': {
+    bug: patch('wire/src/handshake.ts', "prover === 'dialler' ? 1 : 2", '1'),
+    in: ON_BYTES,
+  },
+  'S22.output': {
+    bug: patch(
+      'replica/src/clients/clients.ts',
+      '    this.#open -= 1;',
+      '    this.#member.transport.reply(requestId, reply);',
+    ),
+  },
+  'S22.limit': {
+    bug: patch(
+      'core/src/replication.ts',
+      'config.maxAppendEntries,',
+      'config.maxAppendEntries + 1,',
+    ),
+    in: scenario({
+      cluster: { raft: { maxAppendEntries: 1 } },
+      faults: [cutOff('follower', '400ms', '500ms')],
+    }),
+  },
+  'S22.state-size': {
+    bug: patch(
+      'replica/src/clients/state-limits.ts',
+      'state.size > bytes ||',
+      'state.size > 4 * bytes ||',
+    ),
+    in: scenario({ cluster: { limits: { maxStateBytes: 300 } } }),
+    onlyStore: ITS_COMMANDS,
+  },
+  'S22.answer-size': {
+    bug: patch('kv/src/commands/answers.ts', '    this.#spent += costOf(entry);', ''),
+    in: scenario({ workload: { ...ANY, valueBytes: 2000 } }),
+    onlyStore: ITS_COMMANDS,
+  },
+  'S22.client-limit': {
+    bug: patch('client/src/engine/connection.ts', 'this.used < this.credits', 'this.credits > 0'),
+    in: scenario({ workload: { ...BUSY, clients: 100, callers: 100 }, ...UNANSWERED('900ms') }),
+  },
+  'S22.client-close': {
+    bug: patch('client/src/engine/engine.ts', '    this.#isEnded = true;', ''),
+    in: HEALED,
+  },
+  'S22.store': {
+    bug: patch(
+      'store/src/log/member-store.ts',
+      'encodeTailMarker(tailMarkerOf(chain));',
+      'encodeTailMarker(tailMarkerOf(chain)).reverse();',
+    ),
+    in: ON_BYTES,
+  },
+  'S22.memory': {
+    bug: patch(
+      'core/src/proposal.ts',
+      '  if (at === -1) {\n    raft.forwardSeen.push',
+      '  if (at >= -1) {\n    raft.forwardSeen.push',
+    ),
+    in: scenario({ ...FORWARDING, workload: { ...BUSY, sticky: '100%', for: '3s' } }),
+  },
+  'S22.log-growth': {
+    bug: patch('core/src/snapshot.ts', "  requestSnapshot(raft, 'bytes');", ''),
+    in: scenario({
+      cluster: { raft: { maxLogBytes: 1024 } },
+      faults: [
+        { at: '500ms', transfer: 'follower' },
+        { at: '700ms', transfer: 'follower' },
+        { at: '900ms', transfer: 'follower' },
+        { at: '1100ms', transfer: 'follower' },
+      ],
+    }),
+  },
+  'S22.snapshot-due': {
+    bug: patch(
+      'replica/src/snapshots/own-snapshots.ts',
+      'this.#entries >= everyEntries',
+      'this.#entries >= 9 * everyEntries',
+    ),
+    in: scenario({ cluster: COMPACTING }),
+  },
+  'S22.catch-up': {
+    bug: {
+      ...patch(
+        'core/src/snapshot.ts',
+        '  if (rpc.installed) {',
+        '  if (rpc.installed) return;\n  if (rpc.installed) {',
+      ),
+      also: [
+        patch('core/src/replication.ts', '    progress.becomeProbe(progress.matchIndex + 1);', ''),
+      ],
+    },
+    in: scenario(BEHIND),
+  },
+  'S22.store-space': {
+    bug: patch(
+      'store/src/log/member-store.ts',
+      'this.#pendingBase = this.#chain.baseFor(upTo) ?? this.#pendingBase;',
+      '',
+    ),
+    in: ON_BYTES,
+  },
+  'S22.store-batch': {
+    bug: patch(
+      'store/src/log/member-store.ts',
+      'family === groupFamily ? run.length : this.#policy.reclaimedChunks',
+      'run.length',
+    ),
+    in: SMALL_CHUNKS,
+  },
+  'S22.page': {
+    bug: patch(
+      'store/src/rows/rows.ts',
+      'takeWithinBytes(rows, this.#policy.pageBytes)',
+      'takeWithinBytes(rows, Infinity)',
+    ),
+    in: scenario({ ...BEHIND, bytes: true, cluster: ON_DISK, workload: PUTS }),
+    onlyStore: ROWS,
+  },
+  'S22.rows-space': {
+    bug: patch(
+      'replica/src/rows/state-on-disk.ts',
+      '      () => this.#store.release(view),',
+      '      () => {},',
+    ),
+    in: scenario({ ...BEHIND, cluster: ON_DISK, workload: { for: '5s' } }),
+    onlyStore: ROWS,
+  },
+  'S22.old-snapshots': {
+    bug: patch(
+      'replica/src/snapshots/own-snapshots.ts',
+      'if (sentAt > 0 && sentAt >= retainSince) continue;',
+      'if (sentAt >= 0) continue;',
+    ),
+    in: scenario({ cluster: { ...COMPACTING, voters: 1 }, workload: { rate: 20, for: '9s' } }),
+  },
+
+  'S23.forward': { bug: 'FORWARD', in: scenario({ ...FORWARDING, network: { duplicate: '50%' } }) },
+  'S23.change': {
+    bug: 'UPDATE-PRIORITY',
+    in: scenario({ faults: [{ at: '500ms', update: 'n2', priority: 2 }] }),
+  },
+  'S23.transfer': {
+    bug: 'EARLY-TRANSFER',
+    in: scenario({ faults: [{ at: '500ms', transfer: 'follower' }] }),
+  },
+  'S23.level': {
+    bug: patch(
+      'replica/src/clients/clients.ts',
+      "return this.#refusal('LEVEL_HELD_BACK');",
+      "return { type: 'Ok', index: 0, value: 1 };",
+    ),
+    in: scenario({
+      cluster: { mixed: [{ level: 1 }, {}, {}] },
+      faults: [
+        { at: '0s', campaign: 'n2' },
+        { at: '500ms', crash: 'n1', restart: '100ms' },
+      ],
+    }),
+  },
+  'S23.malformed': {
+    bug: patch(
+      'replica/src/clients/clients.ts',
+      "return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };",
+      "return { type: 'Ok', index: 0, value: null };",
+    ),
+    in: scenario({ faults: [{ at: '500ms', 'mistaken-request': 'make malformed changes' }] }),
+  },
+  'S23.outcome': {
+    bug: patch(
+      'client/src/engine/links.ts',
+      '    const clusterId = this.#clusterId;',
+      "    const clusterId = 'another';",
+    ),
+  },
+  'S23.watch': {
+    bug: 'WATCH-NEIGHBOUR',
+    needs: ['S18', 'S28'],
+    in: scenario({ workload: { ...BUSY, watchers: '100%' } }),
+    onlyStore: ITS_COMMANDS,
+  },
+  'S23.read-timeout': {
+    bug: patch(
+      'core/src/read.ts',
+      'while (reads.length > 0 && reads[0]!.expiresAt <= raft.now) {',
+      'while (reads.length < 0) {',
+    ),
+    in: scenario({
+      cluster: { raft: { checkQuorum: false } },
+      workload: { clients: 12 },
+      faults: [cutOff('leader', '500ms', '1s')],
+    }),
+  },
+  'S23.leaderless': {
+    bug: patch(
+      'core/src/read.ts',
+      "for (const { id, origin } of raft.pendingReads) rejectRead(raft, id, origin, 'NOT_LEADER');",
+      '',
+    ),
+    in: scenario({ workload: { clients: 12 }, faults: [cutOff('leader', '500ms', '1s')] }),
+  },
+
+  'S25.resend': { bug: 'SNAPSHOT-LOOP', in: 'snapshots/behind-the-snapshot' },
+  'S25.reply': {
+    bug: patch(
+      'core/src/replication.ts',
+      'if (rpc.round > raft.echoedRound) sendAppendReply',
+      'sendAppendReply',
+    ),
+  },
+  'S25.rewrite': {
+    bug: patch('replica/src/writes.ts', 'outstanding[0]!.seq <= seq', 'outstanding[0]!.seq < seq'),
+    in: scenario({ faults: [{ at: '500ms', 'disk-full': 'n2', for: '300ms' }] }),
+  },
+  'S25.full-disk': {
+    bug: patch('replica/src/writes.ts', 'at + this.#retryInterval', 'at + 1'),
+    in: scenario({ faults: [{ at: '500ms', 'disk-full': 'n2', for: '300ms' }] }),
+  },
+  'S25.sync': {
+    bug: patch(
+      'store/src/log/member-store.ts',
+      'this.#writeTailMarker(hasChanged ||',
+      'this.#writeTailMarker(true ||',
+    ),
+    in: ON_BYTES,
+  },
+  'S25.collect': {
+    bug: patch('store/src/rows/value-log.ts', '2 * used + this.#policy.spare', '0'),
+    in: scenario({ bytes: true, cluster: ON_DISK, workload: { ...PUTS, rate: 30 } }),
+    onlyStore: ROWS,
+  },
+  'S25.scan': {
+    bug: patch(
+      'replica/src/snapshots/snapshots.ts',
+      'state.disk === null || this.#awaitedByFollowers.size > 0);',
+      'true);',
+    ),
+    in: scenario({ cluster: ON_DISK }),
+    onlyStore: ROWS,
+  },
+  'S25.client-retry': {
+    bug: patch(
+      'client/src/engine/unit.ts',
+      "if (this.kind === 'write') return this.session !== null;",
+      "if (this.kind === 'write') return false;",
+    ),
+    in: scenario({ network: { drop: '10%' } }),
+  },
+  'S25.client-probe': {
+    bug: patch(
+      'client/src/engine/connection.ts',
+      'Math.ceil(silence / 4)',
+      'Math.ceil(silence / 100)',
+    ),
+    in: scenario({ faults: [cutOff('leader', '500ms', '500ms')] }),
+  },
+  'S25.client-session': {
+    bug: 'IDLE-SESSION',
+    in: scenario({
+      workload: { sessionTimeout: '100ms', for: '2s' },
+      faults: [{ at: '600ms', 'client-storm': '0%' }],
+    }),
+  },
+  'S25.client-wait': {
+    bug: patch(
+      'client/src/engine/links.ts',
+      'const longest = Math.min(max,',
+      'const longest = Math.max(3 * max,',
+    ),
+  },
+  'S25.client-timeout': {
+    bug: 'LATE-ANSWER',
+    in: scenario({
+      workload: { timeout: '200ms' },
+      faults: [{ at: '500ms', 'slow-answers': 'leader', delay: '300ms' }],
+    }),
+  },
+  'S25.client-idle': {
+    bug: patch('client/src/engine/links.ts', 'isSpare && connection.isIdle ?', 'false ?'),
+    in: scenario({
+      workload: { newcomers: '100%', for: '2s' },
+      faults: [500, 800, 1100].map((at) => ({ at: `${at}ms`, transfer: 'follower' })),
+    }),
+  },
+  'S26.delay': {
+    bug: patch(
+      'core/src/transfer.ts',
+      "  send(raft, { type: 'TimeoutNow', from: raft.id, to, term: raft.currentTerm });",
+      '',
+    ),
+    in: scenario({ faults: [{ at: '500ms', transfer: 'follower' }] }),
+  },
+};
