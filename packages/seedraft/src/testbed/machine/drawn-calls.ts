@@ -30,6 +30,7 @@ export class DrawnCalls {
   readonly #progress: Progress | undefined;
   readonly #recent: (() => readonly unknown[])[] = [];
   readonly #sources: Sources = { row: (below) => this.#row(below) };
+  readonly #eager: Sources = { ...this.#sources, prefersKnown: true };
   /** By operation: the call from which it may be searched again, and its searches in vain. */
   readonly #searches = new Map<string, { readonly from: number; readonly misses: number }>();
   #calls = 0;
@@ -76,11 +77,13 @@ export class DrawnCalls {
     const latest = this.#progress?.latest;
     const isSearched = latest && this.#isRare(f) && this.#maySearch(f);
     if (!isSearched || operationNamed(latest.member.spec, f)?.input === undefined) {
-      return inputs(draw, this.#sources);
+      const count = this.#progress?.countOf(f);
+      const isMostlyRejected = count !== undefined && count.rejected > count.accepted;
+      return inputs(draw, isMostlyRejected && draw.integer(0, 2) > 0 ? this.#eager : this.#sources);
     }
 
     const own = fixedDraw(draw.integer(0, 0xffff));
-    const sources = { ...this.#sources, isSearch: true };
+    const sources = { ...this.#eager, isSearch: true };
     const { input, isFound, tried, bytes } = searchInput(latest.member, latest.time, f, () =>
       inputs(own, sources),
     );

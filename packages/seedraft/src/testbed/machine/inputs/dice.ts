@@ -8,9 +8,9 @@ export type Draw = Pick<OwnDraw, 'integer' | 'key'>;
 export interface Sources {
   /** Returns values that the machine knows, and that belong together. */
   readonly row?: (below: Below) => readonly Known[];
-  /**
-   * Set while an input is searched that a command accepts. Known values are then the usual ones.
-   */
+  /** Makes known values the usual ones. */
+  readonly prefersKnown?: boolean;
+  /** Any known number may be tried, since only an accepted input is sent. */
   readonly isSearch?: boolean;
 }
 
@@ -46,7 +46,7 @@ export class Dice {
   /** Mostly one of the first four. Sometimes a known value of the type, or one of the odd ones. */
   from<T>(pool: readonly T[], type?: string, odd: readonly T[] = []): T {
     const roll = this.below(100);
-    const first = this.#sources.isSearch ? 10 : KNOWN_FROM;
+    const first = this.#sources.prefersKnown ? 5 : KNOWN_FROM;
     const known =
       type !== undefined && roll >= first && roll < ODD_FROM ? this.#known(type) : undefined;
     if (known !== undefined) return known as T;
@@ -65,7 +65,7 @@ export class Dice {
     const { row, isSearch = false } = this.#sources;
     if (row === undefined) return undefined;
     // Some inputs name two rows, as a transfer does.
-    if (this.#row === null || this.below(3) === 2) this.#row = row(this.below);
+    if (this.#row === null || this.below(4) === 3) this.#row = row(this.below);
     return knownFor(this.#row, { type, field: this.field, mayBeLarge: isSearch }, this.below);
   }
 }
