@@ -38,6 +38,20 @@ const timers = (run) => ({ sweep: { at: ({ seats }) => (seats.size > 1 ? 0 : und
 
 const MISTAKES = [
   [
+    'local time',
+    () => seatsWith(booking((_, { seat }) => new Date(Date.UTC(2030, 0, seat)).getDay())),
+    'host',
+    { operation: BOOK, path: 'the result' },
+    /on a host with UTC and en-US, and \d on one with UTC-9:30/,
+  ],
+  [
+    'a changed built-in object',
+    () => seatsWith(booking((state, { seat }) => void Object.assign(state.constructor, { seat }))),
+    'prototype',
+    { operation: BOOK, path: 'Object.seat' },
+    /which the whole process shares/,
+  ],
+  [
     'a broken invariant',
     () => seatsWith({}, { invariants }),
     'invariant',

@@ -193,7 +193,7 @@ const EPISODES: readonly ((at: number, units: Units, draw: Draw) => Fault[])[] =
  * that a machine does, and there are several, since one timer may set the next.
  */
 const jumpsOf = (duration: number): Fault[] =>
-  [60, 70, 80, 90].map((percent) =>
+  [58, 66, 74, 82, 90].map((percent) =>
     fault(Math.floor((duration * percent) / 100), 'clock-step', {
       target: 'leader',
       by: 'deadline',

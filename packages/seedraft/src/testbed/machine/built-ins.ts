@@ -20,39 +20,46 @@ export class BuiltInChanged extends Error {
 type Bag = Record<string, unknown>;
 
 const PROTOTYPE = Object.prototype as Bag;
-const METHODS = INHERITED.filter((key) => key !== '__proto__').map((key) => ({
-  key,
-  method: PROTOTYPE[key] as Bag,
-}));
 
-/** What an inherited key leads to. Some libraries have added keys to them, which may stay. */
-const REACHED = [
-  { path: 'Object.prototype', object: PROTOTYPE },
-  ...METHODS.map(({ key, method }) => ({
-    path: key === 'constructor' ? 'Object' : `Object.prototype.${key}`,
-    object: method,
-  })),
-].map((one) => ({ ...one, keys: new Set(Object.keys(one.object)) }));
+/** What inherited keys lead to, as it was at the construction: polyfills have run by then. */
+export class BuiltIns {
+  readonly #methods = INHERITED.filter((key) => key !== '__proto__').map((key) => ({
+    key,
+    method: PROTOTYPE[key] as Bag,
+    parent: Object.getPrototypeOf(PROTOTYPE[key]) as object,
+  }));
+  readonly #reached = [
+    { path: 'Object.prototype', object: PROTOTYPE },
+    ...this.#methods.map(({ key, method }) => ({
+      path: key === 'constructor' ? 'Object' : `Object.prototype.${key}`,
+      object: method,
+    })),
+  ].map((one) => ({ ...one, keys: new Set(Object.keys(one.object)) }));
 
-/** Undoes what was changed, and then throws BuiltInChanged. It runs after every handler. */
-export function restoreBuiltIns(): void {
-  let changed: string | null = null;
-  for (const { path, object, keys } of REACHED) {
-    for (const key in object) {
-      if (keys.has(key) || !Object.hasOwn(object, key)) continue;
-      delete object[key];
-      changed ??= path + propertyStep(key);
+  /** Undoes what was changed, and then throws BuiltInChanged. It runs after every handler. */
+  restore(): void {
+    let changed: string | null = null;
+    for (const { path, object, keys } of this.#reached) {
+      for (const key in object) {
+        if (keys.has(key) || !Object.hasOwn(object, key)) continue;
+        delete object[key];
+        changed ??= path + propertyStep(key);
+      }
     }
+    for (const { key, method, parent } of this.#methods) {
+      if (PROTOTYPE[key] !== method) {
+        Object.defineProperty(PROTOTYPE, key, {
+          value: method,
+          writable: true,
+          configurable: true,
+        });
+        changed ??= `Object.prototype.${key}`;
+      }
+      if (Object.getPrototypeOf(method) !== parent) {
+        Object.setPrototypeOf(method, parent);
+        changed ??= `the prototype of Object.prototype.${key}`;
+      }
+    }
+    if (changed !== null) throw new BuiltInChanged(changed);
   }
-  for (const { key, method } of METHODS) {
-    if (PROTOTYPE[key] !== method) {
-      Object.defineProperty(PROTOTYPE, key, { value: method, writable: true, configurable: true });
-      changed ??= `Object.prototype.${key}`;
-    }
-    if (Object.getPrototypeOf(method) !== Function.prototype) {
-      Object.setPrototypeOf(method, Function.prototype);
-      changed ??= `the prototype of Object.prototype.${key}`;
-    }
-  }
-  if (changed !== null) throw new BuiltInChanged(changed);
 }

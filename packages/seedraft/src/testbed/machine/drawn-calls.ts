@@ -29,7 +29,7 @@ export class DrawnCalls {
   /** Absent outside of the simulator, where the state cannot be read. */
   readonly #progress: Progress | undefined;
   readonly #recent: (() => readonly unknown[])[] = [];
-  readonly #sources: Sources = { row: (below) => this.#row(below) };
+  readonly #sources: Sources = { row: (field, below) => this.#row(field, below) };
   readonly #eager: Sources = { ...this.#sources, prefersKnown: true };
   /** By operation: the call from which it may be searched again, and its searches in vain. */
   readonly #searches = new Map<string, { readonly from: number; readonly misses: number }>();
@@ -94,10 +94,10 @@ export class DrawnCalls {
     return input;
   }
 
-  #row(below: Below): readonly Known[] {
+  #row(field: string, below: Below): readonly Known[] {
     const state = this.#progress?.latest?.member.state;
-    if (state !== undefined && below(2) === 1) return rowOf(state, below);
+    if (state !== undefined && below(3) > 0) return rowOf(state, field, below);
     const values = this.#recent.at(-1 - below(this.#recent.length || 1))?.() ?? [];
-    return values.flatMap((value) => rowOf(value, below));
+    return values.flatMap((value) => rowOf(value, field, below));
   }
 }

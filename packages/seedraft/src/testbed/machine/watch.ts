@@ -4,7 +4,7 @@
  */
 import type { Operation, Schema, Spec } from '#machine';
 import { current, type HostUse, HostUses, subjectOf, TIMER_HORIZON } from '#simulator';
-import { restoreBuiltIns } from './built-ins.ts';
+import { BuiltIns } from './built-ins.ts';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';
@@ -20,6 +20,7 @@ export class Watch extends HostUses {
   /** The cluster time that the running handler was given. */
   #time = Infinity;
   #isQuiet = false;
+  readonly #builtIns = new BuiltIns();
   readonly #dates = new Map<string, Set<number>>();
 
   /** For trials at times that no cluster reaches, from which no warning must come. */
@@ -108,7 +109,7 @@ export class Watch extends HostUses {
     } finally {
       this.#time = Infinity;
       // Whatever else went wrong, this is the cause.
-      restoreBuiltIns();
+      this.#builtIns.restore();
     }
   }
 

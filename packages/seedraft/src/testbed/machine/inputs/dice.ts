@@ -7,7 +7,7 @@ export type Draw = Pick<OwnDraw, 'integer' | 'key'>;
 
 export interface Sources {
   /** Returns values that the machine knows, and that belong together. */
-  readonly row?: (below: Below) => readonly Known[];
+  readonly row?: (field: string, below: Below) => readonly Known[];
   /** Makes known values the usual ones. */
   readonly prefersKnown?: boolean;
   /** Any known number may be tried, since only an accepted input is sent. */
@@ -65,7 +65,7 @@ export class Dice {
     const { row, isSearch = false } = this.#sources;
     if (row === undefined) return undefined;
     // Some inputs name two rows, as a transfer does.
-    if (this.#row === null || this.below(4) === 3) this.#row = row(this.below);
+    if (this.#row === null || this.below(4) === 3) this.#row = row(this.field, this.below);
     return knownFor(this.#row, { type, field: this.field, mayBeLarge: isSearch }, this.below);
   }
 }

@@ -18,14 +18,19 @@ const MAX_AMOUNT = 10_000;
 /** An object with more keys is a table. */
 const MAX_FIELDS = 24;
 const MAX_STEPS = 8;
+const STEM = 4;
 
-/** Walks from `root` to a random place, and collects the values on the way. */
-export function rowOf(root: unknown, below: Below): Known[] {
+/**
+ * Walks from `root` to a random place, and collects the values on the way. It mostly takes a way
+ * that is named like `field`: `holds` for `holdId`.
+ */
+export function rowOf(root: unknown, field: string, below: Below): Known[] {
+  const stem = field.slice(0, STEM).toLowerCase();
   const row: Known[] = [];
-  const add = (value: unknown, field: string | null): void => {
+  const add = (value: unknown, name: string | null): void => {
     const isShort = typeof value === 'string' && value.length <= MAX_TEXT;
     if (isShort || typeof value === 'bigint' || Number.isSafeInteger(value)) {
-      row.push({ value: value as Known['value'], field });
+      row.push({ value: value as Known['value'], field: name });
     }
   };
 
@@ -37,16 +42,19 @@ export function rowOf(root: unknown, below: Below): Known[] {
       node = value;
     } else if (node instanceof Set) node = pick(node, node.size, below);
     else if (Array.isArray(node)) node = node[position(node.length, below)];
-    else node = isRecord(node) ? enter(node, step === 0, below, add) : undefined;
+    else node = isRecord(node) ? enter(node, step === 0 ? stem : null, below, add) : undefined;
   }
   add(node, null);
   return row;
 }
 
-/** An object may be a record with fields or a table with keys, so it counts as both. */
+/**
+ * An object may be a record with fields or a table with keys, so it counts as both. Only the root
+ * has a stem.
+ */
 function enter(
   object: Record<string, unknown>,
-  isRoot: boolean,
+  stem: string | null,
   below: Below,
   add: (value: unknown, field: string | null) => void,
 ): unknown {
@@ -54,7 +62,10 @@ function enter(
   const inner = keys.filter((key) => isObject(object[key]));
   if (keys.length <= MAX_FIELDS) for (const key of keys) add(object[key], key);
 
-  const among = inner.length > 0 ? inner : keys;
+  const isRoot = stem !== null;
+  const alike =
+    stem?.length === STEM ? inner.filter((key) => key.toLowerCase().startsWith(stem)) : [];
+  const among = alike.length > 0 && below(4) > 0 ? alike : inner.length > 0 ? inner : keys;
   const key = among[isRoot ? below(among.length || 1) : position(among.length, below)];
   if (key === undefined) return undefined;
   if (!isRoot) {
