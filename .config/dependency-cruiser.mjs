@@ -49,6 +49,7 @@ const PACKAGES = {
     'fast-check',
     'picocolors',
     'pino',
+    'acorn',
     'piscina',
     'prom-client',
     'vitest',

@@ -44,6 +44,7 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
 export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
+export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
@@ -51,13 +52,11 @@ export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';
 export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './workloads/host-uses.ts';
 export {
-  type FarDeadlines,
   type MachineView,
   NEWER_MACHINE,
   NO_DIGEST,
   type SampledMachine,
   type Sampling,
-  TIMER_HORIZON,
   usersOwn,
   withTimeOf,
 } from './workloads/own-system.ts';

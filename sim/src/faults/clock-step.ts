@@ -7,10 +7,10 @@ import { z } from 'zod';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
+import { type FarDeadlines, TIMER_HORIZON } from '../time/deadlines.ts';
 import type { Draw } from '../time/random.ts';
 import { duration, type Unit } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
-import { type FarDeadlines, TIMER_HORIZON } from '../workloads/own-system.ts';
 import { memberFault } from './define.ts';
 
 /** Six weeks, for the timers of a user's machine. A jump costs no simulated time. */

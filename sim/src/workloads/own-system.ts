@@ -94,15 +94,6 @@ export interface SampledMachine extends StateMachine {
   stateDigest(): Digest;
 }
 
-/** @internal Twenty years in ms. A later deadline is a date, or means never. */
-export const TIMER_HORIZON = 20 * 366 * 86_400_000;
-
-/** @internal A machine that knows each of its timers, and not only the next. */
-export interface FarDeadlines {
-  /** A cluster time by which each far timer has run up to `runs` more times, or Infinity. */
-  farDeadline(runs: number): number;
-}
-
 /** @internal Given to the machines of a run with sampled checks. */
 export interface Sampling {
   beforeRestore(machine: SampledMachine): void;
