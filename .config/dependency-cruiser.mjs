@@ -44,12 +44,12 @@ const PACKAGES = {
   programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild', 'resolve.exports'],
   seedraft: [
     '@aws-sdk/client-s3',
+    'acorn',
     'commander',
     'esbuild',
     'fast-check',
     'picocolors',
     'pino',
-    'acorn',
     'piscina',
     'prom-client',
     'vitest',

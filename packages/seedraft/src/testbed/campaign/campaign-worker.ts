@@ -47,7 +47,8 @@ export class CampaignWorker {
       if (watched.endless !== null) {
         return { ...failedUnit(campaign, task, watched.endless, 'unfinished'), culprit: ENDLESS };
       }
-      const message = `it had not ended after ${watched.seconds} s of real time, and was aborted`;
+      const at = watched.position === undefined ? '' : ` at ${watched.position}`;
+      const message = `it had not ended after ${watched.seconds} s of real time, and was aborted${at}`;
       return failedUnit(campaign, task, message, 'unfinished');
     } finally {
       this.milliseconds = watched === undefined ? 0 : this.#watch.end(watched);

@@ -161,7 +161,7 @@ class Campaign {
     if (options.guide !== undefined) this.#order.endOpening();
     this.#watch = new UnitWatch({
       ...options,
-      hasHandlers: planned.own === true,
+      hasHandlers: planned.own === true || planned.protocol !== undefined,
       isOver: () => this.#isLate,
     });
   }

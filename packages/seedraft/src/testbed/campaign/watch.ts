@@ -21,7 +21,7 @@ export interface WatchOptions {
   readonly onLong: (unit: number, seconds: number) => void;
   /** Whether the campaign only waits for the last runs. */
   readonly isOver: () => boolean;
-  /** Whether the runs are of a user's machine, whose handlers may never return. */
+  /** Whether the runs are of a user's machine or protocol, whose code may never return. */
   readonly hasHandlers?: boolean;
 }
 
@@ -31,6 +31,8 @@ export class WatchedRun {
   readonly call = new EndlessCall();
   /** Names the handler that did not return, if the run was aborted for that. */
   endless: string | null = null;
+  /** The line of the user's code at the latest sample. */
+  position: string | undefined;
   /** Aborted when the run exceeds its time limit. */
   readonly overdue = new AbortController();
   readonly began = performance.now();
@@ -95,7 +97,9 @@ export class UnitWatch {
       if (watched.seconds * 1000 >= unitMilliseconds) watched.overdue.abort();
     }
 
-    const isLong = [...this.#watched].some(({ seconds }) => seconds >= PROBED_SECONDS);
+    const isLong = [...this.#watched].some(
+      ({ seconds }) => seconds >= Math.min(PROBED_SECONDS, unitMilliseconds / 1000 - 2),
+    );
     if (!isLong || !this.#options.hasHandlers || unitMilliseconds === Infinity) return;
     this.#probes ??= new WorkerProbes((sample) => this.#sampled(sample));
     this.#probes.ask();
@@ -104,6 +108,7 @@ export class UnitWatch {
   #sampled(sample: Sample): void {
     const watched = [...this.#watched].find(({ threadId }) => threadId === sample.threadId);
     if (watched === undefined) return;
+    watched.position = sample.position;
     watched.endless ??= watched.call.take(sample);
     if (watched.endless !== null) watched.overdue.abort();
   }

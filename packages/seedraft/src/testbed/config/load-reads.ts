@@ -57,7 +57,7 @@ export async function loadOn<T>(host: Host, reads: Read[], load: () => Promise<T
     const caller = callerOf(use);
     const position = isFromNode(caller) ? undefined : userPositionOf(caller);
     const text = `${position} uses ${called}`;
-    if (position !== undefined && !reads.some((read) => read.text === text))
+    if (position !== undefined && !reads.some((read) => read.text.startsWith(`${position} `)))
       reads.push({ kind, text });
   };
   try {

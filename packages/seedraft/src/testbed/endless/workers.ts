@@ -4,6 +4,7 @@ import { PROBE, type Sample } from './probe.ts';
 
 export class WorkerProbes {
   readonly #session = new Session();
+  /** Those that have answered: requests that pile up would look like samples a second apart. */
   readonly #workers = new Set<string>();
 
   constructor(onSample: (sample: Sample) => void) {
@@ -14,6 +15,7 @@ export class WorkerProbes {
       this.#workers.delete(params.sessionId),
     );
     session.on('NodeWorker.receivedMessageFromWorker', ({ params }) => {
+      this.#workers.add(params.sessionId);
       const { result } = JSON.parse(params.message) as { result?: { result: { value?: Sample } } };
       if (result?.result.value !== undefined) onSample(result.result.value);
     });
@@ -22,7 +24,8 @@ export class WorkerProbes {
 
   ask(): void {
     const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params: PROBE });
-    for (const sessionId of this.#workers) {
+    for (const sessionId of [...this.#workers]) {
+      this.#workers.delete(sessionId);
       this.#session.post('NodeWorker.sendMessageToWorker', { sessionId, message }, () => {});
     }
   }
