@@ -3,7 +3,7 @@
  * default, messages take 1 ms and disk operations 0.5 ms, in order. Unlike the simulator, it has
  * only the faults that a test injects.
  */
-import { encode } from 'seedraft/codec';
+import { tryEncode } from 'seedraft/codec';
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
 import {
   type AskedRequest,
@@ -355,7 +355,8 @@ export class TestCluster {
 }
 
 function hex(result: unknown): string {
-  return result === undefined ? '-' : encode(result).join();
+  const encoded = tryEncode(result);
+  return encoded.ok ? encoded.bytes.join() : '-';
 }
 
 export function incarnationOf(id: number): string {

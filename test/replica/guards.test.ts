@@ -138,12 +138,29 @@ describe('an entry that was valid when it was proposed', () => {
     const strict = wallet({ withdraw: { ...withdraw, input: amount.max(9) } })().definedMachine;
     const command = encodeRequest('withdraw', 30);
     const apply = (validation) => strict.apply(command, { index: 1, time: 0 }, validation);
-    expect(decodeAnswer(apply('1.0.0'))).toBe(-30);
-    expect(() => apply(true)).toThrow(/rejects it/);
+    expect(decodeAnswer(apply('1@4'))).toBe(-30);
+    const here = wallet({ withdraw })().definedMachine.validate(command, () => null);
+    for (const other of [true, '2@4', here]) expect(() => apply(other)).toThrow(/rejects it/);
 
     const doubled = wallet({ withdraw: { ...withdraw, input: amount.transform((n) => 2 * n) } });
     expect(doubled().definedMachine.validate(command, () => null)).toBe(true);
   });
+});
+
+test('a member of an earlier version stops at an input of which its schema would drop a key', () => {
+  const pay = (item) => ({ pay: { input: z.array(z.object({ amount, ...item })), run: () => 0 } });
+  const code = { all: wallet(pay({ fee: amount.optional() }), { version: 2 }), 3: wallet(pay({})) };
+  const { cluster, call, deaths } = clusterOf(code);
+  call('pay', [{ amount: 1 }], 1);
+  cluster.settle();
+  expect(deaths()).toEqual([null, null, null]);
+  cluster.ask(1, {
+    type: 'Command',
+    sessionId: 0,
+    command: encodeRequest('pay', [{ amount: 1, fee: 2 }]),
+  });
+  cluster.run(1000);
+  expect(cluster.member(3).death.message).toContain('its schema drops input.0.fee');
 });
 
 test('a rejected command stays rejected under code that would accept it', () => {
@@ -328,6 +345,27 @@ describe('the comparison of states', () => {
       expect([one.differences, one.comparedIndex]).toEqual([[], one.appliedIndex]);
   });
 
+  test('stops a class only if the majority has its text, and leaves out another digestVersion', () => {
+    class Sum {
+      lo = 0;
+      digest() {
+        return { hi: 0, lo: this.lo };
+      }
+    }
+    class Changed extends Sum {}
+    const outcome = (odd) => {
+      const { cluster, deaths } = clusterOf({
+        all: () => new Sum(),
+        3: () => Object.assign(odd(), { lo: 1 }),
+      });
+      cluster.run(2000);
+      return [deaths()[2], differences(cluster, 1).map(({ isOutvoted }) => isOutvoted)];
+    };
+    expect(outcome(() => new Sum())).toEqual(['STATE_DIVERGED', [true]]);
+    expect(outcome(() => new Changed())).toEqual([null, [false]]);
+    expect(outcome(() => Object.assign(new Sum(), { digestVersion: 2 }))).toEqual([null, []]);
+  });
+
   test('sends nothing to a member of an earlier version', () => {
     const { cluster, restart } = clusterOf({ all: () => new KvMachine() });
     cluster.member(3).build = 2;
@@ -424,4 +462,29 @@ test('few commands are under way while little of the heap is left, and all are a
   expect(asked.map((one) => decodeAnswer(cluster.replies.get(one).value))).toEqual(
     asked.map((_, n) => n + 1),
   );
+});
+
+test('half a surrogate pair in the result of a class stops nobody, and its command runs once', () => {
+  const cutter = () => ({
+    runs: [],
+    apply(text) {
+      this.runs.push(text);
+      return text.slice(0, 1);
+    },
+  });
+  const { cluster, machines, send, deaths } = clusterOf({ all: cutter });
+  const session = { sessionId: cluster.openSession(), sequence: 1, firstIncomplete: 1 };
+  const types = [1, 2].map(() => send('😀', cluster.leader(), session).type);
+  cluster.settle();
+  expect([types, machines[1].runs, deaths()]).toEqual([
+    ['Ok', 'Unknown'],
+    ['😀'],
+    [null, null, null],
+  ]);
+});
+
+test('a follower that may not forward answers a query at the time of its last entry', () => {
+  const { cluster, query } = clusterOf({ all: wallet() }, { raft: { forwardProposals: false } });
+  cluster.run(8000);
+  expect(query('now', cluster.follower())).toBeLessThan(1000);
 });

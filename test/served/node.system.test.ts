@@ -65,6 +65,17 @@ describe('a data directory', () => {
     expect(await node.commands.add()).toBe(2);
   });
 
+  test('can return to version 1 after a clean stop of version 2', async () => {
+    const data = await writtenBy(counter(), ['add']);
+    const second = await startMember({
+      data,
+      machine: counter({ version: 2, migrate: (state) => state }),
+    });
+    await second.commands.add();
+    await second.stop();
+    expect(await (await startMember({ data, machine: counter() })).commands.add()).toBe(3);
+  });
+
   test('of an unnamed definition refuses the store, and takes a name', async () => {
     const data = await writtenBy(counter(), ['add']);
     await expect(startMember({ data })).rejects.toThrow('an unnamed machine');

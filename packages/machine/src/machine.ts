@@ -36,16 +36,20 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     null;
   #digest: Digest | null = null;
   #size = new MeasuredSize();
-  /** Below feature level 3 a timer gets its deadline as the time, even if that has passed. */
-  #mayTimeDecrease = true;
-  #isMigrated = false;
+  /**
+   * Below feature level 3 it behaves as in 0.3.0: a timer gets its deadline as the time even if
+   * that has passed, and a snapshot separates typed arrays that overlap.
+   */
+  #isBelowLevel3 = true;
+  /** The version of the last snapshot that was restored. */
+  #restoredVersion = 1;
 
   constructor(spec: Spec) {
     this.#spec = spec;
     this.#state = stateFrom('state()', spec.state());
     this.#changed();
     this.onTime(0);
-    this.#mayTimeDecrease = false;
+    this.#isBelowLevel3 = false;
   }
 
   /** The state on this member. It must not be changed. */
@@ -68,9 +72,9 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   get definedMachine(): Definition {
     return {
       setLevel: (level) => {
-        this.#mayTimeDecrease = level < 3;
+        this.#isBelowLevel3 = level < 3;
       },
-      validate: (command, whoLacks) => validate(this.#spec.commands, command, whoLacks),
+      validate: (command, whoLacks) => validate(this.#spec, command, whoLacks),
       apply: (command, context, validation) => {
         const call = this.callOf(command, context, validation as Validation | undefined);
         return this.#apply(command, call, context.time, encodeAnswerOrFailure);
@@ -79,7 +83,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       digestOfState: () => unorderedDigest(this.#state),
       digestOfResult: digestOfAnswers,
       measure: () => this.#size.want(),
-      isMigrated: () => this.#isMigrated,
+      isUpgraded: () => this.#restoredVersion < this.#spec.version,
     };
   }
 
@@ -92,7 +96,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     if (validation === undefined) return callOf(commands, command, false);
     if (typeof validation === 'object') return reject(...validation);
 
-    const call = validatedCall(commands, command as Request, validation);
+    const call = validatedCall(this.#spec, command as Request, validation);
     if (!(call instanceof Rejection)) return call;
     throw new MemberStopped(
       'ENTRY_UNREADABLE',
@@ -159,16 +163,14 @@ export class DefinedMachine<State extends object = object> implements StateMachi
         throw new Error(`the timer ${name} stays due: its run must change what its at returns`);
       }
 
-      timer.run(this.#state, { time: this.#mayTimeDecrease ? at : Math.max(since, reached) });
+      timer.run(this.#state, { time: this.#isBelowLevel3 ? at : Math.max(since, reached) });
       this.#size.noteChange(0);
       this.#changed();
     }
   }
 
   snapshot(): Iterator<unknown> {
-    const chunks = chunksOf(this.#spec, this.#state, this.#size.last.heapBytes);
-    this.#isMigrated = false;
-    return chunks;
+    return chunksOf(this.#spec, this.#state, this.#size.last.heapBytes, !this.#isBelowLevel3);
   }
 
   restore(chunks: Iterable<unknown>): void {
@@ -176,7 +178,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     // The heap may not have room for both states.
     this.#state = {} as State;
     this.#state = stateFrom('migrate', snapshot.state());
-    this.#isMigrated = snapshot.version < this.#spec.version;
+    this.#restoredVersion = snapshot.version;
     this.#size = new MeasuredSize();
     this.#changed();
   }

@@ -14,8 +14,13 @@ const CHUNK_BYTES = 64 * 1024;
 export class SnapshotError extends Error {}
 
 /** Encodes the state at once. Throws UnstorableError. */
-export function chunksOf(spec: Spec, state: object, heapBytes: number): Iterator<unknown> {
-  const { bytes, format } = encodeStateWithFormat(state);
+export function chunksOf(
+  spec: Spec,
+  state: object,
+  heapBytes: number,
+  keepsOverlaps: boolean,
+): Iterator<unknown> {
+  const { bytes, format } = encodeStateWithFormat(state, keepsOverlaps);
   const chunks: unknown[] = [[MARK, format, spec.name, spec.version, heapBytes]];
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
     chunks.push(bytes.subarray(at, at + CHUNK_BYTES));

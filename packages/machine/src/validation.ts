@@ -6,11 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { inputOf, isRequest, type Request } from './protocol.ts';
 import { type Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput } from './schema.ts';
-import type { Operation } from './spec.ts';
+import type { Operation, Spec } from './spec.ts';
 
 /**
  * - `true`: valid
- * - a version of Node: valid there, and the schema returned the input as it was
+ * - `2@22`: valid for version 2 of the machine on Node 22, whose schema returned the input as it
+ *   was
  * - `[code, message]`: rejected
  */
 export type Validation = true | string | readonly [code: string, message: string];
@@ -20,6 +21,8 @@ export interface Call {
   readonly operation: Operation;
   readonly input: unknown;
 }
+
+const NODE = Number.parseInt(process.versions.node, 10);
 
 type Operations = ReadonlyMap<string, Operation>;
 
@@ -48,7 +51,7 @@ function parseRequest({ input: schema }: Operation, request: Request, mayEscape:
 
 /** `whoLacks` describes a voter whose version lacks a command, or returns null. */
 export function validate(
-  commands: Operations,
+  { commands, version }: Spec,
   request: unknown,
   whoLacks: (name: string) => string | null,
 ): Validation {
@@ -56,20 +59,38 @@ export function validate(
   if ('code' in call) return [call.code, call.details];
   const voter = whoLacks((request as Request)[0]);
   if (voter !== null) return ['UNKNOWN_OPERATION', `${voter} lacks it: upgrade that member first`];
-  return isDeepStrictEqual(call.input, inputOf(request as Request)) ? process.versions.node : true;
+  return isDeepStrictEqual(call.input, inputOf(request as Request)) ? `${version}@${NODE}` : true;
 }
 
-/**
- * The call of a command that was valid when it was proposed, or why this code cannot read it.
- * Schemas such as that of a URL differ between versions of Node, so there the proposer's counts.
- */
+/** The call of a command that was valid when it was proposed, or why this code cannot read it. */
 export function validatedCall(
-  commands: Operations,
+  { commands, version }: Spec,
   request: Request,
   validation: true | string,
 ): Call | Rejection<string, string> {
   const call = callOf(commands, request);
-  const isOtherNode = validation !== true && validation !== process.versions.node;
-  if (!('code' in call) || call.code !== 'INVALID_INPUT' || !isOtherNode) return call;
+  if (validation === true) return call;
+
+  const proposer = Number.parseInt(validation, 10);
+  if (!('code' in call)) {
+    const key = proposer > version ? droppedKey(inputOf(request), call.input) : null;
+    return key === null ? call : reject('INVALID_INPUT', `its schema drops input${key}`);
+  }
+  // Schemas such as that of a URL differ between versions of Node, so there the proposer's counts.
+  const isOnlyNode = proposer === version && validation !== `${version}@${NODE}`;
+  if (call.code !== 'INVALID_INPUT' || !isOnlyNode) return call;
   return { operation: commands.get(request[0])!, input: inputOf(request) };
 }
+
+/** The path of a key that a schema has stripped, as object schemas do with unknown ones. */
+function droppedKey(input: unknown, parsed: unknown): string | null {
+  if (!isContainer(input) || !isContainer(parsed)) return null;
+  for (const [key, value] of Object.entries(input)) {
+    const inner = Object.hasOwn(parsed, key) ? droppedKey(value, parsed[key as never]) : '';
+    if (inner !== null) return `.${key}${inner}`;
+  }
+  return null;
+}
+
+const isContainer = (value: unknown): value is object =>
+  Array.isArray(value) || (value != null && Object.getPrototypeOf(value) === Object.prototype);

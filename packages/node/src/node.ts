@@ -308,7 +308,7 @@ export class Member implements RunningNode {
     await clock.waitFor(this.#wiring.clients.drain(), remaining() * STEP_SHARE);
     if (!this.#isStopped && this.#takesLastSnapshot()) {
       log({ type: 'Stopping', step: 'taking a snapshot' });
-      await clock.waitFor(this.request({ type: 'Snapshot' }), remaining() * STEP_SHARE);
+      await clock.waitFor(this.#takeLastSnapshot(), remaining() * STEP_SHARE);
     }
     if (this.#isStopped) return;
 
@@ -322,6 +322,16 @@ export class Member implements RunningNode {
     this.#resolveStopped(reason);
   }
 
+  async #takeLastSnapshot(): Promise<void> {
+    // The leader would go on committing entries.
+    this.setIsolated(true);
+    // The first request may join a snapshot that began earlier.
+    for (let tries = 0; tries < 3; tries += 1) {
+      const reply = await this.request({ type: 'Snapshot' });
+      if (reply.type !== 'Ok' || reply.index === this.#replica.appliedIndex) return;
+    }
+  }
+
   /**
    * With a snapshot the next start replays nothing, so it may run corrected code. But the first
    * snapshot of a new version would end the way back to the old one, and stop a member that still
@@ -329,8 +339,9 @@ export class Member implements RunningNode {
    */
   #takesLastSnapshot(): boolean {
     const { isKeyValueStore, definedMachine, machineInfo } = this.#environment.machine;
-    if (isKeyValueStore || definedMachine?.isMigrated()) return false;
     const { raft, peers } = this.#replica;
+    const hasNewSnapshot = raft.snapshot?.id !== this.#storage.recovered.core.snapshot?.id;
+    if (isKeyValueStore || (definedMachine?.isUpgraded() && !hasNewSnapshot)) return false;
     // Members before 0.4.0 do not announce their version.
     const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
     return raft.configuration.members.every(

@@ -74,7 +74,7 @@ class StartingNode {
     const isUnreadable =
       opened.recovered.rows !== undefined && environment.machine.disk === undefined;
     if (isUnreadable) return IS_ON_DISK;
-    const diverged = earlierDivergence(environment.options.directory, opened.identity.incarnation);
+    const diverged = earlierDivergence(environment.options.directory, opened.identity);
     if (diverged !== null)
       return { outcome: 'refused', code: 'STATE_DIVERGED', sentence: diverged };
     if (signal?.aborted) return INTERRUPTED;

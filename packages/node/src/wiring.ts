@@ -124,7 +124,7 @@ export class Wiring {
     startWatchdog();
     const snapshotIndex = recovered.core.snapshot?.lastIncludedIndex ?? 0;
     return {
-      replayLog: new ReplayFile(environment.options.directory, identity.incarnation, snapshotIndex),
+      replayLog: new ReplayFile(environment.options.directory, identity, snapshotIndex),
       watched: stuckWatch(environment, () => this.driver.replica),
     };
   }

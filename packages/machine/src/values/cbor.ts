@@ -77,18 +77,21 @@ export function decodeValue(bytes: Uint8Array, root: string, mayEscape = true): 
 
 /** Encodes a state. An object that it holds in two places comes back as one object. */
 export function encodeState(state: unknown): Uint8Array {
-  return encodeStateWithFormat(state).bytes;
+  return encodeStateWithFormat(state, true).bytes;
 }
 
 /**
  * The format is the lowest that can hold the state, so that 0.3.0 opens all that it could write.
  */
-export function encodeStateWithFormat(state: unknown): { bytes: Uint8Array; format: 1 | 2 } {
+export function encodeStateWithFormat(
+  state: unknown,
+  keepsOverlaps: boolean,
+): { bytes: Uint8Array; format: 1 | 2 } {
   const traits = assertStorable(state, 'state');
   if (traits.length >= MAX_STATE_LENGTH) {
     throw new UnstorableError('state', 'it is larger than 2 GiB. Delete data');
   }
-  const views = overlapping(traits.typedArrays);
+  const views = overlapping(keepsOverlaps ? traits.typedArrays : []);
   const format = traits.needsEscapes || views.size > 0 ? 2 : 1;
   const isPlain = format === 1 && traits.shared.size === 0;
   return { bytes: encode(isPlain ? state : withTags(state, traits.shared, views), traits), format };

@@ -50,7 +50,7 @@ export function servedMachine({ machine, settings, problems, log }: NodeEnvironm
 
 /** The error names keys of the state, and problems are shown to anyone. */
 export const UNSTORABLE =
-  'The state holds a value that cannot be stored, so no snapshot or backup can be taken, and the log grows. `npx seedraft snapshot` makes the member log which value it is: remove it by a command.';
+  'The state holds a value that cannot be stored, so no snapshot or backup can be taken, and the log grows until it is full (64 MiB), which stops all writes. `npx seedraft snapshot` makes the member log which value it is: remove it by a command.';
 
 const messageOf = (thrown: unknown): string =>
   thrown instanceof Error ? thrown.message : String(thrown);

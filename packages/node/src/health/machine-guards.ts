@@ -26,7 +26,7 @@ export function describeDifferences(replica: Replica): ReadonlyMap<string, strin
     const name = nameOf(replica, id);
     const message = isOutvoted
       ? `The state of ${name} differs from that of a majority, so it has stopped. ${CAUSES} ${replacing(replica, id, 'its data directory')}`
-      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/disaster-recovery.md`;
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/disaster-recovery.md`;
     return [`${id}`, message] as const;
   });
   return new Map(messages);
@@ -64,7 +64,7 @@ export function withRemedy(
 function skipRemedy({ running }: Replica, skipped: readonly string[] = []): string | null {
   if (running.entry === null || running.operation === undefined) return null;
   const all = [...skipped, running.entry].join(',');
-  return `To go on without this entry, start every member with \`--skip-entries ${all}\` (skipEntries of createNode).`;
+  return `If no member gets past this entry, they can go on without it: start every member with \`--skip-entries ${all}\` (skipEntries of createNode).`;
 }
 
 export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {
@@ -80,9 +80,11 @@ export function stuckWatch(environment: NodeEnvironment, replica: () => Replica)
       if (seconds < STUCK_AFTER_SECONDS || (entry === null && operation === undefined))
         return false;
 
-      const kind = entry === null ? 'query' : 'command';
-      const name = machine.machineInfo && Array.isArray(operation) ? ` ${operation[0]}` : '';
-      const what = operation === undefined ? 'A timer' : `The ${kind}${name}`;
+      const name = machine.machineInfo && Array.isArray(operation) ? `${operation[0]}` : '';
+      // A command's schema also runs before there is an entry.
+      const kind =
+        entry !== null || machine.machineInfo?.commands.includes(name) ? 'command' : 'query';
+      const what = operation === undefined ? 'A timer' : `The ${kind} ${name}`.trim();
       const where = entry === null ? '' : ` of entry ${Number.parseInt(entry, 10)}`;
       const remedy = skipRemedy(replica(), options.skipEntries) ?? '';
       problems.raise(

@@ -62,12 +62,17 @@ export function writeReport(directory: string, report: Record<string, unknown>):
  * Why this member may not start: it has stopped with a state that differs from the others', which
  * it would serve again, or hand on as a leader.
  */
-export function earlierDivergence(directory: string, incarnation: string): string | null {
+export function earlierDivergence(
+  directory: string,
+  { clusterId, incarnation }: { readonly clusterId: string; readonly incarnation: string },
+): string | null {
   try {
     const { code, sentence, status } = JSON.parse(
       readFileSync(path.join(directory, REPORT_FILE), 'utf8'),
     );
-    const isDiverged = code === 'STATE_DIVERGED' && status.incarnation === incarnation;
+    // A forced configuration makes another cluster of it.
+    const isOwn = status.clusterId === clusterId && status.incarnation === incarnation;
+    const isDiverged = code === 'STATE_DIVERGED' && isOwn;
     return isDiverged ? `This member has stopped before, because ${sentence}` : null;
   } catch {
     // There is no report, or it is incomplete.

@@ -1,17 +1,18 @@
 /**
  * The file of what a replay must repeat (replica/src/guards/replay-check.ts). It is written before
  * the answers of a turn leave, without a sync: it survives the process, and a power loss only
- * leaves the last entries unchecked. A record that is damaged, or of another incarnation, is
- * ignored.
+ * leaves the last entries unchecked. A record that is damaged, or of another incarnation or
+ * cluster, is ignored.
  *
  * A record has 20 bytes: the index as a double, negative for a state; the subject; the hash; and a
- * CRC32C of the incarnation and these.
+ * CRC32C of the cluster, the incarnation and these.
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { crc32c } from 'seedraft/codec';
 import type { Index } from 'seedraft/core';
 import type { ReplayLog, ReplayRecord } from 'seedraft/replica';
+import type { Identity } from './storage.ts';
 
 export const REPLAY_FILE = 'replay-hashes';
 const RECORD_BYTES = 20;
@@ -25,9 +26,9 @@ export class ReplayFile implements ReplayLog {
   /** The records up to this index are deleted, since a snapshot holds their entries. */
   #trimmed: Index;
 
-  constructor(directory: string, incarnation: string, snapshotIndex: Index) {
+  constructor(directory: string, { clusterId, incarnation }: Identity, snapshotIndex: Index) {
     this.#file = path.join(directory, REPLAY_FILE);
-    this.#seed = crc32c(Buffer.from(incarnation));
+    this.#seed = crc32c(Buffer.from(`${clusterId} ${incarnation}`));
     this.#trimmed = snapshotIndex;
   }
 

@@ -60,6 +60,8 @@ const READY: ClientReply = { type: 'Ok', index: 0, value: null };
 
 /** A placeholder reply, meaning that a read waits for cluster time to advance. */
 const LATER: ClientReply = { type: 'Ok', index: 0, value: null };
+/** Reads go on while nothing can be written, at the time of the last entry. */
+const NO_ROOM: readonly RefusalCode[] = ['NO_SPACE', 'LOG_LIMIT', 'UNCOMMITTED_LIMIT'];
 const MAX_REASON_LENGTH = 1000;
 
 const UNSTORABLE = {
@@ -362,7 +364,7 @@ export class Clients {
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
-    return commands.map((command) => state.definition!.validate(command, whoLacks));
+    return commands.map((command) => state.validate(command, whoLacks));
   }
 
   #raise(at: number, requestId: number, proposals: Proposal[]): ClientReply | null {
@@ -463,14 +465,13 @@ export class Clients {
 
   /** Continues the reads that waited for a tick. */
   #onTick(reads: readonly OpenRead[], result: ProposalOutcome): void {
+    const code = result.outcome === 'rejected' ? result.code : null;
     for (const read of reads) {
       if (result.outcome === 'committed') {
         read.readIndex = result.index;
         this.#reads.wait(read);
-      } else {
-        const code = result.outcome === 'rejected' ? result.code : 'NOT_READY';
-        this.#answer(read.requestId, this.#refusal(code));
-      }
+      } else if (code !== null && NO_ROOM.includes(code)) this.#reads.wait(read);
+      else this.#answer(read.requestId, this.#refusal(code ?? 'NOT_READY'));
     }
     this.serveReads();
   }

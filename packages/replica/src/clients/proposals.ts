@@ -20,7 +20,7 @@ import {
   type Term,
 } from 'seedraft/core';
 import type { ClientReply } from '../contract/request.ts';
-import type { Outcome } from '../state/state.ts';
+import { type Outcome, RESULT_LOST } from '../state/state.ts';
 
 interface OpenProposal {
   readonly requestId: number;
@@ -174,5 +174,6 @@ export class Proposals {
 
 function replyOf(index: Index, outcome: Outcome, leader: MemberId): ClientReply {
   if (outcome.refused !== null) return { type: 'Refused', code: outcome.refused, leader };
+  if (outcome.value === RESULT_LOST) return { type: 'Unknown', index, term: 0 };
   return { type: 'Ok', index, value: outcome.value ?? null };
 }

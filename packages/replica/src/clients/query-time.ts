@@ -27,6 +27,7 @@ export class QueryTime {
     const { state, now: at } = member;
     const time = state.time.stamp(at);
     if (read.mode === 'stale' || read.hasTicked || time - state.time.now <= MAX_AGE) return false;
+    if (!member.isLeader && !member.config.forwardProposals) return false;
 
     read.hasTicked = true;
     if (this.#waiting.push(read) > 1) return true;

@@ -215,6 +215,11 @@ export interface StateMachine<
    * equal digests.
    */
   digest?(): { readonly hi: number; readonly lo: number };
+  /**
+   * Members stop when a majority has another digest, unless their class has another text or another
+   * value here. Change it when an upgrade changes the digest of a state by code outside the class.
+   */
+  readonly digestVersion?: number;
   /** Approximate size of the state in bytes, for the limit of the state. */
   size?(): number;
   /**
@@ -269,8 +274,8 @@ export interface Definition {
   digestOfResult(result: unknown): number;
   /** Makes the next `size` exact. */
   measure(): void;
-  /** Whether the latest snapshot is of an earlier version of the machine. */
-  isMigrated(): boolean;
+  /** Whether the state may come from an earlier version: by its snapshot, or by a replay. */
+  isUpgraded(): boolean;
 }
 
 /** @internal The hash of a result or of the state at an index, which a replay must repeat. */

@@ -4,23 +4,34 @@ import type { StateMachine } from '../contract/ports.ts';
 import type { ReplicatedState } from '../state/state.ts';
 
 /**
- * 32 bits for the shape of the state, since an upgrade may change it. A class has no version, so
- * the text of the methods that know its shape stands for one.
+ * 32 bits for the code, since an upgrade may change the digest of a state. A class has no version,
+ * so its text stands for one: the upper half covers the methods that know the shape of its state,
+ * and the lower half all of it.
  */
 export function versionOf(machine: StateMachine): number {
-  const { machineInfo, isKeyValueStore } = machine;
-  if (machineInfo !== undefined) return new Hash64().number(machineInfo.version).lo;
+  const { machineInfo, isKeyValueStore, digestVersion } = machine;
+  if (machineInfo !== undefined) return (machineInfo.version << 16) >>> 0;
   if (isKeyValueStore) return 0;
-  const methods = ['digest', 'snapshot', 'restore'] as const;
-  return hash64(methods.map((name) => String(machine[name])).join()).lo;
+  const textOf = (...names: readonly string[]): string =>
+    names.map((name) => String(machine[name as never])).join();
+  const shape = hash64(`${digestVersion} ${textOf('digest', 'snapshot', 'restore')}`).lo;
+  return ((shape << 16) | (hash64(textOf('constructor', 'apply')).lo & 0xffff)) >>> 0;
 }
 
+/** Whether digests of these versions should be equal, although the code may differ. */
+export const haveOneShape = (one: number, other: number): boolean => one >>> 16 === other >>> 16;
+
 /**
- * Null if the machine has no digest. Sessions are left out, because the results in them may differ
- * in what an upgrade is free to change.
+ * Null if the machine has no digest, or fails at it: looking at a state must not stop its member.
+ * Sessions are left out, because the results in them may differ in what an upgrade is free to
+ * change.
  */
 export function comparableDigest(machine: StateMachine, state: ReplicatedState): Digest | null {
   const { definition, time } = state;
-  const digest = definition === undefined ? machine.digest?.() : definition.digestOfState();
-  return digest ? new Hash64(digest.hi, digest.lo).number(time.now).digest() : null;
+  try {
+    const digest = definition === undefined ? machine.digest?.() : definition.digestOfState();
+    return digest ? new Hash64(digest.hi, digest.lo).number(time.now).digest() : null;
+  } catch {
+    return null;
+  }
 }

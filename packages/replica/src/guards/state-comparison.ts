@@ -13,7 +13,7 @@ import { MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
-import { comparableDigest, versionOf } from './comparable.ts';
+import { comparableDigest, haveOneShape, versionOf } from './comparable.ts';
 import type { ReplayCheck } from './replay-check.ts';
 
 /** Another member had another state at this index. */
@@ -34,6 +34,8 @@ const IDLE_INTERVAL = 10_000;
 /** The digests at this many indexes are kept, for members that lag. */
 const KEPT_ROUNDS = 64;
 
+type Round = Map<MemberId, Pick<StateDigest, 'version' | 'digest'>>;
+
 export class StateComparison {
   readonly #member: Member;
   readonly #machine: StateMachine;
@@ -42,8 +44,8 @@ export class StateComparison {
   readonly #replay: ReplayCheck | null;
   readonly #isEnabled: boolean;
   readonly #version: number;
-  /** The digests of the members of this version, by index. */
-  readonly #rounds = new Map<Index, Map<MemberId, string>>();
+  /** The digests that should equal this member's, by index. */
+  readonly #rounds = new Map<Index, Round>();
   readonly #differences = new Map<MemberId, Difference>();
   /** The index at which this member owes its digest, or 0. */
   awaitedIndex: Index = 0;
@@ -97,20 +99,27 @@ export class StateComparison {
       );
     }
 
-    const { raft, state } = this.#member;
-    const most = state.definition === undefined ? MAX_INCREMENTAL_INTERVAL : Infinity;
-    const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(state.size / BYTES_PER_MS)), most);
-    this.#busyAt = at + interval;
-    this.#idleAt = at + Math.max(interval, IDLE_INTERVAL);
-    this.#askedIndex = raft.log.lastIndex;
-    this.#broadcast(this.#askedIndex, '');
-    this.#await(this.#askedIndex);
+    const { lastIndex } = this.#member.raft.log;
+    this.#broadcast(lastIndex, '');
+    this.#onRequest(lastIndex);
   }
 
-  receive({ from, index, version, digest }: StateDigest): void {
+  receive(message: StateDigest): void {
     if (!this.#isEnabled) return;
-    if (digest === '') this.#await(index);
-    else if (version === this.#version) this.#note(from, index, digest);
+    const { from, index, version, digest } = message;
+    if (digest === '') this.#onRequest(index);
+    else if (haveOneShape(version, this.#version)) this.#note(from, index, message);
+  }
+
+  /** Followers keep the interval too, or a pause that costs the leader would repeat at once. */
+  #onRequest(index: Index): void {
+    const { state, now } = this.#member;
+    const most = state.definition === undefined ? MAX_INCREMENTAL_INTERVAL : Infinity;
+    const interval = Math.min(Math.max(MIN_INTERVAL, Math.ceil(state.size / BYTES_PER_MS)), most);
+    this.#busyAt = now + interval;
+    this.#idleAt = now + Math.max(interval, IDLE_INTERVAL);
+    this.#askedIndex = index;
+    this.#await(index);
   }
 
   /** An earlier index stays awaited, or a member that always lags would never answer. */
@@ -139,7 +148,7 @@ export class StateComparison {
     const digest = hexOf(own.hi) + hexOf(own.lo);
     this.#replay?.noteState(index, this.#version, own.lo);
     this.#broadcast(index, digest);
-    this.#note(id, index, digest);
+    this.#note(id, index, { version: this.#version, digest });
   }
 
   #broadcast(index: Index, digest: string): void {
@@ -152,21 +161,24 @@ export class StateComparison {
     }
   }
 
-  #note(id: MemberId, index: Index, digest: string): void {
-    const round = this.#rounds.get(index) ?? new Map<MemberId, string>();
-    this.#rounds.set(index, round.set(id, digest));
+  #note(id: MemberId, index: Index, report: Pick<StateDigest, 'version' | 'digest'>): void {
+    const round: Round = this.#rounds.get(index) ?? new Map();
+    this.#rounds.set(index, round.set(id, report));
     if (this.#rounds.size > KEPT_ROUNDS) this.#rounds.delete(Math.min(...this.#rounds.keys()));
 
     const { id: self, now, config } = this.#member;
-    const own = round.get(self);
+    const own = round.get(self)?.digest;
     if (own === undefined) return;
     const majority = this.#majorityIn(round);
     for (const [other, its] of round) {
       if (other === self || index < (this.#differences.get(other)?.index ?? 0)) continue;
-      if (its === own) {
+      if (its.digest === own) {
         this.#differences.delete(other);
         this.agreedIndex = Math.max(this.agreedIndex, index);
-      } else this.#differences.set(other, { id: other, index, isOutvoted: majority === own });
+      } else {
+        const isOutvoted = majority === own && its.version === this.#version;
+        this.#differences.set(other, { id: other, index, isOutvoted });
+      }
     }
     // Not at once, so that the others still get its digest, and can name it.
     if (majority !== null && majority !== own) {
@@ -174,10 +186,14 @@ export class StateComparison {
     }
   }
 
-  #majorityIn(round: ReadonlyMap<MemberId, string>): string | null {
+  /** Only members with the same code count: other code of a class may mean another digest. */
+  #majorityIn(round: Round): string | null {
     const { configuration } = this.#member.raft;
     const voters = configuration.members.filter(({ id }) => isVoterIn(configuration, id));
-    const digests = voters.map(({ id }) => round.get(id));
+    const digests = voters.map(({ id }) => {
+      const report = round.get(id);
+      return report?.version === this.#version ? report.digest : undefined;
+    });
     const isOfMajority = (digest: string | undefined): boolean =>
       digest !== undefined && 2 * digests.filter((one) => one === digest).length > voters.length;
     return digests.find(isOfMajority) ?? null;

@@ -56,6 +56,9 @@ export const OWN_ROWS = '-rows';
 const TERM_JUMP = 1_000_000;
 
 const NOTHING: Outcome = { refused: null, value: undefined };
+/** The value of a command that was applied, and whose result no session can remember. */
+export const RESULT_LOST = Symbol('the result is lost');
+const NO_BYTES = new Uint8Array(0);
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 /** The result of a command that waits for its rows. */
 const WAITS = Symbol('waits for rows');
@@ -217,6 +220,14 @@ export class ReplicatedState {
     this.index = entry.index;
     this.term = entry.term;
     return outcome;
+  }
+
+  /** Returns what the entry of a definition's command is to record about it. */
+  validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
+    this.runningOperation = command;
+    const validation = this.definition!.validate(command, whoLacks);
+    this.runningOperation = undefined;
+    return validation;
   }
 
   isSkipped(entry: Entry): boolean {
@@ -509,7 +520,10 @@ export class ReplicatedState {
       return { refused: admission };
     }
     this.#tracer?.onSession?.(sessionId, sequence, 'duplicate', index);
-    return { refused: null, value: decodeOrThrow(admission) };
+    return {
+      refused: null,
+      value: admission.length === 0 ? RESULT_LOST : decodeOrThrow(admission),
+    };
   }
 
   #run(envelope: Envelope, index: Index): unknown {
@@ -568,6 +582,8 @@ function encodeResult(value: unknown, index: Index): Uint8Array {
     return encode(value);
   } catch (thrown) {
     if (!(thrown instanceof CodecError)) throw thrown;
+    // A correct class can cut a client's text in the middle of a surrogate pair.
+    if (thrown.code === 'BAD_TEXT') return NO_BYTES;
     throw new MachineError(index, `the result cannot be encoded: ${thrown.message}`, {
       cause: thrown,
     });
