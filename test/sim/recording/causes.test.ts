@@ -2,6 +2,7 @@
 import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { PLAIN_TERMS } from '../../../sim/src/recording/diagnosis/terms.ts';
 import { differencesOf, pathText } from '../../../sim/src/recording/format/differences.ts';
 import { recordingOf } from './mistakes.ts';
 
@@ -50,6 +51,18 @@ test('a list of pairs is a list', () => {
   expect(differencesOf(before, after).map(({ path }) => pathText('state', path))).toEqual([
     'state.queue[1][1]',
   ]);
+});
+
+test("pairs in the snapshot of a class are entries if they are a public Map's", () => {
+  const [before, after] = [0, 1].map((n) => {
+    const machine = {
+      stock: new Map([['a b', n]]),
+      snapshot: () => [{ stock: [['a b', n]], queue: [['a b', n]] }].values(),
+    };
+    return PLAIN_TERMS.held(machine).get('');
+  });
+  const paths = differencesOf(before, after).map(({ path }) => pathText('', path));
+  expect(paths).toEqual(['stock["a b"]', 'queue[0][1]']);
 });
 
 let counter = 0;

@@ -104,7 +104,7 @@ test.each([
   [{ at: new Date(1), n: 1n }, { at: new Date(2), n: 1n }, ['at']],
   [[1, 2, 3, 4], [1, 3, 4], ['[1]']],
   [Array(500).fill(0), Array(500).fill(0).with(250, 1), ['[250]']],
-  [[['a b', 1]], [['a b', 2]], ['["a b"]']],
+  [[['a b', 1]], [['a b', 2]], ['[0][1]']],
 ])('two states differ at a path: %#', (one, other, paths) => {
   expect(differencesOf(copyOf(one), copyOf(other)).map(({ path }) => pathText('', path))).toEqual(
     paths,
