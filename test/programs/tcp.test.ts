@@ -70,6 +70,17 @@ test.each([1_000, 3_000_000])('a reader that pauses for %i ms gets everything', 
   expect(results[0]).toBe(2_000_000);
 });
 
+test('no timer waits to retransmit once all bytes are acknowledged', async () => {
+  const sender = async (load: Load) => {
+    await sleepOf(load)(1);
+    netOf(load).connect(7000, 'm1').write('x');
+    // After the delayed acknowledgement, and before the timeout for a retransmission.
+    await sleepOf(load)(180);
+  };
+  const { world } = await simulated([silentListener, sender]);
+  expect(world.member(2).systemTimers.deadline).toBe(Infinity);
+});
+
 /** Writes every second, and reports how its connection ended. */
 async function periodicWriter(load: Load): Promise<string> {
   await sleepOf(load)(1);

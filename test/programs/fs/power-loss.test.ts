@@ -91,6 +91,14 @@ test('a sync that succeeds after one has failed does not write the lost pages', 
   expect(survivors('dropped', '/data/a')).not.toEqual([text]);
 });
 
+test('the loader sees files and links as the machine has them', () => {
+  const { files, paths, write } = machine();
+  write('/data/a', 'text');
+  paths.symlink('a', '/data/link');
+  expect(files.view.stat('/data/a')).toStrictEqual({ kind: 'file', size: 4, mode: 0o644 });
+  expect(files.view.stat('/data/link')).toMatchObject({ kind: 'link', target: '/data/a' });
+});
+
 describe('a file of the project', () => {
   test('that is rewritten in place is old, empty or new, and never a mixture', () => {
     const outcomes = Array.from({ length: 40 }, (_, seed) => {
