@@ -5,6 +5,7 @@
 import type net from 'node:net';
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
+import { TcpStack } from '../../packages/programs/src/kernel/tcp-stack.ts';
 import { type Load, simulated } from './simulated.ts';
 
 type Net = typeof net;
@@ -79,6 +80,29 @@ test('no timer waits to retransmit once all bytes are acknowledged', async () =>
   };
   const { world } = await simulated([silentListener, sender]);
   expect(world.member(2).systemTimers.deadline).toBe(Infinity);
+});
+
+test('a recording learns once of each end that closes', async () => {
+  const sender = async (load: Load) => {
+    await sleepOf(load)(1);
+    netOf(load).connect(7000, 'm1').end('x');
+    await sleepOf(load)(500);
+  };
+  const closed: string[] = [];
+  await simulated([silentListener, sender], {
+    during: ({ tcpObservers }) =>
+      tcpObservers.push(({ name }, _, { type }) => type === 'closed' && closed.push(name)),
+  });
+  expect(closed).toEqual(['m2', 'm1']);
+});
+
+test('an end that is repeated after the connection has closed is acknowledged, not reset', () => {
+  const sent = [];
+  const host = { id: 1, timers: { set: () => {} }, send: (to, segment) => sent.push([to, segment]) };
+  const stack = new TcpStack(host, 1, null);
+  stack.forget(5, 7);
+  stack.receive(2, { connection: 5, kind: 'end', sequence: 6 });
+  expect(sent).toMatchObject([[2, { kind: 'ack', connection: 4, expected: 7 }]]);
 });
 
 /** Writes every second, and reports how its connection ended. */

@@ -13,6 +13,7 @@ import {
   readFileSync,
   readlinkSync,
   rmSync,
+  statfsSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -89,6 +90,12 @@ describe.skipIf(!hasServer('redis'))('the native part', () => {
     expect(compile(product, path.join(folder, product), flags)).toBe('');
   });
 
+  test('a compiler that fails is quoted', () => {
+    expect(() => compile('frozen', path.join(folder, 'never'), ['--no-such-flag'])).toThrow(
+      /cannot compile.*no-such-flag/s,
+    );
+  });
+
   test('without a compiler the message names the remedy', () => {
     vi.stubEnv('CC', 'no-such-compiler');
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -112,8 +119,8 @@ describe.skipIf(!hasServer('redis'))('the native part', () => {
   });
 
   test('a server that does not load the library, or cannot be started, is refused', () => {
-    expect(() => outputOfServer(program('static', '', ['-static']))).toThrow(
-      /static did not load seedraft's library/,
+    expect(() => outputOfServer(program('static', 'puts("hello");', ['-static']))).toThrow(
+      /static did not load seedraft's library.*It printed:\nhello/,
     );
     expect(() => outputOfServer(path.join(folder, 'missing'))).toThrow(
       /cannot be started: No such file/,
@@ -137,6 +144,9 @@ describe.skipIf(!hasServer('redis'))('the native part', () => {
     ];
     process.kill(killed.driver, 'SIGKILL');
     await expect.poll(() => processesWith(killed.server)).toEqual([]);
+
+    const { bavail, bsize } = statfsSync('/dev/shm');
+    if (bavail * bsize > 2 * 1024 ** 3) expect(living.files).toMatch(/^\/dev\/shm\//);
 
     new Driver({ native: buildNative(), command: [killed.server] }).close();
     await expect.poll(() => existsSync(killed.files)).toBe(false);

@@ -16,6 +16,7 @@ test.each([
   [postgres({ setup: [null] }), "setup: './schema.sql'"],
   [redis({ setup: './schema.sql' }), "setup: program('./fill.js')"],
   [postgres({ settings: 'fsync=off' }), 'settings must hold values by name'],
+  [postgres({ settings: ['fsync=off'] }), 'settings must hold values by name'],
   [postgres({ settings: { 'Listen-Addresses': '*' } }), 'needs its own value of Listen-Addresses'],
   [redis({ settings: { dir: '/' } }), 'needs its own value of dir'],
   [redis({ settings: { 'save 1': 1 } }), 'is not the name of a setting'],

@@ -165,7 +165,7 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
   const open = (): Mutation[] => mutations.filter(({ id }) => !fates.has(id));
   // A person who made this change would also remove the names that it leaves unused.
   const lenient = { noUnusedLocals: false, noUnusedParameters: false };
-  const usesNode = mutations.some(({ file }) => file.startsWith('packages/programs/'));
+  const usesNode = mutations.some(({ room }) => room in SUITES);
   const types = new TypeChecker(open(), { ...lenient, ...(usesNode && { types: ['node'] }) });
   // Otherwise every mutant of such a file would seem not to compile.
   for (const mutation of new Map(open().map((one) => [one.file, one])).values()) {

@@ -19,10 +19,13 @@ const inFolder = (folder: string, names: string): string[] =>
 
 /** The test files of each area. Those that find most for their time come first. */
 export const SUITES: Partial<Record<PackageName, readonly string[]>> = {
-  machine: inFolder('machine', 'formats machine values guards upgrades counts hosts untested mistakes workloads scenario'),
+  machine: inFolder(
+    'machine',
+    'formats edges machine values guards upgrades counts hosts untested mistakes workloads scenario',
+  ),
   servers: inFolder(
     'servers',
-    'options sessions redis.sim commit-cut.sim postgres.sim native.system findings.sim replay.system',
+    'options sessions transcript redis.sim commit-cut.sim postgres.sim native.system findings.sim replay.system',
   ),
   kernel: inFolder(
     'programs',

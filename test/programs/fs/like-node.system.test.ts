@@ -30,9 +30,9 @@ describe.runIf(process.platform === 'linux')('as on Node:', () => {
   test('errors name what was received, and the paths that a call has', () =>
     expectLikeNode(`const fd = fs.openSync('lib/a.txt');
       fs.closeSync(fd);
-      const calls = [() => fs.closeSync(fd), () => fs.fsyncSync(fd), () => fs.closeSync(null), () => fs.closeSync(),
+      const calls = [() => fs.closeSync(fd), () => fs.closeSync(null), () => fs.closeSync(),
         () => fs.statSync('x'.repeat(256)), () => fs.statSync('x'.repeat(255)), () => fs.statSync('lib/a.txt/'),
-        () => fs.linkSync('x', 'y'), () => fs.cpSync('lib', 'x', null), () => fs.cpSync('lib', 'x', [])];
+        () => fs.linkSync('x', 'y'), () => fs.readFileSync('/../..'), () => fs.cpSync('lib', 'x', null), () => fs.cpSync('lib', 'x', [])];
       for (const call of calls) try { call(); } catch (error) { log(error.message.replace(/x{9,}/, 'x'), Object.keys(error).sort()); }`));
 
   test('data from streams and lists, paths as URLs and Buffers, and devices', () =>

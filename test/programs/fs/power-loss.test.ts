@@ -99,6 +99,15 @@ test('the loader sees files and links as the machine has them', () => {
   expect(files.view.stat('/data/link')).toMatchObject({ kind: 'link', target: '/data/a' });
 });
 
+test('a recording learns which files a power loss took', () => {
+  const { files, write, survivors } = machine();
+  write('/data/a', 'text');
+  const seen = [];
+  files.disk.observer = (activity) => seen.push(activity);
+  survivors('dropped');
+  expect(seen).toEqual([{ type: 'lost', path: '/data/a', before: 4, after: null }]);
+});
+
 describe('a file of the project', () => {
   test('that is rewritten in place is old, empty or new, and never a mixture', () => {
     const outcomes = Array.from({ length: 40 }, (_, seed) => {
