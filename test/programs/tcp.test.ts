@@ -98,7 +98,11 @@ test('a recording learns once of each end that closes', async () => {
 
 test('an end that is repeated after the connection has closed is acknowledged, not reset', () => {
   const sent = [];
-  const host = { id: 1, timers: { set: () => {} }, send: (to, segment) => sent.push([to, segment]) };
+  const host = {
+    id: 1,
+    timers: { set: () => {} },
+    send: (to, segment) => sent.push([to, segment]),
+  };
   const stack = new TcpStack(host, 1, null);
   stack.forget(5, 7);
   stack.receive(2, { connection: 5, kind: 'end', sequence: 6 });
