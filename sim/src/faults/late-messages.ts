@@ -47,7 +47,9 @@ export const lateMessages = defineFault({
       const late = resolve(world, word, draw);
       const others = world.current.filter((member) => !late.includes(member));
       const [from, to] = direction === 'inbound' ? [others, late] : [late, others];
-      const releases = from.flatMap((source) => to.map((sink) => world.clog(source.id, sink.id, types)));
+      const releases = from.flatMap((source) =>
+        to.map((sink) => world.clog(source.id, sink.id, types)),
+      );
       if (releases.length === 0 && left === times) return [];
       world.after(wait, together(releases));
       if (left > 1) world.after(wait + heartbeatInterval * 1000, () => hold(left - 1));
@@ -58,7 +60,9 @@ export const lateMessages = defineFault({
     if (first.length === 0) return null;
     const more = times > 1 ? `, and ${times - 1} more times those of ${word}` : '';
     return {
-      ...described(msg`${direction} ${types?.join(' and ') ?? 'messages'} of ${names(first)} wait ${wait / 1000} ms${more}`),
+      ...described(
+        msg`${direction} ${types?.join(' and ') ?? 'messages'} of ${names(first)} wait ${wait / 1000} ms${more}`,
+      ),
       classes: [`late-messages:${direction}`],
     };
   },

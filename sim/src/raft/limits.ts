@@ -23,14 +23,35 @@ type Request = AskedRequest['request'] | Submission['request'];
 
 /** What the manual allows at the limit of the state: reads, deletions and changes of expiry. */
 const ALLOWED: ReadonlySet<unknown> = new Set([
-  ...['delete', 'deleteMany', 'flush', 'expire', 'persist'],
-  ...['get', 'getMany', 'exists', 'count', 'describe', 'scan', 'keys'],
-  ...['ring', 'hllCount', 'bloomHas', 'bloomInfo'],
+  'delete',
+  'deleteMany',
+  'flush',
+  'expire',
+  'persist',
+  'get',
+  'getMany',
+  'exists',
+  'count',
+  'describe',
+  'scan',
+  'keys',
+  'ring',
+  'hllCount',
+  'bloomHas',
+  'bloomInfo',
 ]);
 /** Commands that can make the state larger. */
 const GROWING: ReadonlySet<unknown> = new Set([
-  ...['put', 'cas', 'increment', 'append'],
-  ...['ringAdd', 'hllAdd', 'hllMerge', 'bloomReserve', 'bloomAdd', 'bloomMerge'],
+  'put',
+  'cas',
+  'increment',
+  'append',
+  'ringAdd',
+  'hllAdd',
+  'hllMerge',
+  'bloomReserve',
+  'bloomAdd',
+  'bloomMerge',
 ]);
 
 interface Arrival {

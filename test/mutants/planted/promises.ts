@@ -126,8 +126,13 @@ export const promises: readonly Mutant[] = [
     id: 'BATCH-END',
     title: 'the rest of a batch is forgotten when a request before it is answered at once',
     file: 'packages/replica/src/clients/clients.ts',
-    find: '      if (reply !== null) this.#answer(requestId, reply);',
-    replace: '      if (reply !== null) { this.#answer(requestId, reply); break; }',
+    find: '      } else if (this.#window?.admits(one) !== false) this.#start(at, one, proposals);',
+    replace:
+      '      } else if (this.#window?.admits(one) !== false) {\n' +
+      '        const open = this.#open;\n' +
+      '        this.#start(at, one, proposals);\n' +
+      '        if (this.#open < open) break;\n' +
+      '      }',
     expectedRule: 'L7',
     scenarios: [],
     source: 'a loop that exits too early; clients of the real node would wait forever',

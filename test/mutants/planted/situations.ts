@@ -51,7 +51,7 @@ export const situations: readonly Mutant[] = [
       '        }\n        tasks.incarnations.reconsider();',
     expectedRule: 'S24',
     scenarios: [],
-    source: 'etcd renewed all leases at each change of leader, until it got lease checkpoints',
+    source: 'docs/key-value.md: a change of leader adds only the time without a leader',
   },
   {
     id: 'EXPIRY-EACH-SECOND',
@@ -71,7 +71,7 @@ export const situations: readonly Mutant[] = [
     replace: '{ role: known.role, demoted: change.member.demoted }',
     expectedRule: 'S23',
     scenarios: [],
-    source: "in etcd, an update of a learner's address made it a voter",
+    source: 'docs/api.md: an update changes addresses, name and priority, never the role',
   },
   {
     id: 'LOCK-AT-LIMIT',
@@ -103,7 +103,7 @@ export const situations: readonly Mutant[] = [
       '  raft.readRetryAt = raft.now + raft.config.electionTimeoutMin;',
     expectedRule: 'S17',
     scenarios: [],
-    source: 'etcd served stale reads with the late answer to a ReadIndex that it had repeated',
+    source: 'dissertation, section 6.4: the read index is taken after the read has arrived',
   },
   {
     id: 'FLUSH-IN-SNAPSHOT',
