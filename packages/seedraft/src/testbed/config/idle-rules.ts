@@ -38,7 +38,13 @@ const HARMLESS = new Set([
     .flatMap((one) => Object.getOwnPropertyNames(one))
     // node:assert has one too.
     .filter((name) => name !== 'match'),
-  ...['String', 'Number', 'Boolean', 'BigInt', 'structuredClone', 'log', 'violation'],
+  'String',
+  'Number',
+  'Boolean',
+  'BigInt',
+  'structuredClone',
+  'log',
+  'violation',
 ]);
 
 /** True also if the source cannot be read. */
