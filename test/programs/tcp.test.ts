@@ -82,18 +82,19 @@ test('no timer waits to retransmit once all bytes are acknowledged', async () =>
   expect(world.member(2).systemTimers.deadline).toBe(Infinity);
 });
 
-test('a recording learns once of each end that closes', async () => {
+test('a recording learns once of each end that closes, and both forget the connection', async () => {
   const sender = async (load: Load) => {
     await sleepOf(load)(1);
     netOf(load).connect(7000, 'm1').end('x');
     await sleepOf(load)(500);
   };
   const closed: string[] = [];
-  await simulated([silentListener, sender], {
+  const { world } = await simulated([silentListener, sender], {
     during: ({ tcpObservers }) =>
       tcpObservers.push(({ name }, _, { type }) => type === 'closed' && closed.push(name)),
   });
   expect(closed).toEqual(['m2', 'm1']);
+  expect(world.members.map(({ tcp }) => tcp.connections)).toEqual([0, 0]);
 });
 
 test('an end that is repeated after the connection has closed is acknowledged, not reset', () => {

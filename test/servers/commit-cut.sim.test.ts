@@ -32,11 +32,17 @@ const NO_COMMITS = [
   "SELECT 'commit', count(*) FROM account -- ; COMMIT",
   'SELECT deposit(1) / 0',
   'UPDATE account SET money = 1 / 0',
-  ...['BEGIN', ADD, 'SELECT deposit(1)', 'ROLLBACK'],
+  'BEGIN',
+  ADD,
+  'SELECT deposit(1)',
+  'ROLLBACK',
   `${ADD}; ROLLBACK`,
-  ...['BEGIN', ADD, 'SELECT 1 / 0', 'COMMIT'],
+  'BEGIN',
+  ADD,
+  'SELECT 1 / 0',
+  'COMMIT',
   // Only the transaction status tells that this BEGIN has never run.
-  ...['SELECT 1 / 0; BEGIN'],
+  'SELECT 1 / 0; BEGIN',
 ];
 
 describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {

@@ -212,7 +212,7 @@ async function main(): Promise<void> {
       : await score({ ...options, ...(secondsEach && { secondsEach }) });
     console.log(`\n${lines.join('\n')}`);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 
