@@ -4,12 +4,12 @@
  * long form is `npm run soak -- servers`.
  */
 
+import { simulate } from 'seedraft';
 import { record, relevantPast, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
 import { findScenarios, loadScenario } from '../../packages/seedraft/src/testbed/scenarios.ts';
 import { layoutOf } from '../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
-import { simulate } from '../tools/struck.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 
@@ -55,9 +55,15 @@ for (const one of CASES) {
 
   test.skipIf(!installed[one.server])(`${one.name} is fixed, and its seeds repeat`, async () => {
     const config = await load(one, true);
-    const [first, other, again] = [1, 2, 1].map((seed) => simulate(config, one.underFaults, seed));
-    expect([first, other].map(({ sentence, reason }) => sentence ?? reason)).toEqual([null, null]);
-    expect(first.unrepeatable).toBeUndefined();
-    expect(again.hash).toBe(first.hash);
+    let result;
+    // A random fault may take the target of the one that triggers the bug.
+    const seed = [1, 2, 3, 4, 5, 6, 7, 8].find((next) => {
+      result = simulate(config, one.underFaults, next);
+      expect(result.sentence ?? result.reason).toBeNull();
+      expect(result.unrepeatable).toBeUndefined();
+      return !result.untested.some(({ kind }) => kind === 'fault');
+    });
+    expect(seed, 'the trigger never struck').toBeDefined();
+    expect(simulate(config, one.underFaults, seed).hash).toBe(result.hash);
   });
 }

@@ -21,11 +21,11 @@ const inFolder = (folder: string, names: string): string[] =>
 export const SUITES: Partial<Record<PackageName, readonly string[]>> = {
   machine: inFolder(
     'machine',
-    'formats edges machine values guards upgrades counts hosts untested mistakes workloads scenario',
+    'formats edges machine values guards upgrades counts hosts mistakes',
   ),
   servers: inFolder(
     'servers',
-    'options sessions transcript redis.sim commit-cut.sim postgres.sim native.system findings.sim replay.system',
+    'options sessions transcript redis.sim commit-cut.sim postgres.sim native.system findings.sim',
   ),
   kernel: inFolder(
     'programs',

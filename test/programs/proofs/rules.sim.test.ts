@@ -93,12 +93,19 @@ describe('SAME, which only a cluster has, catches', () => {
     return result.sentence;
   };
 
-  test('a member that stores other values', async () => {
+  test('a member that stores other values, unless the members notice it themselves', async () => {
     const sentence = await sentenceWith({
       file: 'packages/kv/src/machine.ts',
       find: '    const refusal = validateCommand(command);',
       replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
         const refusal = validateCommand(command);`,
+      also: [
+        {
+          file: 'packages/replica/src/guards/state-comparison.ts',
+          find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
+          replace: 'true) return Infinity;',
+        },
+      ],
     });
     expect(sentence).toMatch(/store-1 (\w{16}) at entry \d+, store-2 (?!\1).*, store-3 \1/);
   });
