@@ -6,11 +6,20 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { MemberStopped, SnapshotRefused, type StateMachine } from 'seedraft/replica';
-import type { NodeEnvironment } from '../node-environment.ts';
+import type { EventLog } from '../runtime/events.ts';
+import type { Problems } from '../runtime/problems.ts';
+import type { Settings } from '../settings/options.ts';
 
 type Defined = Required<StateMachine>;
 
-export function servedMachine({ machine, settings, problems, log }: NodeEnvironment): StateMachine {
+interface Context {
+  readonly machine: StateMachine;
+  readonly settings: Settings;
+  readonly problems: Problems;
+  readonly log: EventLog;
+}
+
+export function servedMachine({ machine, settings, problems, log }: Context): StateMachine {
   if (machine.machineInfo === undefined) return machine;
   const defined = machine as Defined;
   const growth = new GrowthWatch(defined, settings.maxStateBytes, settings.maxHeapBytes);
