@@ -52,6 +52,7 @@ function clusterOf(code, { members = 3, ...options } = {}) {
   return {
     cluster,
     machines,
+    records,
     settings,
     send,
     query,
@@ -237,6 +238,17 @@ describe('a replay', () => {
     code.all = counter(2);
     restart(1);
     expect(deaths()).toEqual(['REPLAY_DIFFERS']);
+  });
+
+  test('ignores the record of an entry that another has replaced', () => {
+    const { call, query, records, restart, deaths } = clusterOf({ all: wallet() }, { members: 1 });
+    call('deposit', 1);
+    const last = records[1].findLast(({ kind }) => kind === 'result');
+    records[1] = [{ ...last, subject: last.subject + 1, hash: last.hash + 1 }];
+    restart(1);
+    expect(deaths()).toEqual([null]);
+    expect(query('total')).toBe(1);
+    expect(records[1].at(-1)).toEqual(last);
   });
 
   test('may order the keys of a result in another way', () => {
