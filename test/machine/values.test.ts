@@ -120,6 +120,12 @@ test('typed arrays that share bytes still do after a restore', () => {
   deepStrictEqual(copy, state);
 });
 
+test.each([1, 2, 4, 7])('shared bytes that begin at offset %i keep floats aligned', (offset) => {
+  const { buffer } = new Uint8Array(16).map((_, at) => at);
+  const state = { bytes: new Uint8Array(buffer, offset), floats: new Float64Array(buffer, 8) };
+  deepStrictEqual(decodeState(encodeState(state)), state);
+});
+
 test('an object that is referred to 2^60 times is visited once', () => {
   let state = { n: 1 };
   for (let level = 0; level < 60; level += 1) state = { left: state, right: state };
