@@ -4,6 +4,10 @@
 import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import {
+  ExercisedSums,
+  untestedOf,
+} from '../../packages/seedraft/src/testbed/campaign/untested.ts';
 import { simulate as struck } from '../tools/struck.ts';
 import { SAMPLED, seatsWith } from './fixtures.ts';
 import { DAY, ledger } from './ledger.ts';
@@ -95,6 +99,16 @@ test('a result names the written faults that never struck, and no drawn ones', (
 
   const drawn = simulate(seatsWith(), SAMPLED, 1);
   expect([drawn.missedFaults.length > 0, drawn.untested]).toEqual([true, []]);
+});
+
+test('a fault that struck in one scenario does not stand for the same line of another', () => {
+  const line = { id: 0, fault: 'crash', at: 1_000_000, notDue: 0 };
+  const all = new ExercisedSums();
+  all.add({ writtenFaults: [{ ...line, scenario: 'slow', struck: 0, missed: 1 }] });
+  all.add({ writtenFaults: [{ ...line, scenario: 'calm', struck: 1, missed: 0 }] });
+  expect(sentences({ untested: untestedOf(all.sums, true) })).toEqual([
+    'the fault crash at 1s in slow never struck: it had no target',
+  ]);
 });
 
 test('test runners warn once all seeds have run, or get a failing test', () => {
