@@ -59,6 +59,26 @@ test.each([1, 7, 10_000])('PostgreSQL, in pieces of %i bytes', (size) => {
   ]);
 });
 
+test('PostgreSQL takes a statement for a write only if it alone has written the log', () => {
+  const session = new PostgresSession();
+  const bytes = (text: string) => Buffer.from(text, 'latin1');
+  session.request(bytes(message('', `${int32(196_608)}user\0ann\0\0`)));
+  session.reply(bytes(message('R', int32(0)) + message('Z', 'I')));
+  const willCommit = (statements: string[], writesLog = false): boolean => {
+    const [sent] = session.request(bytes(message('Q', `${statements.join('; ')}\0`)));
+    if (writesLog) session.wroteLog();
+    session.reply(bytes(message('C', 'SELECT 1\0').repeat(statements.length) + message('Z', 'I')));
+    return sent!.commits;
+  };
+
+  willCommit(['SELECT balance()', 'SELECT deposit(1)'], true);
+  expect([willCommit(['SELECT balance()']), willCommit(['SELECT deposit(1)'], true)]).toEqual([
+    false,
+    false,
+  ]);
+  expect(willCommit(['SELECT deposit(2)'])).toBe(true);
+});
+
 test.each([1, 7, 10_000])('Redis, in pieces of %i bytes', (size) => {
   const requests = [
     ['get', 'a'],
