@@ -57,6 +57,16 @@ test('every class of faults has a proof, and every proof a class', () => {
   expect(Object.keys(FAULT_PROOFS).sort()).toEqual(CLASSES.toSorted());
 });
 
+test('late-messages with types holds only those', () => {
+  const fault = { 'late-messages': 'leader', direction: 'inbound', length: '100%', times: 1 };
+  const repliesWith = (types) =>
+    watch('key-value store', scenarioOf({}, { ...fault, types }), 1).received.filter(
+      ({ at, type }) => type === 'AppendEntriesReply' && at > 520 && at < 650,
+    ).length;
+  expect(repliesWith(['AppendEntriesReply'])).toBe(0);
+  expect(repliesWith(['InstallSnapshotReply'])).toBeGreaterThan(0);
+});
+
 describe.each(KINDS)('in a run of a %s', (kind) => {
   test.each(Object.keys(FAULT_PROOFS))('%s', (name) => {
     const proof = proofIn(kind, FAULT_PROOFS[name]);
