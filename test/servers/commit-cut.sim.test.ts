@@ -123,4 +123,21 @@ describe.skipIf(!hasServer('redis'))('Redis', () => {
     });
     expect(misjudged).toEqual([]);
   });
+
+  test('of two cuts that wait together, the one that saw no commit is not tested', async () => {
+    const play = await scripts.load(
+      'db: redis(), idle: redis()',
+      `${REDIS}
+      async function script() {
+        const db = open();
+        await until(300);
+        return await db.incr('n').catch(() => 'unknown');
+      }`,
+    );
+    const cuts = [
+      { at: '200ms', 'commit-cut': 'after', target: 'n1' },
+      { at: '250ms', 'commit-cut': 'after', target: 'n2' },
+    ];
+    expect(() => play(cuts)).toThrow(/commit-cut at 250ms never struck/);
+  });
 });

@@ -98,6 +98,8 @@ export interface FaultWorld extends WorldView {
   isPersisting(id: MemberId): boolean;
   /** Changes the rate of client operations, in ppm of the planned one; 0 pauses all clients. */
   tuneClients(ratePpm: number): () => void;
+  /** Wraps a callback that the system calls, so that what it reports counts for this fault. */
+  postponed<Given>(action: (given: Given) => void): (given: Given) => void;
   /** Reports the effect of a postponed part of a fault, with the classes that it counts for. */
   report(fault: string, message: string | Text, classes: readonly string[]): void;
   /**

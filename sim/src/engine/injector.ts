@@ -86,6 +86,11 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     });
   }
 
+  postponed<Given>(action: (given: Given) => void): (given: Given) => void {
+    const planned = this.#acting;
+    return (given) => this.#actAs(planned, () => action(given));
+  }
+
   report(fault: string, message: string | Text, classes: readonly string[]): void {
     const planned = this.#acting?.fault === fault ? this.#acting : this.#latestWaiting(fault);
     if (planned !== undefined) this.#missed.delete(planned);

@@ -156,6 +156,10 @@ export class ChaosWorld implements RaftFaultWorld {
     return this.#workload.tune(ratePpm);
   }
 
+  postponed<Given>(action: (given: Given) => void): (given: Given) => void {
+    return action;
+  }
+
   report(_fault: string, message: Parameters<RaftFaultWorld['report']>[1]): void {
     this.#log(String(message));
   }

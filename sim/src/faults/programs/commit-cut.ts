@@ -30,11 +30,11 @@ export const commitCut = defineFault({
     const server = chooseServer(world.databases(), word, draw)?.primary;
     if (server === undefined) return null;
 
-    const cancel = world.cutAtCommit(server.id, when, (client) => {
+    const onCut: Parameters<typeof world.cutAtCommit>[2] = world.postponed((client) => {
       const message = msg`a connection from ${client} to ${server} is reset just ${when} a commit`;
       world.report('commit-cut', message, [`commit-cut:${when}`]);
     });
-    world.after(WITHIN, cancel);
+    world.after(WITHIN, world.cutAtCommit(server.id, when, onCut));
     const message = msg`a connection to ${server} will be reset just ${when} the next commit`;
     return { ...described(message), classes: [], isPending: true };
   },

@@ -41,14 +41,14 @@ export const crashInWrite = defineFault({
     const chosen = resolve(world, word, draw);
     if (chosen.length === 0) return null;
 
-    const crash = (victim: MemberView): void => {
+    const crash = world.postponed((victim: MemberView): void => {
       cancel();
       world.crash(victim.id, disk);
       world.after(restart, () => restartIfDown(world, victim));
       const data = disk === 'drawn' ? '' : `, unsynced data ${disk}`;
       const message = msg`${victim} crashes while it changes its files${data}, and restarts after ${restart / 1000} ms`;
       world.report('crash-in-write', message, [`crash-in-write:${disk}`]);
-    };
+    });
     const cancel = together(
       chosen.map((member) => world.interruptWrites(member.id, changes, () => crash(member))),
     );
