@@ -76,6 +76,13 @@ describe('drawn inputs', () => {
     expect('age' in {}).toBe(false);
   });
 
+  test('find a built-in function that was overwritten, and put it back', () => {
+    const run = ({ rows }, name) =>
+      void (name === 'constructor' && Object.assign(rows[name], { values: 3 }));
+    expect(alone(machineOf(z.string(), run))).toThrow(/changed Object.values/);
+    expect(Object.values({ a: 1 })).toEqual([1]);
+  });
+
   test.each([
     ['any value', z.object({ body: z.unknown() })],
     ['JSON', z.json()],

@@ -210,7 +210,22 @@ export function setHostTraps(): () => void {
       trapFor(`${label}()`, original as AnyFunction, replacement),
     );
   });
-  undo.push(replace('process', 'env', 'object', (original) => watchedEnvironment(original as Bag)));
+  let [real, watched]: unknown[] = [];
+  undo.push(
+    replace('process', 'env', 'object', (original) => {
+      [real, watched] = [original, watchedEnvironment(original as Bag)];
+      return watched;
+    }),
+    // It refuses a proxy.
+    replace(
+      '',
+      'structuredClone',
+      'function',
+      (clone) =>
+        (value: unknown, ...rest: unknown[]): unknown =>
+          (clone as AnyFunction)(value === watched ? real : value, ...rest),
+    ),
+  );
   return () => {
     for (const restore of undo.reverse()) restore();
     isSet = false;

@@ -25,6 +25,7 @@ import {
   WorkloadDraw,
 } from '#simulator';
 import { userPositionOf } from '../../support/import-bundle.ts';
+import { BuiltIns } from '../machine/built-ins.ts';
 import { snapshotOf } from '../machine/reference.ts';
 import { within } from '../testing/within.ts';
 
@@ -120,8 +121,15 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 const OPERATIONS = 300;
 
 function firstDifference(own: OwnSystem, other: OwnSystem): string | null {
+  const builtIns = new BuiltIns();
   const differ = (read: (machine: StateMachine) => unknown, machines: StateMachine[]): boolean => {
-    const [here, there] = machines.map((machine) => encode(read(machine) ?? null));
+    const [here, there] = machines.map((machine) => {
+      try {
+        return encode(read(machine) ?? null);
+      } finally {
+        builtIns.restore();
+      }
+    });
     return Buffer.compare(here!, there!) !== 0;
   };
 

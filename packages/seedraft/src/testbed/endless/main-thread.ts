@@ -7,6 +7,11 @@ import { EXIT } from '../../support/exit-codes.ts';
 import { installProbe } from './probe.ts';
 
 export async function withWatchdog<T>(action: () => T): Promise<T> {
+  // A handler that rests at a breakpoint is not endless.
+  if (process.features.inspector && (await import('node:inspector')).url() !== undefined) {
+    return action();
+  }
+
   installProbe(current);
   const exit = (sentence: string): never => {
     writeSync(process.stderr.fd, `FAIL ${sanitizeLine(sentence)}\n`);

@@ -35,10 +35,26 @@ export class BuiltIns {
       object: method,
     })),
   ].map((one) => ({ ...one, keys: new Set(Object.keys(one.object)) }));
+  /** An assignment to one of these leaves it hidden from `for in`. */
+  readonly #functions = this.#reached.slice(0, 2).flatMap(({ path, object }) =>
+    Object.entries(Object.getOwnPropertyDescriptors(object))
+      .filter(([, { writable }]) => writable)
+      .map(([key, { value }]) => ({
+        path: `${path}.${key}`,
+        object,
+        key,
+        value: value as unknown,
+      })),
+  );
 
   /** Undoes what was changed, and then throws BuiltInChanged. It runs after every handler. */
   restore(): void {
     let changed: string | null = null;
+    for (const { path, object, key, value } of this.#functions) {
+      if (object[key] === value) continue;
+      Reflect.defineProperty(object, key, { value, writable: true, configurable: true });
+      changed ??= path;
+    }
     for (const { path, object, keys } of this.#reached) {
       for (const key in object) {
         if (keys.has(key) || !Object.hasOwn(object, key)) continue;
@@ -47,14 +63,6 @@ export class BuiltIns {
       }
     }
     for (const { key, method, parent } of this.#methods) {
-      if (PROTOTYPE[key] !== method) {
-        Object.defineProperty(PROTOTYPE, key, {
-          value: method,
-          writable: true,
-          configurable: true,
-        });
-        changed ??= `Object.prototype.${key}`;
-      }
       if (Object.getPrototypeOf(method) !== parent) {
         Object.setPrototypeOf(method, parent);
         changed ??= `the prototype of Object.prototype.${key}`;
