@@ -290,8 +290,7 @@ const CLIENT_ERRORS: Readonly<Record<string, readonly [number, string]>> = {
 
 function rawAnswer({ status, type = 'text/plain; charset=utf-8', body }: HttpAnswer): string {
   const length = Buffer.byteLength(body);
-  const challenge = status === 401 ? 'www-authenticate: Bearer\r\n' : '';
-  return `HTTP/1.1 ${status} Error\r\n${challenge}content-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
+  return `HTTP/1.1 ${status} Error\r\ncontent-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
 }
 
 async function readBody(
