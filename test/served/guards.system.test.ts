@@ -106,7 +106,9 @@ test('all members go past an entry that throws, and a new member never meets it'
   await until('a write', async () => (await all[0].post('commands/add')).status === 200);
   const total = await all[0].total();
   void all[0].post('commands/poison');
-  const flag = await Promise.any(all.map((one) => one.process.said(/--skip-entries [^`]+/)));
+  const message = /The command poison of entry \d+ failed.*\n +at .*m\.ts:7:/;
+  const said = await Promise.any(all.map((one) => one.process.said(message)));
+  const [flag] = /--skip-entries [^`]+/.exec(said);
   await Promise.all(all.map((one) => one.process.end('SIGKILL')));
 
   await started(all, flag);
@@ -133,9 +135,9 @@ test('corrected code stops a member that was killed, and both remedies work', as
 
   const message = await stopsWith({ FEE: '1' });
   expect(message).toMatch(/REPLAY_DIFFERS\): entry \d+ has another result/);
-  expect(message).toContain(`snapshot --endpoints ${member.client}\``);
+  expect(message).toContain(`snapshot --at ${member.client}\``);
   await started([member]);
-  expect((await member.seedraft('snapshot')).code).toBe(0);
+  expect((await member.seedraft('snapshot', '--at', member.client)).code).toBe(0);
   await member.process.end('SIGKILL');
   await started([member], '', { FEE: '1' });
   expect((await member.post('commands/add')).result).toBe(19);

@@ -66,13 +66,11 @@ export function encodeAnswerOrFailure(returned: unknown): Answer {
     return encodeAnswer(returned);
   } catch (thrown) {
     if (!(thrown instanceof UnstorableError) || returned instanceof Promise) throw thrown;
-    const message = thrown.message.slice(-MAX_MESSAGE_LENGTH);
+    const { message } = thrown;
     if (returned instanceof Rejection) return encodeAnswer(new Rejection(returned.code, message));
     return unsendable(message);
   }
 }
-
-const MAX_MESSAGE_LENGTH = 1000;
 
 export function unsendable(reason: string): Answer {
   return [encodeValue(reason, 'details'), UNSENDABLE, true];

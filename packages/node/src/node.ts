@@ -140,7 +140,10 @@ export class Member implements RunningNode {
       },
       onRestored: () => this.#resolveLoaded(),
       onFatalError: (thrown) =>
-        this.fail(withRemedy(stopReasonOf(thrown), this.#replica, this.#environment), thrown),
+        this.fail(
+          withRemedy(stopReasonOf(thrown), this.#replica, this.#environment, thrown),
+          thrown,
+        ),
     });
   }
 

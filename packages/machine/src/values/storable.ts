@@ -30,6 +30,7 @@ export const TYPED_ARRAYS = {
 const TYPED_PROTOTYPES: ReadonlySet<unknown> = new Set(
   Object.values(TYPED_ARRAYS).map(({ prototype }) => prototype),
 );
+const MAX_SHOWN_PATH = 200;
 const BYTE_ORDER_MARK = 0xfeff;
 
 /** A value cannot be stored or sent. */
@@ -38,7 +39,8 @@ export class UnstorableError extends TypeError {
   readonly path: string;
 
   constructor(path: string, reason: string) {
-    super(`${path} cannot be stored: ${reason}`);
+    const shown = path.length > MAX_SHOWN_PATH ? `${path.slice(0, MAX_SHOWN_PATH)}...` : path;
+    super(`${shown} cannot be stored: ${reason}`);
     this.name = 'UnstorableError';
     this.path = path;
   }

@@ -12,6 +12,8 @@ const LARGE_STATE_BYTES = 5 * 1024 * 1024;
 /** Counted in interrupts and not by a clock, so that a paused process does not look stuck. */
 const STUCK_AFTER_SECONDS = 3;
 
+const MEMBER_FRAME = /^ +at (DefinedMachine\.|.*#applyCommand )/m;
+
 const CAUSES =
   'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
 
@@ -42,22 +44,45 @@ function replacing({ raft }: Replica, id: MemberId, directory: string): string {
 export function withRemedy(
   { code, sentence }: StopReason,
   replica: Replica,
-  { options }: NodeEnvironment,
+  environment: NodeEnvironment,
+  thrown: unknown,
 ): StopReason {
+  const { options } = environment;
   const remedy = (text: string): StopReason => ({ code, sentence: `${sentence} ${text}` });
   if (code === 'STATE_DIVERGED') {
     return remedy(`${CAUSES} ${replacing(replica, replica.id, options.directory)}`);
   }
   if (code === 'REPLAY_DIFFERS') {
     const address = memberOf(replica.raft.configuration, replica.id)?.clientAddress;
-    const snapshot = address ? `run \`npx seedraft snapshot --endpoints ${address}\`` : 'stop it';
+    const snapshot = address ? `run \`npx seedraft snapshot --at ${address}\`` : 'stop it';
     return remedy(
       `Its data is unchanged. Start it with the earlier code, and wait until it has caught up; then ${snapshot}, and start the new code. ` +
-        `To accept the new outcome instead, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)}`,
+        `To accept the new outcome instead, although clients were told the old one, delete ${path.join(options.directory, REPLAY_FILE)} and start it.`,
     );
   }
-  const skipping = code === 'MACHINE_ERROR' ? skipRemedy(replica, options.skipEntries) : null;
-  return skipping === null ? { code, sentence } : remedy(skipping);
+  if (code !== 'MACHINE_ERROR') return { code, sentence };
+  const { cause } = thrown as Error;
+  // The frames from the member's call downwards say nothing about the machine.
+  const [stack = ''] = cause instanceof Error ? String(cause.stack).split(MEMBER_FRAME) : [];
+  const frames = replica.running.entry === null ? [] : (stack.match(/^ +at .*/gm) ?? []);
+  const skipping = skipRemedy(replica, options.skipEntries);
+  const parts = [
+    sentence,
+    ...(skipping === null ? [] : [`${describeRunning(replica, environment)} failed. ${skipping}`]),
+    ...frames,
+  ];
+  return { code, sentence: parts.join('\n') };
+}
+
+/** Such as `The command book of entry 17`. */
+function describeRunning({ running }: Replica, { machine }: NodeEnvironment): string {
+  const { entry, operation } = running;
+  const name = machine.machineInfo && Array.isArray(operation) ? `${operation[0]}` : '';
+  // A command's schema also runs before there is an entry.
+  const isCommand = entry !== null || machine.machineInfo?.commands.includes(name);
+  const what =
+    operation === undefined ? 'A timer' : `The ${isCommand ? 'command' : 'query'} ${name}`.trim();
+  return entry === null ? what : `${what} of entry ${Number.parseInt(entry, 10)}`;
 }
 
 /** Null unless a command of an entry is running. A timer would run again with the next entry. */
@@ -68,7 +93,7 @@ function skipRemedy({ running }: Replica, skipped: readonly string[] = []): stri
 }
 
 export function stuckWatch(environment: NodeEnvironment, replica: () => Replica): Watched {
-  const { problems, machine, options } = environment;
+  const { problems, options } = environment;
   let last: Replica['running'] = { entry: null, operation: undefined };
   let seconds = 0;
   return {
@@ -80,17 +105,11 @@ export function stuckWatch(environment: NodeEnvironment, replica: () => Replica)
       if (seconds < STUCK_AFTER_SECONDS || (entry === null && operation === undefined))
         return false;
 
-      const name = machine.machineInfo && Array.isArray(operation) ? `${operation[0]}` : '';
-      // A command's schema also runs before there is an entry.
-      const kind =
-        entry !== null || machine.machineInfo?.commands.includes(name) ? 'command' : 'query';
-      const what = operation === undefined ? 'A timer' : `The ${kind} ${name}`.trim();
-      const where = entry === null ? '' : ` of entry ${Number.parseInt(entry, 10)}`;
       const remedy = skipRemedy(replica(), options.skipEntries) ?? '';
       problems.raise(
         'MACHINE_STUCK',
         '',
-        `${what}${where} has not returned for ${STUCK_AFTER_SECONDS} s, and this member does nothing else meanwhile. ` +
+        `${describeRunning(replica(), environment)} has not returned for ${STUCK_AFTER_SECONDS} s, and this member does nothing else meanwhile. ` +
           `If it is an endless loop, end the process with SIGTERM, and correct the state machine. ${remedy}\n${stack}`,
       );
       return true;

@@ -84,6 +84,8 @@ export const PROBLEMS = {
   STATE_DIVERGED: {
     level: 'error',
     meaning: 'another member has another state at the same entry',
+    // The digest that makes a majority may still be under way.
+    patience: 1000,
   },
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },

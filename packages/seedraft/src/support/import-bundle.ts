@@ -24,6 +24,7 @@ function defaultOf({ default: given }: { readonly default?: unknown }): unknown 
 }
 
 const POSITION = /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/gm;
+const NODE_FRAME = /^ +at (.* \()?node:.*/gm;
 /** Code of seedraft or of a library, which the user only called. */
 const FOREIGN = /[/\\](node_modules|(packages[/\\]\w+|sim)[/\\]dist)[/\\]/;
 
@@ -34,7 +35,7 @@ export function userPositionOf({ stack }: Error): string | undefined {
 }
 
 const positionsIn = (stack = ''): string[] =>
-  Array.from(stack.matchAll(POSITION), ([, position]) => position!);
+  Array.from(stack.replace(NODE_FRAME, '').matchAll(POSITION), ([, position]) => position!);
 
 /** Formats an error with the first position of its stack in the user's code, or else in any. */
 export function describeWithLocation(error: unknown, file: string): string {
