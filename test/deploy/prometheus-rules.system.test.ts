@@ -219,7 +219,8 @@ test('annotations are a summary and a description, and every problem has one ale
     selectors.filter(([, found]) => found === operator).map(([, , codes]) => codes!),
   );
   expect(severe).toHaveLength(1);
-  expect(other).toEqual(severe);
+  // STATE_DIVERGED has an alert of its own.
+  expect(other).toEqual([`${severe![0]}|STATE_DIVERGED`]);
   const unknown = severe![0]!.split('|').filter((code) => !(code in PROBLEMS));
   expect(unknown).toEqual([]);
 });
