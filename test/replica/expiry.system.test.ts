@@ -4,6 +4,7 @@
  * the real members of 0.2.0.
  */
 import { KvMachine } from 'seedraft/kv';
+import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { CONFIG, TestCluster } from './cluster.ts';
@@ -156,7 +157,8 @@ describe.skipIf(released === null)('a cluster with members of 0.2.0', () => {
     }
     const cluster = start({ earlier });
     const leader = cluster.leader();
-    for (const member of cluster.members) member.build = isOld(member.id === leader) ? 1 : 2;
+    for (const member of cluster.members)
+      member.build = isOld(member.id === leader) ? 1 : HIGHEST_LEVEL;
     for (const { id } of cluster.members) restart(cluster, id);
     cluster.call(cluster.leader(), { type: 'TransferLeadership', target: leader });
     cluster.settle();

@@ -97,14 +97,14 @@ export function stuckWatch(environment: NodeEnvironment, replica: () => Replica)
   let last: Replica['running'] = { entry: null, operation: undefined };
   let seconds = 0;
   return {
-    onInterrupt(stack) {
+    isStuck() {
       const { entry, operation } = replica().running;
       // A turn can also be long because it applies many entries.
       seconds = entry === last.entry && operation === last.operation ? seconds + 1 : 0;
       last = { entry, operation };
-      if (seconds < STUCK_AFTER_SECONDS || (entry === null && operation === undefined))
-        return false;
-
+      return seconds >= STUCK_AFTER_SECONDS && (entry !== null || operation !== undefined);
+    },
+    onStuck(stack) {
       const remedy = skipRemedy(replica(), options.skipEntries) ?? '';
       problems.raise(
         'MACHINE_STUCK',
@@ -112,7 +112,6 @@ export function stuckWatch(environment: NodeEnvironment, replica: () => Replica)
         `${describeRunning(replica(), environment)} has not returned for ${STUCK_AFTER_SECONDS} s, and this member does nothing else meanwhile. ` +
           `If it is an endless loop, end the process with SIGTERM, and correct the state machine. ${remedy}\n${stack}`,
       );
-      return true;
     },
     onResumed: () => problems.clear('MACHINE_STUCK', ''),
   };

@@ -25,8 +25,10 @@ const THREAD = `
   }, 1000);`;
 
 export interface Watched {
-  /** Gets the stack of the interrupted code. Returns whether it has raised the alarm. */
-  onInterrupt(stack: string): boolean;
+  /** Called at each interrupt, until it returns true. */
+  isStuck(): boolean;
+  /** Gets the stack of the interrupted code. */
+  onStuck(stack: string): void;
   onResumed(): void;
 }
 
@@ -62,16 +64,15 @@ export function endTurn(): void {
 
 function interrupt(): void {
   const watched = current;
-  if (watched === null || resume !== null) return;
+  if (watched === null || resume !== null || !watched.isStuck()) return;
   const { stackTraceLimit } = Error;
   // The user's line may lie below the frames of a library.
   Error.stackTraceLimit = MAX_FRAMES;
   // The first lines are the error's, this function's and the inspector's.
   const frames = String(new Error('stuck').stack).split('\n').slice(3).join('\n');
   Error.stackTraceLimit = stackTraceLimit;
-  if (!watched.onInterrupt(frames)) return;
 
-  // Without listeners, the signals end the process.
+  // Without listeners, the signals end the process. One may follow the alarm at once.
   const listeners = SIGNALS.map((signal) => [signal, process.rawListeners(signal)] as const);
   for (const signal of SIGNALS) process.removeAllListeners(signal);
   resume = () => {
@@ -81,4 +82,5 @@ function interrupt(): void {
     }
     watched.onResumed();
   };
+  watched.onStuck(frames);
 }
