@@ -47,7 +47,13 @@ async function clusterOf(size) {
       this.process = served;
       return this;
     },
-    ready: () => until('readiness', () => isReady(member.http)),
+    ready() {
+      return until(
+        'readiness',
+        () => isReady(member.http),
+        () => this.process.output,
+      );
+    },
     async post(route, body) {
       const url = `http://${member.api}/${route}`;
       const response = await fetch(url, { method: 'POST', body }).catch(() => null);

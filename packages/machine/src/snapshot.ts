@@ -28,9 +28,12 @@ export function chunksOf(
   return chunks.values();
 }
 
-/** The first chunk stands for the whole state. That of 0.3.0 does not tell. */
+/**
+ * The first chunk stands for the whole state; that of 0.3.0 does not tell. Its estimate errs on the
+ * high side, and a member that held the state must not refuse to load it.
+ */
 export function heapBytesIn(chunk: unknown): number {
-  return Array.isArray(chunk) ? (chunk[4] ?? 0) : 0;
+  return Array.isArray(chunk) ? (chunk[4] ?? 0) / 2 : 0;
 }
 
 /** `state` decodes the state, and migrates it if an earlier `version` wrote it. */
