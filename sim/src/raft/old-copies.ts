@@ -7,6 +7,7 @@
  */
 
 import type { Index, MemberId, Term } from 'seedraft/core';
+import { hasVersions } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
 import { msg } from '../violations/text.ts';
 import type { SimMember } from './member.ts';
@@ -40,8 +41,8 @@ export class OldCopies {
    * without bytes, or beside members of an older version, which know nothing of missing entries.
    */
   setBack(member: SimMember, age: Micros): boolean {
-    const { disk, replica, versions } = member;
-    if (versions !== null) return false;
+    const { disk, replica } = member;
+    if (hasVersions(this.#world.plan)) return false;
     const copy = disk?.copy?.();
     if (copy === undefined || replica === null) return false;
     const { durableIndex } = replica.raft;
