@@ -73,7 +73,10 @@ async function write(node, name) {
 const backupByOld = (node, file) =>
   runProgram(process.execPath, [
     path.join(released, 'packages/seedraft/bin/seedraft.js'),
-    ...['backup', file, '--endpoints', node.status().configuration.members[0].clientAddress],
+    'backup',
+    file,
+    '--endpoints',
+    node.status().configuration.members[0].clientAddress,
   ]);
 
 async function restored(file) {
