@@ -74,8 +74,8 @@ const LAYERS = {
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
-  'sim/src': `time violations plan disk properties engine faults workloads clients raft steps
-    protocol scenario explore run shrink recording`,
+  'sim/src': `time values violations plan disk properties engine machine faults workloads clients
+    raft steps protocol scenario explore run shrink recording`,
   'sim/src/recording': 'format explanation diagnosis recorder',
 };
 

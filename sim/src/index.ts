@@ -22,6 +22,20 @@ export {
 } from './explore/exploration.ts';
 export { FAULTS } from './faults/index.ts';
 export type {
+  UserClient,
+  /** @deprecated Use `UserClient`. */
+  UserClient as OwnClient,
+  UserDraw,
+  /** @deprecated Use `UserDraw`. */
+  UserDraw as OwnDraw,
+  UserOperation,
+  /** @deprecated Use `UserOperation`. */
+  UserOperation as OwnOperation,
+  UserSystem,
+  /** @deprecated Use `UserSystem`. */
+  UserSystem as OwnSystem,
+} from './machine/system.ts';
+export type {
   ClientOperation,
   Digest,
   DiskFault,
@@ -82,8 +96,6 @@ export type {
   LogRun,
   MemberState,
   MessageFacts,
-  OwnPatch,
-  OwnState,
   RecordedEvent,
   RecordedMessage,
   RecordedOperation,
@@ -91,6 +103,12 @@ export type {
   RecordingHeader,
   StateChange,
   Texts,
+  UserPatch,
+  /** @deprecated Use `UserPatch`. */
+  UserPatch as OwnPatch,
+  UserState,
+  /** @deprecated Use `UserState`. */
+  UserState as OwnState,
 } from './recording/format/recording.ts';
 export { stateAt } from './recording/format/state-at.ts';
 export { type Recorded, record } from './recording/recorder/record.ts';
@@ -131,12 +149,6 @@ export { STREAM_VERSION } from './time/random.ts';
 export { CHECKS, type CheckDefinition } from './violations/checks.ts';
 export type { MachineFinding } from './violations/machine.ts';
 export { Violation } from './violations/violation.ts';
-export type {
-  OwnClient,
-  OwnDraw,
-  OwnOperation,
-  OwnSystem,
-} from './workloads/own-system.ts';
 
 // Other packages of seedraft use the exports below. They are not part of its interface.
 

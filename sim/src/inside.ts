@@ -15,10 +15,10 @@ export { type HandlerCount, type MissedFault, rangeOf } from './engine/result.ts
 export {
   inconclusive,
   locationOf,
-  OwnMistake,
   outcomeOfError,
   PASS,
   type RunOutcome,
+  UserMistake,
 } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
@@ -31,10 +31,20 @@ export type {
   ResetSide,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
+export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './machine/host-uses.ts';
+export {
+  type MachineView,
+  NEWER_MACHINE,
+  NO_DIGEST,
+  runUserCode,
+  type SampledMachine,
+  type Sampling,
+  withTimeOf,
+} from './machine/system.ts';
 export { largestDrift } from './plan/settings.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
-export { ownPatch } from './recording/format/own-state.ts';
+export { userPatch } from './recording/format/user-state.ts';
 export { EventNotes } from './recording/recorder/event-notes.ts';
 export { messageLine, recordEvents } from './recording/recorder/events.ts';
 export { FaultLog } from './recording/recorder/fault-log.ts';
@@ -47,17 +57,7 @@ export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
+export { shown } from './values/show.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
-export { shown } from './violations/shown.ts';
 export { join, msg, ref } from './violations/text.ts';
-export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './workloads/host-uses.ts';
-export {
-  type MachineView,
-  NEWER_MACHINE,
-  NO_DIGEST,
-  type SampledMachine,
-  type Sampling,
-  usersOwn,
-  withTimeOf,
-} from './workloads/own-system.ts';
-export { fitsLog, WorkloadDraw } from './workloads/own-workload.ts';
+export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';

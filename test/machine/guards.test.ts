@@ -5,13 +5,17 @@
 import { defineModel } from 'seedraft/check';
 import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
-import { configOf, ownOf, planOptions } from '../../packages/seedraft/src/testbed/config/define.ts';
+import {
+  configOf,
+  planOptions,
+  runOptionsOf,
+} from '../../packages/seedraft/src/testbed/config/define.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 
 function runWith(tested, scenario, options) {
   const config = configOf(tested);
   const plan = scenarioToPlan(readScenario(scenario).scenario, '1', planOptions(config));
-  return run(plan, { ...ownOf(config), ...options });
+  return run(plan, { ...runOptionsOf(config), ...options });
 }
 
 /** The third and every later machine adds `step`; only `total` shows it. */

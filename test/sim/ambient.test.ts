@@ -7,8 +7,8 @@ import { freemem } from 'node:os';
 import { hrtime } from 'node:process';
 import { type RunResult, run, setTraps } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { counters } from './own-machines.ts';
 import { plainPlan } from './plans.ts';
+import { counters } from './user-machines.ts';
 
 const during = (ask: () => unknown): RunResult =>
   run(plainPlan('ambient'), { own: counters(), observers: () => [{ onBoot: () => void ask() }] });

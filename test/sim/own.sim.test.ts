@@ -7,25 +7,25 @@ import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import {
   defineScenario,
-  type OwnSystem,
   type Plan,
   type RunResult,
   run,
   scenarioToPlan,
+  type UserSystem,
   violation,
 } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
-import { Counters, counters, countersModel } from './own-machines.ts';
 import { type PlanOverrides, plainPlan, plannedFault } from './plans.ts';
+import { Counters, counters, countersModel } from './user-machines.ts';
 
 const ownPlan = (seed: string, over: PlanOverrides = {}): Plan =>
   plainPlan(seed, { ...over, workload: { kind: 'own', ...over.workload } });
 
-const runOwn = (over: Partial<OwnSystem> = {}, plan = ownPlan('own')): RunResult =>
+const runOwn = (over: Partial<UserSystem> = {}, plan = ownPlan('own')): RunResult =>
   run(plan, { own: counters(over), record: { history: true } });
 
 /** A machine like Counters but for this. */
-const broken = (change: (machine: Counters) => Partial<StateMachine>): Partial<OwnSystem> => ({
+const broken = (change: (machine: Counters) => Partial<StateMachine>): Partial<UserSystem> => ({
   machine: () => {
     const machine = new Counters();
     return Object.assign(machine, change(machine)) as unknown as StateMachine;
@@ -94,7 +94,7 @@ it('has its final state checked if it settles, and fails with its own message', 
 
 describe('a machine that breaks its contract is found and named', () => {
   let shared = 0;
-  const cases: readonly [string, Partial<OwnSystem>, string, RegExp][] = [
+  const cases: readonly [string, Partial<UserSystem>, string, RegExp][] = [
     [
       'chance',
       broken(() => ({ apply: () => ({ value: Math.random() }) })),
@@ -253,7 +253,7 @@ describe('a machine that breaks its contract is found and named', () => {
 describe('an error in the workload or model is not a finding about the cluster', () => {
   const one = new Counters();
   const shy: Model = defineModel({ name: 'shy', initial: 0, operations: {} }) as Model;
-  const cases: readonly [string, Partial<OwnSystem>, RegExp][] = [
+  const cases: readonly [string, Partial<UserSystem>, RegExp][] = [
     [
       'one machine for all members',
       { machine: () => one as unknown as StateMachine },

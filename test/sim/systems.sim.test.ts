@@ -5,7 +5,7 @@
  */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import { builtInSystem, type OwnSystem, type Plan, type RunResult, run } from 'seedraft/sim';
+import { builtInSystem, type Plan, type RunResult, run, type UserSystem } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
 import { type PlanOverrides, plainPlan } from './plans.ts';
 
@@ -38,7 +38,7 @@ const SMALL = { everyEntries: 40, everyBytes: 10_000_000, keep: 5 };
 /** The same workload and model over another machine. */
 function planted(kind: Exclude<Kind, 'kv'>, seed: string, machine: () => StateMachine): RunResult {
   const plan = planOf(kind, seed);
-  const own: OwnSystem = { ...builtInSystem(plan)!, machine };
+  const own: UserSystem = { ...builtInSystem(plan)!, machine };
   return run({ ...plan, workload: { ...plan.workload, kind: 'own' } }, { own });
 }
 

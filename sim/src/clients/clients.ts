@@ -12,7 +12,7 @@ import { refusalMessage } from 'seedraft/replica';
 import type { ClientHandlers, Engine } from '../engine/engine.ts';
 import { CLIENT_BASE, type Loss } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
@@ -282,8 +282,8 @@ export class Clients extends Invocations implements ClientHandlers {
     }
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {
       const asked = `a client's ${operation.f} ${JSON.stringify(operation.input)} was refused`;
-      const isOwn = this.#world.plan.workload.kind === 'own';
-      throw isOwn ? new OwnMistake(`${asked}: ${refusalMessage(code)}`) : new Error(asked);
+      const isUserMachine = this.#world.plan.workload.kind === 'own';
+      throw isUserMachine ? new UserMistake(`${asked}: ${refusalMessage(code)}`) : new Error(asked);
     }
 
     if (code === 'ENTRY_TOO_LARGE' && outcome.outcome === 'not applied') this.#checkSize(operation);

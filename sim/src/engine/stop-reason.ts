@@ -47,7 +47,7 @@ export function outcomeOfError(
     };
   }
   if (thrown instanceof LimitReached) return inconclusive(thrown.message);
-  if (thrown instanceof OwnMistake) return mistake(thrown.message);
+  if (thrown instanceof UserMistake) return mistake(thrown.message);
   const reason = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
   return { verdict: 'error', rule: null, sentence: null, reason };
 }
@@ -83,10 +83,10 @@ export function expected(plan: Plan, outcome: RunOutcome): RunOutcome {
  * The user's workload, model or factory broke its contract, so the run says nothing about the
  * cluster.
  */
-export class OwnMistake extends Error {
+export class UserMistake extends Error {
   constructor(message: string, cause?: unknown) {
     super(cause === undefined ? message : `${message} ${describeThrown(cause)}`);
-    this.name = 'OwnMistake';
+    this.name = 'UserMistake';
   }
 }
 

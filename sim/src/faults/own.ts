@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
 import { described } from '../engine/fault.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
@@ -23,7 +23,7 @@ export const own = defineFault({
   draw: (draw) => ({ name: '', target: draw.pick('target', ['all', 'random']) }),
   inject(world: FaultWorld, { name, target: word }, draw) {
     if (world.strike === undefined) {
-      throw new OwnMistake(`own: ${name}: only a user-defined protocol can declare faults`);
+      throw new UserMistake(`own: ${name}: only a user-defined protocol can declare faults`);
     }
     const struck = resolve(world, word, draw);
     if (struck.length === 0) return null;

@@ -19,8 +19,8 @@ import {
   partitionOf,
   type Verdict,
 } from 'seedraft/check';
+import { clipped, shown } from '../values/show.ts';
 import { NotLinearizable } from '../violations/impossible.ts';
-import { clipped, shown } from '../violations/shown.ts';
 import { Text } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import type { RuleDefinition } from './rule.ts';

@@ -9,13 +9,13 @@ import type { Mutable } from '../clients/client.ts';
 import { Pace } from '../clients/pace.ts';
 import type { ClientHandlers } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf, type OperationCounts, Tally } from '../engine/tally.ts';
+import { frozen, runUserCode } from '../machine/system.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
-import { frozen, usersOwn } from '../workloads/own-system.ts';
-import { WorkloadDraw } from '../workloads/own-workload.ts';
+import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { assertPlain } from './contract.ts';
 import type { Invocation } from './early-observer.ts';
 import type { Answered, Submission } from './member.ts';
@@ -191,11 +191,11 @@ export class ProtocolClients implements ClientHandlers {
   #next(client: Client, id: number): ProtocolOperation {
     const { protocol } = this.#world;
     client.draw.id = id;
-    return usersOwn('next of the workload', () => {
+    return runUserCode('next of the workload', () => {
       client.user ??= protocol.workload!(client.index);
       const asked = client.user.next(client.draw);
       if (typeof asked?.f !== 'string') {
-        throw new OwnMistake(
+        throw new UserMistake(
           "next of the workload must return an operation: { f: 'write', input: ... }",
         );
       }
@@ -208,7 +208,7 @@ export class ProtocolClients implements ClientHandlers {
     const { names } = this.#world;
     const position = names.indexOf(name);
     if (position >= 0) return position + 1;
-    throw new OwnMistake(
+    throw new UserMistake(
       `${f} is addressed to ${name}, which is not a member; use one of ${names.join(', ')}`,
     );
   }
@@ -305,7 +305,7 @@ export class ProtocolClients implements ClientHandlers {
 
     if (outcome === 'ok') {
       const { f, input } = operation;
-      usersOwn('learn of the workload', () => client.user?.learn?.({ f, input }, output));
+      runUserCode('learn of the workload', () => client.user?.learn?.({ f, input }, output));
     } else if (outcome === 'info') client.process = this.#tally.newProcess();
 
     world.choices.mix(markOf(operation.id, outcome));

@@ -4,9 +4,9 @@
  */
 
 import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
-import { describeThrown, OwnMistake } from '../engine/stop-reason.ts';
+import { describeThrown, UserMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
-import { frozen, isFrozenWrite, usersOwn } from '../workloads/own-system.ts';
+import { frozen, isFrozenWrite, runUserCode } from '../machine/system.ts';
 import type { Protocol, ProtocolEffects, ProtocolMember, ProtocolMessage } from './protocol.ts';
 
 /** Distinguishes a user's protocol from a user's state machine. */
@@ -166,11 +166,11 @@ export function memberFailure(thrown: unknown): BrokenContract {
   return found;
 }
 
-/** Hashes the state that a member reports. Throws OwnMistake if it is not plain data. */
+/** Hashes the state that a member reports. Throws UserMistake if it is not plain data. */
 export function digestOf(member: ProtocolMember): { readonly hi: number; readonly lo: number } {
-  const encoded = tryEncode(flattened(usersOwn('state()', () => member.state())));
+  const encoded = tryEncode(flattened(runUserCode('state()', () => member.state())));
   if (!encoded.ok) {
-    throw new OwnMistake(
+    throw new UserMistake(
       `what state() returned cannot be hashed: ${encoded.reason}. Return plain data, maps and sets`,
     );
   }

@@ -14,7 +14,7 @@ import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import { type Violation, violated } from '../violations/violation.ts';
-import { WorkloadDraw } from '../workloads/own-workload.ts';
+import { WorkloadDraw } from '../workloads/user-workload.ts';
 import { BrokenContract, checkedEffects, memberFailure } from './contract.ts';
 import type {
   ProtocolEffects,

@@ -10,12 +10,12 @@ import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { once } from '../engine/network.ts';
 import type { SimulatedPrograms } from '../engine/programs.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { classesOf, FAULTS, faultNamed, KNOB_CLASSES, KNOB_GROUPS } from '../faults/index.ts';
+import { runUserCode } from '../machine/system.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
-import { usersOwn } from '../workloads/own-system.ts';
 import type { ProtocolClients } from './clients.ts';
 import { isProtocol } from './contract.ts';
 import type { SimProtocolMember } from './member.ts';
@@ -116,7 +116,7 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     this.#clients = clients;
   }
 
-  /** Throws OwnMistake if a scenario contains faults that only apply to a Raft cluster. */
+  /** Throws UserMistake if a scenario contains faults that only apply to a Raft cluster. */
   override schedule(): void {
     const known = new Set([...USUAL, ...LOSSES].map((name) => name.split(':')[0]));
     const own = this.#world.protocol.faults ?? [];
@@ -124,18 +124,18 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
       if (fault === 'own') {
         if (own.includes(parameters.name as string)) continue;
         const declared = own.length === 0 ? 'none' : own.join(', ');
-        throw new OwnMistake(
+        throw new UserMistake(
           `own: ${parameters.name}: ${this.#world.protocol.name} declares ${declared} (faults: [...])`,
         );
       }
       if (!known.has(fault)) {
-        throw new OwnMistake(
+        throw new UserMistake(
           `the fault ${fault} does not apply to a protocol; use one of ${[...known].join(', ')}`,
         );
       }
       const parameter = onlyForRaft(fault, parameters);
       if (parameter === null) continue;
-      throw new OwnMistake(
+      throw new UserMistake(
         `the fault ${fault} with ${parameter}: ${parameters[parameter]} does not apply to a protocol; remove ${parameter}`,
       );
     }
@@ -156,7 +156,7 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     const { protocol, members } = this.#world;
     const leads = (member: SimProtocolMember): boolean =>
       member.instance !== null && protocol.leads?.(member.instance.state()) === true;
-    return usersOwn('leads', () => members.find(leads) ?? null);
+    return runUserCode('leads', () => members.find(leads) ?? null);
   }
 
   crash(id: MemberId, disk: CrashFate): void {
@@ -195,7 +195,7 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     const { messages, name } = this.#world.protocol;
     const unknown = types?.find((type) => !messages.includes(type));
     if (unknown === undefined) return super.block(from, to, types);
-    throw new OwnMistake(`${name} has no message ${unknown}; it has ${messages.join(', ')}`);
+    throw new UserMistake(`${name} has no message ${unknown}; it has ${messages.join(', ')}`);
   }
 
   strike(id: MemberId, fault: string): () => void {

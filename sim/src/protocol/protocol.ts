@@ -7,8 +7,8 @@
  */
 
 import type { Model, Operation } from 'seedraft/check';
+import type { UserDraw } from '../machine/system.ts';
 import { Violation } from '../violations/violation.ts';
-import type { OwnDraw } from '../workloads/own-system.ts';
 
 /** A message is plain data with a type. */
 export interface ProtocolMessage {
@@ -192,7 +192,7 @@ export interface ProtocolOperation {
 }
 
 export interface ProtocolClient {
-  next(draw: OwnDraw): ProtocolOperation;
+  next(draw: UserDraw): ProtocolOperation;
   /** Called when an operation of this client was answered. */
   learn?(operation: { readonly f: string; readonly input: unknown }, output: unknown): void;
 }

@@ -4,8 +4,8 @@
  * the rule, and says nothing about the protocol.
  */
 
-import { OwnMistake } from '../engine/stop-reason.ts';
-import { usersOwn } from '../workloads/own-system.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
+import { runUserCode } from '../machine/system.ts';
 import type { SimProtocolMember } from './member.ts';
 import type {
   Protocol,
@@ -33,9 +33,9 @@ export class ProtocolRules {
     this.#rules = rules
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
-        const watcher = usersOwn(`watch of the rule ${rule.name}`, () => rule.watch());
+        const watcher = runUserCode(`watch of the rule ${rule.name}`, () => rule.watch());
         if (isWatcher(watcher)) return { name: rule.name, watcher, checks: 0 };
-        throw new OwnMistake(
+        throw new UserMistake(
           `watch of the rule ${rule.name} must return { check(view, event) }, { end(view) }, or both`,
         );
       });
@@ -53,7 +53,7 @@ export class ProtocolRules {
     for (const active of this.#rules) {
       const { name, watcher } = active;
       if (watcher.check === undefined) continue;
-      const wasChecked = usersOwn(`the rule ${name}`, () => watcher.check?.(this.#view, event));
+      const wasChecked = runUserCode(`the rule ${name}`, () => watcher.check?.(this.#view, event));
       if (wasChecked !== false) active.checks += 1;
     }
   }
@@ -63,7 +63,7 @@ export class ProtocolRules {
       const { name, watcher } = active;
       if (watcher.end === undefined) continue;
       active.checks += 1;
-      usersOwn(`the rule ${name}`, () => watcher.end?.(this.#view));
+      runUserCode(`the rule ${name}`, () => watcher.end?.(this.#view));
     }
   }
 

@@ -5,13 +5,13 @@
  */
 
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
-import { OwnMistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
+import { outcomeOfError, PASS, type RunOutcome, UserMistake } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
+import { runUserCode } from '../machine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Text } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import { usersOwn } from '../workloads/own-system.ts';
 import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
 import { sizesOf, validateProtocol } from './contract.ts';
@@ -33,7 +33,7 @@ export class ProtocolSystem implements System {
   #checkedOperations = 0;
   #recovered = 0;
 
-  /** Throws OwnMistake if the plan belongs to another protocol. */
+  /** Throws UserMistake if the plan belongs to another protocol. */
   constructor(plan: Plan, given: Protocol | null, { record, rules }: PlayOptions) {
     const protocol = protocolFor(plan, given);
     this.#protocol = protocol;
@@ -110,7 +110,7 @@ export class ProtocolSystem implements System {
   checkHistory(): RunOutcome {
     const { model, history } = this.#protocol;
     const seen = this.clients.history();
-    usersOwn('history', () => history?.(seen));
+    runUserCode('history', () => history?.(seen));
     if (model === undefined) return PASS;
     this.#checkedOperations = seen.length;
     return checkAgainstModel(model, seen);
@@ -153,17 +153,17 @@ export class ProtocolSystem implements System {
 
 function protocolFor({ members: { length } }: Plan, protocol: Protocol | null): Protocol {
   if (protocol === null) {
-    throw new OwnMistake(
+    throw new UserMistake(
       'the plan needs a user-defined protocol (kind: protocol), but none was given',
     );
   }
 
   const error = validateProtocol(protocol);
-  if (error !== null) throw new OwnMistake(error);
+  if (error !== null) throw new UserMistake(error);
 
   const [fewest, most] = sizesOf(protocol);
   if (length >= fewest && length <= most) return protocol;
-  throw new OwnMistake(
+  throw new UserMistake(
     `${protocol.name} has ${fewest === most ? fewest : `${fewest} to ${most}`} members, and the plan has ${length}`,
   );
 }

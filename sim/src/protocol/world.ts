@@ -5,7 +5,7 @@
  */
 
 import { Engine } from '../engine/engine.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
@@ -104,7 +104,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   }
 
   protected processFailed(member: SimProtocolMember, thrown: unknown): void {
-    if (thrown instanceof OwnMistake) throw thrown;
+    if (thrown instanceof UserMistake) throw thrown;
     if (!(thrown instanceof DiskFailed)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
     this.reportFault('stop', msg`${member} stops: ${thrown.message}`);

@@ -7,10 +7,10 @@ import type { MemberId } from 'seedraft/core';
 import type { MemberStopped, StateMachine } from 'seedraft/replica';
 import type { FaultWorld } from '../engine/fault.ts';
 import { isRunning, restartIfDown } from '../faults/crash.ts';
+import { NEWER_MACHINE } from '../machine/system.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
-import { NEWER_MACHINE } from '../workloads/own-system.ts';
 import type { SimMember } from './member.ts';
 
 export class Rollout {

@@ -13,7 +13,7 @@ import {
 } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { hasVersions, memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
@@ -240,7 +240,7 @@ export class Roster {
     const rows = member.disk.openRows?.();
     const isUsed = !!rows && this.#isOnDisk(member);
     if (isUsed && machine.disk === undefined) {
-      throw new OwnMistake(
+      throw new UserMistake(
         `state: ${this.#world.plan.state} needs a class with a disk property; remove state from the scenario`,
       );
     }

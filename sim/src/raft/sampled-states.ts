@@ -7,11 +7,11 @@
 
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import { ClusterTime, ReplicatedState } from 'seedraft/replica';
+import type { SampledMachine } from '../machine/system.ts';
 import type { Digest, MemberView, Observer } from '../plan/observer.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import type { SampledMachine } from '../workloads/own-system.ts';
 import type { World } from './world.ts';
 
 interface Sample {

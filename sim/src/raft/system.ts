@@ -9,18 +9,18 @@ import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
+import { machineBehind } from '../machine/checked-class.ts';
+import {
+  type CheckedRun,
+  runUserCode,
+  type SampledMachine,
+  type Sampling,
+  type UserSystem,
+} from '../machine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import type { Subject } from '../workloads/kv.ts';
-import { machineBehind } from '../workloads/own-machine.ts';
-import {
-  type CheckedRun,
-  type OwnSystem,
-  type SampledMachine,
-  type Sampling,
-  usersOwn,
-} from '../workloads/own-system.ts';
 import { subjectOf } from '../workloads/subject.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
@@ -37,7 +37,7 @@ export class RaftSystem implements System {
   readonly clients: Clients;
   readonly trace: Trace | null;
   readonly #subject: Subject;
-  readonly #own: OwnSystem | null;
+  readonly #own: UserSystem | null;
   readonly #run: CheckedRun | undefined;
   readonly #nemesis: Nemesis;
   readonly #rulebook: Rulebook;
@@ -46,7 +46,7 @@ export class RaftSystem implements System {
   /** Counts of the checks after everything was healed. */
   #live: Readonly<Record<string, number>> = {};
 
-  constructor(plan: Plan, own: OwnSystem | undefined, options: PlayOptions) {
+  constructor(plan: Plan, own: UserSystem | undefined, options: PlayOptions) {
     const isSampled = plan.checks === 'sampled' && plan.workload.kind === 'own';
     const { record, rules = isSampled ? SAMPLED_RULES : undefined, machine } = options;
     const sampling: Sampling | undefined = isSampled
@@ -107,13 +107,13 @@ export class RaftSystem implements System {
    * Runs the user's `settled` check on the machine that has applied most. The others are equal, or
    * another rule is broken.
    */
-  *#settle(own: OwnSystem, core: readonly MemberId[]): Phase<void> {
+  *#settle(own: UserSystem, core: readonly MemberId[]): Phase<void> {
     yield { until: this.world.now + (own.settles ?? 0) * 1_000, isMet: null };
     const appliedBy = (id: MemberId): number => this.world.member(id).replica?.appliedIndex ?? 0;
     const latest = core.reduce((best, id) => (appliedBy(id) > appliedBy(best) ? id : best));
     const { machine } = this.world.member(latest);
     this.#live = { ...this.#live, settled: 1 };
-    usersOwn('settled', () => own.settled?.(machineBehind(machine!)));
+    runUserCode('settled', () => own.settled?.(machineBehind(machine!)));
   }
 
   checkHistory(): RunOutcome {

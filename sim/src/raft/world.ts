@@ -8,7 +8,7 @@ import type { Configuration, Entry, Index, MemberId } from 'seedraft/core';
 import type { ClientReply, Replica, StateMachine } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import { Engine } from '../engine/engine.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { raftWire } from '../engine/wire.ts';
 import { Atlas } from '../faults/atlas.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';
@@ -49,7 +49,7 @@ export class World extends Engine<SimMember> implements WorldView {
     try {
       this.roster.start();
     } catch (thrown) {
-      if (thrown instanceof OwnMistake) throw thrown;
+      if (thrown instanceof UserMistake) throw thrown;
       this.memberFailed(thrown);
     }
   }

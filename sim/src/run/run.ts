@@ -11,6 +11,7 @@ import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
+import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
 import type { Protocol } from '../protocol/protocol.ts';
@@ -19,7 +20,6 @@ import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/draw-plan.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setRunTraps, withoutAmbient } from '../time/ambient.ts';
-import type { OwnSystem } from '../workloads/own-system.ts';
 import { runSampled } from './sampled.ts';
 
 export interface RunOptions extends PlayOptions {
@@ -27,7 +27,7 @@ export interface RunOptions extends PlayOptions {
    * The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by
    * others.
    */
-  readonly own?: OwnSystem | Protocol | SimulatedPrograms;
+  readonly own?: UserSystem | Protocol | SimulatedPrograms;
 }
 
 /** Executes the plan. Never throws because of the plan or the system under test. */
@@ -63,7 +63,7 @@ function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
   const protocol = own !== undefined && isProtocol(own) ? own : null;
   if (plan.workload.kind === 'protocol') return new ProtocolSystem(plan, protocol, options);
   if (plan.schedule !== undefined) return new StepsSystem(plan, options);
-  return new RaftSystem(plan, protocol === null ? (own as OwnSystem) : undefined, options);
+  return new RaftSystem(plan, protocol === null ? (own as UserSystem) : undefined, options);
 }
 
 /**

@@ -10,13 +10,13 @@ import type { RaftConfig } from 'seedraft/core';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import { classesOf, KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
 import { PROGRAM_FAULTS } from '../faults/programs/index.ts';
+import type { UserSystem } from '../machine/system.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
 import { largestDrift } from '../plan/settings.ts';
 import { isProtocol, sizesOf } from '../protocol/contract.ts';
 import { classesFor, hasClients, type Peers, peersOf } from '../protocol/nemesis.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
-import type { OwnSystem } from '../workloads/own-system.ts';
 import {
   CALM_DISK,
   CALM_NETWORK,
@@ -44,7 +44,7 @@ import {
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
-import { drawFaults, drawIntensity, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
+import { drawFaults, drawIntensity, drawSwitches, drawUserFaults, touchesDisk } from './swarm.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
 export interface PlanOptions {
@@ -60,7 +60,7 @@ export interface PlanOptions {
 
 /** The facts about a user's system that a plan depends on. */
 export function planOptionsOf(
-  own: OwnSystem | Protocol | SimulatedPrograms | null | undefined,
+  own: UserSystem | Protocol | SimulatedPrograms | null | undefined,
 ): PlanOptions {
   if (own === null || own === undefined) return {};
   if (isPrograms(own)) return { programs: own };
@@ -291,7 +291,7 @@ function planProtocol(
   if (scenario.swarm.length > 0) {
     const firstFree = faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
     faults.push(
-      ...drawOwnFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree),
+      ...drawUserFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree),
     );
   }
 

@@ -72,7 +72,9 @@ function working(plan: Plan): Plan {
 function busySnapshots(given: Plan, draw: Draw): Plan {
   const plan = shortened(given, 4 * SECOND);
   const timeout = timeoutOf(plan);
-  const state = isOwn(plan) ? undefined : draw.pick('state', [undefined, 'mixed', 'disk'] as const);
+  const state = isUserMachine(plan)
+    ? undefined
+    : draw.pick('state', [undefined, 'mixed', 'disk'] as const);
   const faults: Fault[] = [];
   for (let at = 700 * MILLISECOND; at < plan.duration; ) {
     // A leader keeps the entries that a follower lacks until it has been silent for a timeout.
@@ -213,7 +215,7 @@ function lateAnswers(given: Plan, draw: Draw): Plan {
 
 /** The state keeps reaching its limit, while clients renew and release locks, and delete keys. */
 function atTheLimit(given: Plan, draw: Draw): Plan {
-  if (isOwn(given)) return given;
+  if (isUserMachine(given)) return given;
   const plan = shortened(given, 6 * SECOND);
   const kind = draw.pick('kind', ['kv', 'kv', 'locks', 'locks', 'expiry'] as const);
   const sizes = kind === 'kv' ? [500, 1_000, 2_000] : [200, 300, 400];
@@ -285,13 +287,13 @@ function elections(at: Micros, timeout: Micros): Fault[] {
   ];
 }
 
-const isOwn = ({ workload }: Plan): boolean => workload.kind === 'own';
+const isUserMachine = ({ workload }: Plan): boolean => workload.kind === 'own';
 const timeoutOf = (plan: Plan): Micros => longestTimeout(plan) * MILLISECOND;
 
 /** The plan's workload with these changes, and with enough clients that write. */
 function busy(plan: Plan, changes: Partial<WorkloadPlan>): WorkloadPlan {
   const { workload } = plan;
-  const kind = isOwn(plan) ? 'own' : (changes.kind ?? workload.kind);
+  const kind = isUserMachine(plan) ? 'own' : (changes.kind ?? workload.kind);
   const clients = Math.max(workload.clients, changes.clients ?? 5);
   return { ...workload, ...changes, kind, clients, readers: 0 };
 }

@@ -126,7 +126,7 @@ export function drawFaults(
 /**
  * Draws the faults that a protocol declares. A seed enables half of them, each up to four times.
  */
-export function drawOwnFaults(
+export function drawUserFaults(
   randomness: Randomness,
   intensity: Intensity,
   names: readonly string[],

@@ -128,7 +128,7 @@ const OF_CLIENTS = [
   'retries',
 ] as const;
 /** A user's machine seldom depends on these, and its test is easier to read without them. */
-const OF_OWN_CLIENTS = [...OF_CLIENTS, 'callers', 'timeout', 'sessionTimeout'] as const;
+const OF_USER_CLIENTS = [...OF_CLIENTS, 'callers', 'timeout', 'sessionTimeout'] as const;
 const GONE = Symbol('names the member that goes');
 
 /** Renumbers the members in a parameter: those after the removed one move down by one. */
@@ -235,7 +235,7 @@ export function workloadEdits(plan: Plan): Edit[] {
     change('reads but linearizable ones', { reads: one }),
     change('keys but one', { keys: 1 }),
     change('keys but two', { keys: 2 }),
-    ...(workload.kind === 'own' ? OF_OWN_CLIENTS : OF_CLIENTS).map((key) =>
+    ...(workload.kind === 'own' ? OF_USER_CLIENTS : OF_CLIENTS).map((key) =>
       change(`workload.${key}`, { [key]: CALM_WORKLOAD[key] }),
     ),
     ...[10, 2].map((by) =>

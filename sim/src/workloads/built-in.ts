@@ -3,10 +3,10 @@
  * a user defines.
  */
 
+import type { UserSystem } from '../machine/system.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { expirySystem } from './expiry.ts';
 import { locksSystem } from './locks.ts';
-import type { OwnSystem } from './own-system.ts';
 import { ringSystem } from './ring.ts';
 import { sketchesSystem } from './sketches.ts';
 
@@ -28,6 +28,6 @@ export function isUsersSystem(kind: WorkloadPlan['kind'] | undefined): boolean {
 }
 
 /** Returns the system for the plan's workload, or null if it is not one of these. */
-export function builtInSystem({ workload }: Plan): OwnSystem | null {
+export function builtInSystem({ workload }: Plan): UserSystem | null {
   return isBuiltInSystem(workload.kind) ? SYSTEMS[workload.kind](workload) : null;
 }

@@ -5,8 +5,8 @@
  */
 import { expiringKv } from 'seedraft/check';
 import { describe, expire, get, KvMachine, type KvResult, persist, put, remove } from 'seedraft/kv';
+import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
-import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const NAMESPACE = 'expiring';
 /**
@@ -17,7 +17,7 @@ const LIFETIMES = [20, 100, 300, 1_000, 3_000];
 
 type OperationName = 'get' | 'left' | 'put' | 'create' | 'delete' | 'expire' | 'persist';
 
-export function expirySystem({ mix }: WorkloadPlan): OwnSystem {
+export function expirySystem({ mix }: WorkloadPlan): UserSystem {
   const touch = mix.touch ?? 3;
   const weights: Readonly<Record<OperationName, number>> = {
     get: mix.get,
@@ -36,7 +36,7 @@ export function expirySystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-function operation(f: OperationName, draw: OwnDraw): OwnOperation {
+function operation(f: OperationName, draw: UserDraw): UserOperation {
   const key = draw.key();
   switch (f) {
     case 'get':

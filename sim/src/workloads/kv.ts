@@ -20,6 +20,8 @@ import {
   transact,
 } from 'seedraft/kv';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
+import type { HostUses } from '../machine/host-uses.ts';
+import type { WithTime } from '../machine/system.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory, type HistoryVerdict } from '../properties/history.ts';
@@ -37,8 +39,6 @@ import {
   type Written,
 } from './any-command.ts';
 import { entryContaining, type Invocation } from './history.ts';
-import type { HostUses } from './host-uses.ts';
-import type { WithTime } from './own-system.ts';
 
 /** An operation before its invocation. */
 export interface Intent {
@@ -69,7 +69,7 @@ export type OperationAsk = Extract<Ask, { type: 'command' | 'batch' | 'query' | 
 
 /**
  * The operations of a run's clients, the state machine that executes them, and how their results
- * are checked. For users' state machines see own-workload.ts.
+ * are checked. For users' state machines see user-workload.ts.
  */
 export interface Subject {
   /** What a user's class has taken from its host. */

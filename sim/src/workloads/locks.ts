@@ -15,8 +15,8 @@ import {
   tokenOf,
   whileHeld,
 } from 'seedraft/kv';
+import type { UserClient, UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
-import type { OwnClient, OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const NAMESPACE = 'locks';
 const PROTECTED = 'protected';
@@ -26,7 +26,7 @@ const PROTECTED = 'protected';
  */
 const LIFETIMES = [100, 300, 1_000, 3_000];
 
-export function locksSystem({ mix }: WorkloadPlan): OwnSystem {
+export function locksSystem({ mix }: WorkloadPlan): UserSystem {
   const weights = { write: Math.max(1, mix.put), keep: mix.touch ?? 3, release: mix.delete };
   return {
     machine: () => new KvMachine(),
@@ -43,7 +43,7 @@ interface Held {
 }
 
 /** One client, with any number of locks that it believes it holds. */
-class Contender implements OwnClient {
+class Contender implements UserClient {
   readonly #weights: Readonly<Record<OperationName, number>>;
   readonly #held = new Map<string, Held>();
 
@@ -51,7 +51,7 @@ class Contender implements OwnClient {
     this.#weights = weights;
   }
 
-  next(draw: OwnDraw): OwnOperation {
+  next(draw: UserDraw): UserOperation {
     const lock = draw.key();
     const held = this.#held.get(lock);
     return held === undefined ? take(lock, draw) : use(held, draw.weighted(this.#weights), draw);
@@ -69,7 +69,7 @@ function claimOf(name: string, holder: string): LockClaim {
   return { namespace: NAMESPACE, name, holder, value: null };
 }
 
-function take(lock: string, draw: OwnDraw): OwnOperation {
+function take(lock: string, draw: UserDraw): UserOperation {
   const holder = `${draw.client}-${draw.id}`;
   const claim = claimOf(lock, holder);
   const ttl = draw.pick(LIFETIMES);
@@ -81,7 +81,7 @@ function take(lock: string, draw: OwnDraw): OwnOperation {
   };
 }
 
-function use({ claim, token }: Held, f: OperationName, draw: OwnDraw): OwnOperation {
+function use({ claim, token }: Held, f: OperationName, draw: UserDraw): UserOperation {
   const { name: lock, holder } = claim;
   switch (f) {
     case 'write': {

@@ -13,8 +13,8 @@ import {
   ringRemove,
   ringSize,
 } from 'seedraft/kv';
+import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
-import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const NAMESPACE = 'rings';
 const SIZES = [1, 3, 8, 16, 32];
@@ -22,7 +22,7 @@ const STRATEGIES = ['continuous', 'minimal'] as const;
 /** The node names. There are few, so that the same ones are added and removed repeatedly. */
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
 
-export function ringSystem({ mix }: WorkloadPlan): OwnSystem {
+export function ringSystem({ mix }: WorkloadPlan): UserSystem {
   const { add = 3, remove = 2, get } = mix;
   // Independent of the mix, since other operations have little effect before rings exist.
   const weights = { nodes: get, size: 1, add, remove };
@@ -33,7 +33,7 @@ export function ringSystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-function operation(f: 'nodes' | 'size' | 'add' | 'remove', draw: OwnDraw): OwnOperation {
+function operation(f: 'nodes' | 'size' | 'add' | 'remove', draw: UserDraw): UserOperation {
   const name = draw.key();
   const node = draw.pick(NODES);
   switch (f) {

@@ -16,8 +16,8 @@ import {
   type KvResult,
   remove,
 } from 'seedraft/kv';
+import type { UserDraw, UserOperation, UserSystem } from '../machine/system.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
-import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const COUNTERS = 'counters';
 const FILTERS = 'filters';
@@ -43,7 +43,7 @@ const weightsOf = ({ get, add = 3, merge = 2, remove: removals = 1 }: WorkloadPl
 });
 type OperationName = keyof ReturnType<typeof weightsOf>;
 
-export function sketchesSystem({ mix }: WorkloadPlan): OwnSystem {
+export function sketchesSystem({ mix }: WorkloadPlan): UserSystem {
   const weights = weightsOf(mix);
   return {
     machine: () => new KvMachine(),
@@ -52,11 +52,11 @@ export function sketchesSystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-function operation(f: OperationName, draw: OwnDraw): OwnOperation {
+function operation(f: OperationName, draw: UserDraw): UserOperation {
   return f.startsWith('pf') ? onCounter(f, draw) : onFilter(f, draw);
 }
 
-function onCounter(f: OperationName, draw: OwnDraw): OwnOperation {
+function onCounter(f: OperationName, draw: UserDraw): UserOperation {
   const key = draw.key();
   const others = [draw.key(), draw.key()];
   switch (f) {
@@ -78,7 +78,7 @@ function onCounter(f: OperationName, draw: OwnDraw): OwnOperation {
   }
 }
 
-function onFilter(f: OperationName, draw: OwnDraw): OwnOperation {
+function onFilter(f: OperationName, draw: UserDraw): UserOperation {
   const key = draw.key();
   switch (f) {
     case 'bfreserve': {
@@ -102,12 +102,12 @@ function onFilter(f: OperationName, draw: OwnDraw): OwnOperation {
   }
 }
 
-function elementsOf(draw: OwnDraw): string[] {
+function elementsOf(draw: UserDraw): string[] {
   const many = draw.integer(1, MAX_ELEMENTS_PER_OPERATION);
   return Array.from({ length: many }, () => `e${draw.integer(1, ELEMENTS)}`);
 }
 
-function deleted(f: OperationName, namespace: string, key: string): OwnOperation {
+function deleted(f: OperationName, namespace: string, key: string): UserOperation {
   const command = remove(namespace, key);
   return { f, input: { key }, command, output: (answer) => is('deleted', answer) };
 }

@@ -1,14 +1,14 @@
 import { KvMachine, type KvOptions } from 'seedraft/kv';
 import type { StateMachine } from 'seedraft/replica';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
+import { withContractChecks } from '../machine/checked-class.ts';
+import { HostUses } from '../machine/host-uses.ts';
+import type { Sampling, UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
-import { HostUses } from './host-uses.ts';
 import { freshDeletion, kvSubject, type Subject } from './kv.ts';
-import { withContractChecks } from './own-machine.ts';
-import type { OwnSystem, Sampling } from './own-system.ts';
-import { ownSubject } from './own-workload.ts';
+import { userSubject } from './user-workload.ts';
 
 /** Limits small enough for clients to reach them. */
 const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, deadlines: 3 } };
@@ -19,7 +19,7 @@ const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, dea
  */
 export function subjectOf(
   plan: Plan,
-  own: OwnSystem | undefined,
+  own: UserSystem | undefined,
   substitute: (() => StateMachine) | undefined,
   sampling?: Sampling,
 ): Subject {
@@ -27,9 +27,9 @@ export function subjectOf(
     if (own !== undefined) {
       const uses = new HostUses();
       const machine = own.forRun ? own.machine : withContractChecks(own.machine, sampling, uses);
-      return { ...ownSubject({ ...own, machine }, sampling !== undefined), uses };
+      return { ...userSubject({ ...own, machine }, sampling !== undefined), uses };
     }
-    throw new OwnMistake(
+    throw new UserMistake(
       'the plan needs a user-defined state machine (kind: own), but none was given',
     );
   }
@@ -42,7 +42,7 @@ export function subjectOf(
   const subject =
     system === null
       ? { ...kvSubject, fresh, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }
-      : ownSubject(system);
+      : userSubject(system);
 
   if (substitute === undefined) return subject;
   return {

@@ -3,7 +3,7 @@ import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { PLAIN_TERMS } from '../../../sim/src/recording/diagnosis/terms.ts';
-import { differencesOf, pathText } from '../../../sim/src/recording/format/differences.ts';
+import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { recordingOf } from './mistakes.ts';
 
 const jobs = defineMachine({

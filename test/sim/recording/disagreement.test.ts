@@ -4,7 +4,7 @@
  */
 import { defineModel } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
-import { type OwnSystem, planOptionsOf, readScenario, record, scenarioToPlan } from 'seedraft/sim';
+import { planOptionsOf, readScenario, record, scenarioToPlan, type UserSystem } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 
 class Counters implements StateMachine {
@@ -74,7 +74,7 @@ function headerOf(
     liveness: false,
   });
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  const own: OwnSystem = {
+  const own: UserSystem = {
     machine,
     workload: () => ({
       next: (draw) =>

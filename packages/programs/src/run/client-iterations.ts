@@ -1,6 +1,6 @@
 /** Runs the user's client function in a loop on each client machine, with random pauses. */
 import type { Stream } from 'seedraft/sim';
-import { OwnMistake } from '#simulator';
+import { UserMistake } from '#simulator';
 import type { ClientIteration } from '../define.ts';
 import type { Host } from './host.ts';
 import type { ProgramWorld } from './world.ts';
@@ -41,7 +41,7 @@ export class ClientIterations {
   /** Starts the loop of a client whose program has loaded. */
   add(host: Host, module: ClientModule): void {
     if (typeof module.default !== 'function') {
-      throw new OwnMistake(
+      throw new UserMistake(
         'the client file must export a function by default: export default async function client() { ... }',
       );
     }
@@ -119,7 +119,7 @@ export class ClientIterations {
 
     run().then(onDone, (error) => {
       this.#world.fail(
-        new OwnMistake(
+        new UserMistake(
           `${host.name} threw outside of an operation; wrap calls that may fail in operation('buy', async () => ...):`,
           error,
         ),

@@ -18,9 +18,9 @@ import {
   Injector,
   isNamed,
   type OpenConnection,
-  OwnMistake,
   type ProgramFaultWorld,
   type ResetSide,
+  UserMistake,
 } from '#simulator';
 import { otherEnd } from '../kernel/tcp.ts';
 import type { CommitCut } from '../servers/machine.ts';
@@ -202,7 +202,7 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   strike(id: MemberId, name: string): () => void {
     const host = this.#world.member(id);
     if (!Object.hasOwn(constants.signals, name)) {
-      throw new OwnMistake(`own: ${name} is not a signal, such as SIGTERM or SIGHUP`);
+      throw new UserMistake(`own: ${name} is not a signal, such as SIGTERM or SIGHUP`);
     }
     if (!host.isAlive) return () => {};
     host.isSupervised = name !== 'SIGTERM';

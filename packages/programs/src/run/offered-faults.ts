@@ -1,6 +1,6 @@
 /** Which faults can strike programs. A scenario with another one is refused before it runs. */
 import type { FaultPlan } from 'seedraft/sim';
-import { OwnMistake } from '#simulator';
+import { UserMistake } from '#simulator';
 import { impossibleFaults, type Machine } from './machines.ts';
 
 /** A real server's files are real. Only the time of its flushes is simulated. */
@@ -44,11 +44,11 @@ const NEEDS: Readonly<Record<string, string>> = {
   failover: 'postgres() or redis() with replica: true',
 };
 
-/** Throws OwnMistake for a fault that would do nothing. No seed draws such a fault. */
+/** Throws UserMistake for a fault that would do nothing. No seed draws such a fault. */
 export function refuseIdleFaults(faults: readonly FaultPlan[], machines: readonly Machine[]): void {
   for (const planned of faults) {
     const reason = whyIdle(planned, machines);
-    if (reason !== null) throw new OwnMistake(`the fault ${planned.fault} ${reason}`);
+    if (reason !== null) throw new UserMistake(`the fault ${planned.fault} ${reason}`);
   }
 }
 

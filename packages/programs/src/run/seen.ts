@@ -4,7 +4,7 @@
 import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
-import { largestDrift, type OperationOutcomes, OutcomeSums, OwnMistake } from '#simulator';
+import { largestDrift, type OperationOutcomes, OutcomeSums, UserMistake } from '#simulator';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from '../define.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -235,10 +235,10 @@ function checkRule(name: string, rule: ServiceRule, seen: Seen): string | null {
     if (answer instanceof Promise) answer.catch(() => {});
   } catch (error) {
     if (error instanceof Error && error.name === 'AssertionError') return error.message;
-    throw new OwnMistake(`the rule "${name}" threw`, error);
+    throw new UserMistake(`the rule "${name}" threw`, error);
   }
-  if (isAsync) throw new OwnMistake(`the rule "${name}" returns a promise: remove its async`);
-  throw new OwnMistake(
+  if (isAsync) throw new UserMistake(`the rule "${name}" returns a promise: remove its async`);
+  throw new UserMistake(
     `the rule "${name}" must return true, false, or a message that says what is wrong; it may also use node:assert`,
   );
 }

@@ -15,7 +15,7 @@ import {
   Violation,
   type WorldView,
 } from 'seedraft/sim';
-import { Engine, LimitReached, msg, OwnMistake, type Wait } from '#simulator';
+import { Engine, LimitReached, msg, UserMistake, type Wait } from '#simulator';
 import type { TcpActivity } from '../kernel/activity.ts';
 import { Exit, running, switchTo } from '../kernel/context.ts';
 import type { Connection } from '../kernel/tcp.ts';
@@ -164,7 +164,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     try {
       run();
     } catch (thrown) {
-      if (thrown instanceof Violation || thrown instanceof OwnMistake) throw thrown;
+      if (thrown instanceof Violation || thrown instanceof UserMistake) throw thrown;
       // A real server runs no code here, so the error is the simulator's.
       if (this.#current?.server) throw thrown;
       this.uncaught(thrown, 'uncaughtException');
@@ -189,7 +189,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     const isFirst = host.boots === 1 && thread.worker === null && thread.isAlive;
     if (isFirst && isLoadError(thrown) && thread.process.listenerCount('uncaughtException') === 0) {
       this.fail(
-        new OwnMistake(`${host.name} cannot be loaded: ${withProjectPaths(thrown.message)}`),
+        new UserMistake(`${host.name} cannot be loaded: ${withProjectPaths(thrown.message)}`),
       );
     } else this.uncaught(thrown, 'uncaughtException');
   }

@@ -4,7 +4,7 @@
  * network.
  */
 import { constants } from 'node:os';
-import { OwnMistake } from '#simulator';
+import { UserMistake } from '#simulator';
 import type { ServerDefinition } from '../define.ts';
 import type { Connection } from '../kernel/tcp.ts';
 import type { TcpStack } from '../kernel/tcp-stack.ts';
@@ -208,7 +208,7 @@ export class ServerMachine {
       return framesOf(this.#link.exchange(Buffer.concat(this.#requests.splice(0))));
     } catch (error) {
       // The run says nothing about the programs, so it must not end as a violation.
-      throw new OwnMistake((error as Error).message);
+      throw new UserMistake((error as Error).message);
     }
   }
 

@@ -3,8 +3,8 @@
  * would try every order of the concurrent commands whose results do not tell them apart.
  */
 import { checkClaimedOrder, type HistoryEvent, type Operation, pairHistory } from 'seedraft/check';
-import type { OwnSystem } from 'seedraft/sim';
-import { usersOwn, withTimeOf } from '#simulator';
+import type { UserSystem } from 'seedraft/sim';
+import { runUserCode, withTimeOf } from '#simulator';
 import type { HistoryVerdict } from './check.ts';
 import type { CommittedLog } from './committed-log.ts';
 
@@ -16,7 +16,7 @@ export interface Request {
 }
 
 export interface MachineEvidence {
-  readonly system: OwnSystem;
+  readonly system: UserSystem;
   /** By the position of the invocation among the events. */
   readonly requests: ReadonlyMap<number, Request>;
   readonly log: CommittedLog;
@@ -38,7 +38,7 @@ export function checkMachineHistory(
     witness: { index, read: requests.get(operation.invoked)!.command === null },
   }));
   const { model } = system;
-  const found = usersOwn(`the model ${model.name}`, () => checkClaimedOrder(placed, model));
+  const found = runUserCode(`the model ${model.name}`, () => checkClaimedOrder(placed, model));
   if (found.verdict === 'ok') return { verdict: 'ok', explained: '' };
   if (found.verdict === 'unknown') return { verdict: 'unknown', explained: found.reason };
 

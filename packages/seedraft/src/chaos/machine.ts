@@ -1,13 +1,13 @@
 /** A user's machine under chaos: the workload and model of the simulator, through real clients. */
 import { type Client, SeedraftError } from 'seedraft/client';
 import {
-  type OwnClient,
-  type OwnOperation,
-  type OwnSystem,
   type Plan,
   Randomness,
+  type UserClient,
+  type UserOperation,
+  type UserSystem,
 } from 'seedraft/sim';
-import { usersOwn, WorkloadDraw } from '#simulator';
+import { runUserCode, WorkloadDraw } from '#simulator';
 import type { LoadedMachine } from '../server/load-machine.ts';
 import { UsageError } from '../support/exit-codes.ts';
 import {
@@ -24,7 +24,7 @@ import type { Session } from './workload.ts';
 
 export interface ChaosMachine {
   readonly file: string;
-  readonly system: OwnSystem;
+  readonly system: UserSystem;
 }
 
 /** Long, since a command with an unknown outcome makes a wrong answer inconclusive. */
@@ -49,15 +49,15 @@ export class MachineClients {
   /** By the position of the invocation among the events. */
   readonly requests = new Map<number, Request>();
   readonly #recorder: HistoryRecorder;
-  readonly #clients: readonly { readonly own: OwnClient; readonly draw: WorkloadDraw }[];
+  readonly #clients: readonly { readonly own: UserClient; readonly draw: WorkloadDraw }[];
   /** The distinct queries so far. Only the workload knows valid ones. */
-  readonly #queries = new Map<string, OwnOperation>();
+  readonly #queries = new Map<string, UserOperation>();
 
   constructor({ system }: ChaosMachine, plan: Plan, recorder: HistoryRecorder) {
     const randomness = new Randomness(plan.root);
     this.#recorder = recorder;
     this.#clients = Array.from({ length: plan.workload.clients }, (_, at) => ({
-      own: usersOwn('the workload', () => system.workload(at)),
+      own: runUserCode('the workload', () => system.workload(at)),
       draw: new WorkloadDraw(randomness.stream('client.own', at), at, plan.workload),
     }));
   }
@@ -71,14 +71,14 @@ export class MachineClients {
 
     const performNext = async (): Promise<boolean> => {
       draw.id = this.#recorder.newOperation();
-      const operation = usersOwn('next of the workload', () => own.next(draw));
+      const operation = runUserCode('next of the workload', () => own.next(draw));
       const ending = await this.#perform(client, process, operation);
       if (ending instanceof SeedraftError) {
         process = this.#recorder.newProcess('native');
         return ending.code !== 'TIMEOUT';
       }
       const call = { f: operation.f, input: inputOf(operation) };
-      usersOwn('learn of the workload', () => own.learn?.(call, ending.output));
+      runUserCode('learn of the workload', () => own.learn?.(call, ending.output));
       return true;
     };
     return { performNext, close: () => client.close({ within: 0 }) };
@@ -102,7 +102,7 @@ export class MachineClients {
   async #perform(
     client: Client,
     process: number,
-    operation: OwnOperation,
+    operation: UserOperation,
   ): Promise<{ readonly output: unknown } | SeedraftError> {
     const { f, command, query, isChecked = true } = operation;
     const recorder = isChecked ? this.#recorder : null;
@@ -129,7 +129,7 @@ export class MachineClients {
       return error;
     }
 
-    const output = usersOwn(`output of ${f}`, () =>
+    const output = runUserCode(`output of ${f}`, () =>
       operation.output ? operation.output(answer) : answer,
     );
     recorder?.ok(process, f, output);
@@ -137,6 +137,6 @@ export class MachineClients {
   }
 }
 
-function inputOf({ input, command, query }: OwnOperation): unknown {
+function inputOf({ input, command, query }: UserOperation): unknown {
   return input === undefined ? (query ?? command) : input;
 }

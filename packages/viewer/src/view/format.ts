@@ -14,9 +14,9 @@ export function timeText(
 }
 
 /** Colours for a protocol's types, in order; they repeat after the last one. */
-const OWN_HUES = ['append', 'vote', 'snapshot', 'fourth', 'fifth', 'other'] as const;
+const USER_HUES = ['append', 'vote', 'snapshot', 'fourth', 'fifth', 'other'] as const;
 
-export const ownHue = (index: number): string => OWN_HUES[index % OWN_HUES.length] as string;
+export const userHue = (index: number): string => USER_HUES[index % USER_HUES.length] as string;
 
 /** Families of messages share a hue. */
 export function hueOf(
@@ -24,7 +24,7 @@ export function hueOf(
   { protocol }: Pick<RecordingHeader, 'protocol'>,
 ): string {
   if (type === 'ClientRequest' || type === 'ClientReply') return 'client';
-  if (protocol !== undefined) return ownHue(Math.max(0, protocol.messages.indexOf(type)));
+  if (protocol !== undefined) return userHue(Math.max(0, protocol.messages.indexOf(type)));
   if (type.includes('Vote')) return 'vote';
   if (type.startsWith('InstallSnapshot')) return 'snapshot';
   if (type === 'AppendEntries') return (facts.entries?.length ?? 0) > 0 ? 'append' : 'beat';

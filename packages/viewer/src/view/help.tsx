@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import type { RecordingHeader } from 'seedraft/sim';
-import { ownHue, termHue } from './format.ts';
+import { termHue, userHue } from './format.ts';
 import { KEYS } from './keys.ts';
 
 type Legends = readonly (readonly [classes: string, what: string])[];
@@ -26,16 +26,16 @@ const BANDS: Legends = [
   ['paused', 'paused'],
 ];
 
-const OWN_BANDS: Legends = [
+const USER_BANDS: Legends = [
   ['leader', 'leader, according to the protocol’s leads()'],
   ['follower', 'up'],
   ['down', 'down'],
   ['paused', 'paused'],
 ];
 
-function ownLines(types: readonly string[]): Legends {
+function userLines(types: readonly string[]): Legends {
   return [
-    ...types.map((type, index) => [`arrow ${ownHue(index)}`, type] as const),
+    ...types.map((type, index) => [`arrow ${userHue(index)}`, type] as const),
     ['arrow client', 'a client’s request, and the answer'],
     ['arrow append lost', 'a message that was lost'],
   ];
@@ -86,8 +86,8 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
 }
 
 function Legend({ header: { protocol } }: { readonly header: RecordingHeader }) {
-  const lines = protocol === undefined ? LINES : ownLines(protocol.messages);
-  const bands = protocol === undefined ? BANDS : OWN_BANDS;
+  const lines = protocol === undefined ? LINES : userLines(protocol.messages);
+  const bands = protocol === undefined ? BANDS : USER_BANDS;
   return (
     <div class="legend">
       <ul>

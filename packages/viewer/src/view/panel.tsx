@@ -6,9 +6,9 @@ import { storyOf } from '../model/story.ts';
 import { EventDetails } from './event-details.tsx';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
-import { OwnMembers } from './own-members.tsx';
 import { Prose } from './prose.tsx';
 import { States } from './states.tsx';
+import { UserMembers } from './user-members.tsx';
 
 export interface PanelProps {
   readonly model: RunModel;
@@ -33,7 +33,7 @@ export function Panel(props: PanelProps) {
           <LogPanel model={model} states={states} />
         </>
       ) : (
-        <OwnMembers model={model} states={states} before={before} />
+        <UserMembers model={model} states={states} before={before} />
       )}
       <ClientOperations {...props} />
       <Steps {...props} />

@@ -3,7 +3,7 @@
  */
 import type { MemberId } from 'seedraft/core';
 import type { Fault, FaultWorld } from '../../engine/fault.ts';
-import { OwnMistake } from '../../engine/stop-reason.ts';
+import { UserMistake } from '../../engine/stop-reason.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Micros } from '../../time/clock.ts';
 import type { Draw } from '../../time/random.ts';
@@ -75,7 +75,7 @@ export function onlyForPrograms(fault: Fault): Fault {
     ...fault,
     inject(world, parameters, draw) {
       if ('hang' in world) return fault.inject(world, parameters, draw);
-      throw new OwnMistake(
+      throw new UserMistake(
         `the fault ${fault.name} needs a config with programs; remove it from the scenario`,
       );
     },

@@ -1,5 +1,5 @@
 /** Explains two members that computed different things from the same log. */
-import { differencesOf, type Part, pathText, stepOf } from '../format/differences.ts';
+import { differencesOf, type Part, pathText, stepOf } from '../../values/compare.ts';
 import type { Diagnosis } from '../format/recording.ts';
 import { faultsOf, keysOf, operationSteps, placesOf } from './circumstances.ts';
 import type { Evidence, Findings } from './evidence.ts';

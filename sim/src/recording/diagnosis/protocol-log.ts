@@ -3,7 +3,6 @@
  * subject, so the part of the state is chosen whose path and value share most words with it.
  */
 import type { ProtocolInput } from '../../protocol/protocol.ts';
-import { plain } from '../explanation/origins.ts';
 import {
   compare,
   copyOf,
@@ -13,7 +12,8 @@ import {
   type Path,
   pathText,
   valueAt,
-} from '../format/differences.ts';
+} from '../../values/compare.ts';
+import { plain } from '../explanation/origins.ts';
 import type { EventNumber, Recording } from '../format/recording.ts';
 import type { Findings } from './evidence.ts';
 import { changesText, code, comparisonOf, PLAIN_TERMS, valueText } from './terms.ts';

@@ -7,7 +7,7 @@ import { EMPTY_CONFIGURATION, type Entry, type Index, type SnapshotMetadata } fr
 import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';
-import { callText } from '../../violations/shown.ts';
+import { callText } from '../../values/show.ts';
 import type { RecordedOperation } from '../format/recording.ts';
 import type { Watch } from './evidence.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';

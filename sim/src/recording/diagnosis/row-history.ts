@@ -1,5 +1,5 @@
 /** The commands that made the rows of a state which a failing step was about. */
-import { compare, differencesOf, isSame, type Path, valueAt } from '../format/differences.ts';
+import { compare, differencesOf, isSame, type Path, valueAt } from '../../values/compare.ts';
 import type { Diagnosis } from '../format/recording.ts';
 import type { Evidence } from './evidence.ts';
 import { changesText, entryText } from './terms.ts';

@@ -1,10 +1,10 @@
 /** Shows operations, results and states in the terms of whoever wrote the machine. */
 import type { Entry } from 'seedraft/core';
 import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
-import { callText, clipped, shown } from '../../violations/shown.ts';
-import { machineBehind } from '../../workloads/own-machine.ts';
-import type { MachineView } from '../../workloads/own-system.ts';
-import { compare, copyOf, markEntries, type Part, pathText } from '../format/differences.ts';
+import { machineBehind } from '../../machine/checked-class.ts';
+import type { MachineView } from '../../machine/system.ts';
+import { compare, copyOf, markEntries, type Part, pathText } from '../../values/compare.ts';
+import { callText, clipped, shown } from '../../values/show.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';
 
 /** Copies of what a machine holds, by the name of their root. The first is the official one. */

@@ -1,7 +1,7 @@
 /** The last states of one member's machine before a failure, read in another run of the plan. */
 import type { Index } from 'seedraft/core';
 import type { MemberView } from '../../plan/observer.ts';
-import { differencesOf, isSame, type Path, valueAt } from '../format/differences.ts';
+import { differencesOf, isSame, type Path, valueAt } from '../../values/compare.ts';
 import type { Diagnosis, EventNumber, StateComparison } from '../format/recording.ts';
 import type { Evidence } from './evidence.ts';
 import { changesText, comparisonOf, entryText, type Held, type Terms } from './terms.ts';

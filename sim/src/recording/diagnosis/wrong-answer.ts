@@ -1,7 +1,8 @@
 /** Explains a history that the model does not allow. */
+
+import { copyOf, differencesOf, pathText } from '../../values/compare.ts';
+import { clipped } from '../../values/show.ts';
 import type { ImpossibleHistory } from '../../violations/impossible.ts';
-import { clipped } from '../../violations/shown.ts';
-import { copyOf, differencesOf, pathText } from '../format/differences.ts';
 import type { HistoryBar, RecordedOperation } from '../format/recording.ts';
 import { eventOf, fateOf, indexesOf, onSameKey, operationSteps } from './circumstances.ts';
 import type { Evidence, Findings } from './evidence.ts';

@@ -3,17 +3,18 @@
  * what is left out, a missing cause is replaced by its nearest causes that are kept, and state
  * changes move to the next event that is kept, so `stateAt` stays exact there.
  */
-import { ownPatch } from '../format/own-state.ts';
+
 import type {
   EventNumber,
   LeftOut,
-  OwnState,
   RecordedEvent,
   Recording,
   StateChange,
+  UserState,
 } from '../format/recording.ts';
 import { BEFORE_BOOT, changed } from '../format/state-at.ts';
 import { thinned } from '../format/thinned.ts';
+import { userPatch } from '../format/user-state.ts';
 import { relevantPast } from './relevant-past.ts';
 
 export type Range =
@@ -66,7 +67,7 @@ function folded(
   const result: StateChange[] = [];
   const now = new Map<string, { state: typeof BEFORE_BOOT; isNew: boolean }>();
   /** The protocol states written so far. */
-  const written = new Map<string, OwnState | undefined>();
+  const written = new Map<string, UserState | undefined>();
   let at = 0;
   for (const { number } of kept) {
     for (let change = states[at]; change !== undefined && change.event <= number; ) {
@@ -85,7 +86,7 @@ function folded(
     for (const [member, { state, isNew }] of now) {
       if (!isNew) continue;
       const { log, own, ...fields } = state;
-      const patch = ownPatch(written.get(member), own);
+      const patch = userPatch(written.get(member), own);
       const whole = {
         ...fields,
         log: { from: 0, runs: log },

@@ -3,7 +3,7 @@
  * descriptions of clients' operations.
  */
 
-import { shown } from '../../violations/shown.ts';
+import { shown } from '../../values/show.ts';
 import type {
   Action,
   EventNumber,

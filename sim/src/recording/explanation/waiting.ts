@@ -32,7 +32,7 @@ interface Unanswered {
  */
 export function whoWaits(recording: Recording): readonly Waiting[] {
   const { liveness, members, protocol } = recording.header;
-  if (protocol !== undefined) return whoWaitsOfOwn(recording);
+  if (protocol !== undefined) return whoWaitsInUserSystem(recording);
   if (liveness === null) return [];
   const states = stateAt(recording, Infinity);
   const standing = members.map(({ name }): Waiting => {
@@ -68,7 +68,11 @@ export function whoWaits(recording: Recording): readonly Waiting[] {
 const LOG = /^log \d+$/;
 
 /** For protocols: each member's state at the end, and the operations that were still open. */
-function whoWaitsOfOwn({ header, states: changes, operations }: Recording): readonly Waiting[] {
+function whoWaitsInUserSystem({
+  header,
+  states: changes,
+  operations,
+}: Recording): readonly Waiting[] {
   const states = stateAt({ states: changes }, Infinity);
   const standing = header.members.map(({ name }): Waiting => {
     const { status, own } = states.get(name) ?? BEFORE_BOOT;

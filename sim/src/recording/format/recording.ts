@@ -316,11 +316,11 @@ export interface MemberState {
   /**
    * The state of a member of a user's protocol. Only this, `status` and `role` have a meaning then.
    */
-  readonly own?: OwnState;
+  readonly own?: UserState;
 }
 
 /** The visible state of a member of a user's protocol, as shortened text. */
-export interface OwnState {
+export interface UserState {
   /** The result of `state()`, by field. */
   readonly fields: Texts;
   /** The durable records, by key. */
@@ -329,8 +329,8 @@ export interface OwnState {
 
 export type Texts = Readonly<Record<string, string>>;
 
-/** Changes to an `OwnState`. A key that is null was removed, and an absent one is unchanged. */
-export interface OwnPatch {
+/** Changes to an `UserState`. A key that is null was removed, and an absent one is unchanged. */
+export interface UserPatch {
   readonly fields?: Readonly<Record<string, string | null>>;
   readonly records?: Readonly<Record<string, string | null>>;
 }
@@ -341,7 +341,7 @@ export interface StateChange {
   readonly member: string;
   readonly set: Partial<Omit<MemberState, 'log' | 'own'>> & {
     readonly log?: LogPatch;
-    readonly own?: OwnPatch;
+    readonly own?: UserPatch;
   };
 }
 

@@ -2,7 +2,7 @@
  * Formats the messages and states of users' protocols. Also extracts marks such as `tx=2`, by
  * which explanations match a Prepare with its Commit.
  */
-import { shown } from '../../violations/shown.ts';
+import { shown } from '../../values/show.ts';
 import type { Texts } from './recording.ts';
 
 const MARKS = 16;

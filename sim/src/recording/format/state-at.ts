@@ -1,7 +1,7 @@
 /** Rebuilds the members' states at any event from the recorded changes. */
 import { patched } from './log-runs.ts';
-import { patchedOwn } from './own-state.ts';
 import type { EventNumber, MemberState, Recording, StateChange } from './recording.ts';
+import { patchedUserState } from './user-state.ts';
 
 /** A member before its first boot. */
 export const BEFORE_BOOT: MemberState = {
@@ -40,6 +40,6 @@ export function changed(state: MemberState, set: StateChange['set']): MemberStat
   const firstIndex = fields.firstIndex ?? state.firstIndex;
   const isSameLog = patch === null && firstIndex === state.firstIndex;
   const log = isSameLog ? state.log : patched(state.log, patch, firstIndex);
-  const shown = own === undefined ? null : { own: patchedOwn(state.own, own) };
+  const shown = own === undefined ? null : { own: patchedUserState(state.own, own) };
   return { ...state, ...fields, log, ...shown };
 }

@@ -9,7 +9,7 @@ import type { ClientOperation, Observer } from '../../plan/observer.ts';
 import type { Invocation } from '../../protocol/early-observer.ts';
 import { formatOperation as formatOfProtocol } from '../../protocol/trace.ts';
 import { formatCompletion, formatOperation } from '../../raft/trace.ts';
-import { shown } from '../../violations/shown.ts';
+import { shown } from '../../values/show.ts';
 import type {
   Action,
   EventNumber,

@@ -18,7 +18,7 @@ interface WorldNames {
 }
 
 /** Returns true for systems that are not Raft, and so have no terms and indexes. */
-const isOwnKind = (kind: Plan['workload']['kind']): boolean =>
+const isUserKind = (kind: Plan['workload']['kind']): boolean =>
   kind === 'protocol' || kind === 'programs';
 
 /** `world` is null if the run ended before it had one. */
@@ -54,7 +54,7 @@ export function headerOf(
     about: aboutViolation(
       isBroken ? result : { sentence: null },
       operations,
-      isOwnKind(workload.kind),
+      isUserKind(workload.kind),
     ),
     liveness,
     leftOut: null,

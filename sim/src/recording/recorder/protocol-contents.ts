@@ -3,7 +3,7 @@ import { crc32c, encode } from 'seedraft/codec';
 import { wireOf } from '../../protocol/contract.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
-import { shown } from '../../violations/shown.ts';
+import { shown } from '../../values/show.ts';
 import { contentOf, marksOf } from '../format/shown.ts';
 import type { Contents } from './message-log.ts';
 

@@ -9,7 +9,7 @@ import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';
 import type { ProtocolWorld } from '../../protocol/world.ts';
-import { shown } from '../../violations/shown.ts';
+import { shown } from '../../values/show.ts';
 import type { ProtocolLog } from '../diagnosis/protocol-log.ts';
 import type { Action, EventNumber } from '../format/recording.ts';
 import { EventNotes } from './event-notes.ts';

@@ -2,10 +2,10 @@
 
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
-import { shown } from '../../violations/shown.ts';
-import { ownPatch } from '../format/own-state.ts';
+import { shown } from '../../values/show.ts';
 import type { MemberState, Texts } from '../format/recording.ts';
 import { fieldsOf } from '../format/shown.ts';
+import { userPatch } from '../format/user-state.ts';
 import type { Change } from './state-log.ts';
 
 /** Returns what changed. `isDisk` is true if durable records may have changed too. */
@@ -23,7 +23,7 @@ export function changeOf(
     if (role !== known.role) set.role = role;
   }
   const records = isDisk ? recordsOf(disk.records) : (known.own?.records ?? {});
-  const own = ownPatch(known.own, { fields: fieldsOf(state), records });
+  const own = userPatch(known.own, { fields: fieldsOf(state), records });
   return own === null ? set : { ...set, own };
 }
 

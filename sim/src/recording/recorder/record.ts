@@ -4,6 +4,7 @@
  */
 import type { SimulatedPrograms } from '../../engine/programs.ts';
 import type { RunResult } from '../../engine/result.ts';
+import type { UserSystem } from '../../machine/system.ts';
 import type { Observer } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { ProtocolWorld } from '../../protocol/world.ts';
@@ -12,7 +13,6 @@ import type { RunOptions } from '../../run/run.ts';
 import { run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
-import type { OwnSystem } from '../../workloads/own-system.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import type { Evidence } from '../diagnosis/evidence.ts';
 import { MachineLog } from '../diagnosis/machine-log.ts';
@@ -75,7 +75,7 @@ function diagnosed(
 ): Recorded {
   if (recording.header.violation === null) return { result, recording };
 
-  const own = plan.workload.kind === 'own' ? (options.own as OwnSystem) : null;
+  const own = plan.workload.kind === 'own' ? (options.own as UserSystem) : null;
   const evidence: Evidence = {
     ...systemOf(plan, own, machines),
     result,
@@ -96,7 +96,7 @@ function diagnosed(
 
 function systemOf(
   { workload: { kind } }: Plan,
-  own: OwnSystem | null,
+  own: UserSystem | null,
   { entries }: MachineLog,
 ): Pick<Evidence, 'system' | 'terms'> {
   if (own?.view !== undefined) return { system: 'definition', terms: termsOfDefinition(own.view) };

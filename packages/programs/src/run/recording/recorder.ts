@@ -13,10 +13,10 @@ import {
   type Invocation,
   MessageLog,
   messageLine,
-  ownPatch,
   recordEvents,
   StateLog,
   shown,
+  userPatch,
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
@@ -185,7 +185,7 @@ export class ProgramRecorder {
         stripVTControlCharacters(line),
       ]),
     ]);
-    const own = ownPatch(this.#states.known(name).own, { fields, records: {} });
+    const own = userPatch(this.#states.known(name).own, { fields, records: {} });
     if (own !== null) this.#states.note(name, { own });
   }
 

@@ -7,7 +7,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import pc from 'picocolors';
 import type { NetworkKnobs, Plan, Scenario } from 'seedraft/sim';
-import { OwnMistake } from '#simulator';
+import { UserMistake } from '#simulator';
 import { CHAOS_APIS, type ChaosApi } from '../../chaos/apis.ts';
 import {
   CHAOS_CLASS_NAMES,
@@ -165,7 +165,7 @@ async function execute(
       onProgress: (now) => status.update(() => chaosProgress(now, plan.duration / 1e6)),
     });
   } catch (error) {
-    throw error instanceof OwnMistake ? new UsageError(error.message) : error;
+    throw error instanceof UserMistake ? new UsageError(error.message) : error;
   } finally {
     status.stop();
   }

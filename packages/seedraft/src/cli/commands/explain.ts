@@ -4,7 +4,7 @@ import { printHistory } from 'seedraft/check';
 import { type RunResult, record } from 'seedraft/sim';
 import { sanitize, sanitizeBlock } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import { ownOf } from '../../testbed/config/define.ts';
+import { runOptionsOf } from '../../testbed/config/define.ts';
 import { historyEvents } from '../../testbed/history-file.ts';
 import {
   type Explanation,
@@ -69,7 +69,7 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   // A scenario that documents a known-bad configuration is explained like any other failure.
   const { result, recording } = record(
     { ...plan, expect: 'pass' },
-    { record: { history: true }, ...ownOf(activeConfig.config) },
+    { record: { history: true }, ...runOptionsOf(activeConfig.config) },
   );
   compareWithRecorded(one, result);
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { OwnSystem } from 'seedraft/sim';
+import type { UserSystem } from 'seedraft/sim';
 import { sanitizeLine } from '../../support/escape.ts';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
@@ -300,7 +300,7 @@ async function withoutCluster(request: Request): Promise<CampaignResult | null> 
   const { config, bundle } = request.activeConfig;
   if (config === null || bundle === null || !('machine' in config)) return null;
   // A run folder replays only if no earlier run has changed the variables of the module.
-  const load = async () => systemOf(await runBundle(bundle, 'solo')) as OwnSystem;
+  const load = async () => systemOf(await runBundle(bundle, 'solo')) as UserSystem;
   return await searchWithoutCluster(request, load);
 }
 

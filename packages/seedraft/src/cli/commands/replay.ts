@@ -7,7 +7,7 @@ import pc from 'picocolors';
 import { type RunResult, run } from 'seedraft/sim';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import { ownOf, systemOf } from '../../testbed/config/define.ts';
+import { runOptionsOf, systemOf } from '../../testbed/config/define.ts';
 import { findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { wrap } from '../../testbed/reporters/layout.ts';
@@ -77,7 +77,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
 
   const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(kept.plan, { record, observers: story.observers, ...ownOf(config) });
+  const result = run(kept.plan, { record, observers: story.observers, ...runOptionsOf(config) });
   const { agrees, message } = agreementOf(kept, result);
 
   const folder = shownPath(path);

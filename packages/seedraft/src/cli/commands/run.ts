@@ -5,7 +5,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import { withUntested } from '../../testbed/campaign/untested.ts';
-import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
+import { planOptions, runOptionsOf, systemOf } from '../../testbed/config/define.ts';
 import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '../../testbed/config/load.ts';
 import { withWatchdog } from '../../testbed/endless/main-thread.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
@@ -98,7 +98,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
   const execute = (): RunResult =>
-    run(plan, { record, observers: story.observers, ...ownOf(config) });
+    run(plan, { record, observers: story.observers, ...runOptionsOf(config) });
   const ran = config !== null && 'machine' in config ? await withWatchdog(execute) : execute();
   const warnings = [...warningsOf(config), ...(ran.warnings ?? [])];
   const result = withUntested(loadScenario(source), plan, {

@@ -5,7 +5,7 @@ import { sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
-import { ownOf, systemOf } from '../../testbed/config/define.ts';
+import { runOptionsOf, systemOf } from '../../testbed/config/define.ts';
 import type { ActiveConfig } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
@@ -84,7 +84,7 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   activeConfig.bundle?.attachments?.prepareServers();
 
   const record = { choices: true, history: true };
-  const result = run(plan, { record, ...ownOf(activeConfig.config) });
+  const result = run(plan, { record, ...runOptionsOf(activeConfig.config) });
   compareWithRecorded(one, result);
   if (failureOf(result) === null) return nothingToShrink(name, one, result);
 
@@ -128,7 +128,7 @@ export async function shrinkFolder(
 ): Promise<string | null> {
   const quiet = flags.json === true;
   const { plan } = readRunFolder(name, activeConfig.bundle);
-  const result = run(plan, ownOf(activeConfig.config));
+  const result = run(plan, runOptionsOf(activeConfig.config));
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
   const outcome = await shrinkWithProgress({
     plan,

@@ -4,7 +4,7 @@
  */
 import { type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import { ownOf, planOptions, systemOf } from '../config/define.ts';
+import { planOptions, runOptionsOf, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
@@ -86,7 +86,7 @@ function detailFailure(
     const plan = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
     const recorder = recordStory();
     const record = { choices: true, history: true };
-    const result = run(plan, { record, observers: recorder.observers, ...ownOf(config) });
+    const result = run(plan, { record, observers: recorder.observers, ...runOptionsOf(config) });
 
     const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
     const replay = commandLine('replay', folder, ...words);

@@ -6,13 +6,13 @@
  * It runs in the main thread, since a worker takes longer to start than the search.
  */
 import {
-  type OwnSystem,
   type Plan,
   planOptionsOf,
   Randomness,
   run,
   type Scenario,
   scenarioToPlan,
+  type UserSystem,
 } from 'seedraft/sim';
 import { fitsLog, Pace, soloSeeds, WorkloadDraw } from '#simulator';
 import { loadScenario } from '../scenarios.ts';
@@ -41,7 +41,7 @@ type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
  */
 export async function searchWithoutCluster(
   { scenarios, root, seeds: { first } }: Search,
-  load: () => Promise<OwnSystem>,
+  load: () => Promise<UserSystem>,
 ): Promise<CampaignResult | null> {
   const began = performance.now();
   const loaded = scenarios.map(loadScenario);
@@ -72,7 +72,7 @@ function firstFailure(
   work: ParsedWork,
   unit: number,
   scenario: Scenario,
-  own: OwnSystem,
+  own: UserSystem,
 ): UnitResult | null {
   const options = planOptionsOf(own);
   const runner = new UnitRunner(work, (plan) => run(plan, { own }), options);
@@ -90,7 +90,7 @@ function firstFailure(
   return null;
 }
 
-function failsAlone(own: OwnSystem, plan: Plan): boolean {
+function failsAlone(own: UserSystem, plan: Plan): boolean {
   try {
     const history = runAlone(own, stepsOf(plan), { startsEarlier: true });
     const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));

@@ -17,9 +17,9 @@ const { UnitRunner } = await import('./runner.ts');
 async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
   const { current } = await import('#simulator');
   (await import('../endless/probe.ts')).installProbe(current);
-  const { ownOf, planOptions } = await import('../config/define.ts');
+  const { runOptionsOf, planOptions } = await import('../config/define.ts');
   const config = await (await import('../config/load.ts')).runBundle(bundle);
-  return { own: ownOf(config), planned: planOptions(config) };
+  return { own: runOptionsOf(config), planned: planOptions(config) };
 }
 
 const { own, planned } = campaign.config ? await loadSystem(campaign.config) : {};

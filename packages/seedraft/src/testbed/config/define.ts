@@ -7,16 +7,16 @@ import type { Model } from 'seedraft/check';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type { StateMachine } from 'seedraft/replica';
 import {
-  type OwnClient,
-  type OwnDraw,
-  type OwnOperation,
-  type OwnSystem,
   type PlanOptions,
   type Protocol,
   planOptionsOf,
   type RunOptions,
   type ScenarioInput,
   type SimulatedPrograms,
+  type UserClient,
+  type UserDraw,
+  type UserOperation,
+  type UserSystem,
   validateProtocol,
 } from 'seedraft/sim';
 import { isMachineDefinition } from '#machine';
@@ -33,7 +33,7 @@ interface Scenarios {
 }
 
 /** An operation whose command or query fits the methods of the class. */
-type OperationOf<Machine extends StateMachine> = OwnOperation &
+type OperationOf<Machine extends StateMachine> = UserOperation &
   (
     | { readonly command: Parameters<Machine['apply']>[0] }
     | { readonly query: Parameters<Machine['query']>[0] }
@@ -44,7 +44,7 @@ type OperationOf<Machine extends StateMachine> = OwnOperation &
  * workload's commands and queries are typed.
  */
 export interface MachineConfig<Machine extends StateMachine = StateMachine>
-  extends Pick<OwnSystem, 'timed' | 'settles'>,
+  extends Pick<UserSystem, 'timed' | 'settles'>,
     Scenarios {
   /** Creates a new state machine in its initial state at each call. */
   readonly machine: () => Machine;
@@ -52,8 +52,8 @@ export interface MachineConfig<Machine extends StateMachine = StateMachine>
   readonly workload: (
     client: number,
   ) => StateMachine extends Machine
-    ? OwnClient
-    : Omit<OwnClient, 'next'> & { next(draw: OwnDraw): OperationOf<Machine> };
+    ? UserClient
+    : Omit<UserClient, 'next'> & { next(draw: UserDraw): OperationOf<Machine> };
   /** Checks the state machine once it has settled. Throws `violation(...)` if it is wrong. */
   settled?(machine: Machine): void;
   /** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
@@ -114,7 +114,7 @@ export function hasDefinition(config: object): config is DefinitionConfig {
 /** Returns a state machine with its workload and model. Throws UsageError. */
 export function machineSystemOf(
   given: MachineConfig | DefinitionConfig | AnyDefinition,
-): OwnSystem {
+): UserSystem {
   const config = configOf(given);
   return hasDefinition(config) ? definedSystem(config) : config;
 }
@@ -132,7 +132,7 @@ export function systemOf(config: Config | null | undefined): RunOptions['own'] {
 }
 
 /** Returns the `own` option for `run`, if there is a config. */
-export function ownOf(config: Config | null | undefined): Pick<RunOptions, 'own'> {
+export function runOptionsOf(config: Config | null | undefined): Pick<RunOptions, 'own'> {
   const own = systemOf(config);
   return own === undefined ? {} : { own };
 }

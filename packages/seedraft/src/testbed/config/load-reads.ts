@@ -9,9 +9,9 @@ import type { StateMachine } from 'seedraft/replica';
 import {
   defineScenario,
   expandSeed,
-  type OwnSystem,
   Randomness,
   scenarioToPlan,
+  type UserSystem,
 } from 'seedraft/sim';
 import {
   callerOf,
@@ -100,7 +100,7 @@ async function elsewhere<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
-type Load = (instance: string, host: Host) => Promise<OwnSystem>;
+type Load = (instance: string, host: Host) => Promise<UserSystem>;
 
 /** Loads the file twice more. Returns what is wrong if the two machines differ, or else null. */
 export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<string | null> {
@@ -120,7 +120,7 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
 const OPERATIONS = 300;
 
-function firstDifference(own: OwnSystem, other: OwnSystem): string | null {
+function firstDifference(own: UserSystem, other: UserSystem): string | null {
   const builtIns = new BuiltIns();
   const differ = (read: (machine: StateMachine) => unknown, machines: StateMachine[]): boolean => {
     const [here, there] = machines.map((machine) => {

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { type OwnSystem, setTraps } from 'seedraft/sim';
+import { setTraps, type UserSystem } from 'seedraft/sim';
 import { HOSTS, type Host } from '#simulator';
 import { type Attachments, type Bundle, bundleConfig } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -75,7 +75,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
 async function hostWarnings(bundle: Bundle, reads: readonly Read[]): Promise<string[]> {
   const problem = await loadsDiffer(
     reads,
-    async (instance, host) => systemOf(await runBundle(bundle, instance, host)) as OwnSystem,
+    async (instance, host) => systemOf(await runBundle(bundle, instance, host)) as UserSystem,
   );
   if (problem !== null) throw new UsageError(`${bundle.file}: ${problem}.`);
   return [...reads.map(warningOf), ...(await powerWarnings(bundle.module))];

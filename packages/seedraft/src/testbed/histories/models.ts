@@ -54,7 +54,7 @@ export const MODEL_CHOICES = `${Object.keys(MODELS).join(', ')}, or ${OWN}`;
 /** Resolves `--model`, which is a name or a file. Throws UsageError. */
 export async function chooseModel(name: string): Promise<ModelChoice> {
   if (Object.hasOwn(MODELS, name)) return MODELS[name]!;
-  if (/[./\\]/.test(name)) return await ownModel(name);
+  if (/[./\\]/.test(name)) return await userModel(name);
 
   const isWeaker = /elle|serializ|isolation|snapshot|txn|transaction|append/i.test(name);
   const hint = isWeaker
@@ -71,7 +71,7 @@ export function modelsWith(operations: ReadonlySet<string>): string[] {
   });
 }
 
-async function ownModel(file: string): Promise<ModelChoice> {
+async function userModel(file: string): Promise<ModelChoice> {
   const { module } = await bundleConfig(file, '--model');
   const { default: given } = (await import(pathToFileURL(module).href)) as { default?: unknown };
   if (typeof given === 'function') {

@@ -3,7 +3,7 @@
  */
 import type { Model } from 'seedraft/check';
 import type { ReadMode } from 'seedraft/replica';
-import type { OwnDraw, ScenarioInput } from 'seedraft/sim';
+import type { ScenarioInput, UserDraw } from 'seedraft/sim';
 import type {
   HandlerContext,
   Input,
@@ -37,13 +37,13 @@ type Completed<All> = {
 /** A simulated client. */
 interface Client<Commands, Queries> {
   /** Returns the next operation. All randomness must come from `draw`. */
-  next(draw: OwnDraw): Call<Commands> | Call<Queries, { readonly mode?: ReadMode }>;
+  next(draw: UserDraw): Call<Commands> | Call<Queries, { readonly mode?: ReadMode }>;
   /** Called when an operation of this client has got its result or its rejection. */
   learn?(operation: Completed<Commands> | Completed<Queries>): void;
 }
 
 export interface AnyClient {
-  next(draw: OwnDraw): { readonly f: string; readonly input?: unknown; readonly mode?: ReadMode };
+  next(draw: UserDraw): { readonly f: string; readonly input?: unknown; readonly mode?: ReadMode };
   learn?(operation: object): void;
 }
 

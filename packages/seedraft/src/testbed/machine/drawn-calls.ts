@@ -2,7 +2,7 @@
  * Chooses the calls of a run from the schemas. Operations that are seldom accepted get more draws,
  * and their inputs are tried on a copy of the state first.
  */
-import type { OwnDraw } from 'seedraft/sim';
+import type { UserDraw } from 'seedraft/sim';
 import type { Sources } from './inputs/dice.ts';
 import { fixedDraw, type Inputs } from './inputs/inputs.ts';
 import { type Known, rowOf } from './inputs/known.ts';
@@ -40,7 +40,7 @@ export class DrawnCalls {
   }
 
   /** Undefined for a read that asks the machine nothing. */
-  next(menu: Menu, draw: OwnDraw): { readonly f: string; readonly input: unknown } | undefined {
+  next(menu: Menu, draw: UserDraw): { readonly f: string; readonly input: unknown } | undefined {
     this.#calls += 1;
     const item = this.#choose(menu, draw);
     return item && { f: item[0], input: this.#input(item, draw) };
@@ -51,7 +51,7 @@ export class DrawnCalls {
     if (this.#recent.push(values) > MAX_RECENT) this.#recent.shift();
   }
 
-  #choose({ commands, queries }: Menu, draw: OwnDraw): Item | undefined {
+  #choose({ commands, queries }: Menu, draw: UserDraw): Item | undefined {
     const roll = draw.integer(0, 99);
     if (roll < 38) return draw.pick(commands);
     if (roll < 50) {
@@ -73,7 +73,7 @@ export class DrawnCalls {
     return this.#calls >= (this.#searches.get(f)?.from ?? 0);
   }
 
-  #input([f, inputs]: Item, draw: OwnDraw): unknown {
+  #input([f, inputs]: Item, draw: UserDraw): unknown {
     const latest = this.#progress?.latest;
     const isSearched = latest && this.#isRare(f) && this.#maySearch(f);
     if (!isSearched || operationNamed(latest.member.spec, f)?.input === undefined) {

@@ -1,6 +1,6 @@
 /** Completes the config of a machine of `defineMachine` to a system for the simulator. */
 import type { Model } from 'seedraft/check';
-import type { OwnSystem } from 'seedraft/sim';
+import type { UserSystem } from 'seedraft/sim';
 import { isMachineDefinition, type Spec } from '#machine';
 import { UsageError } from '../../support/exit-codes.ts';
 import { CheckedMachine, type Checks, ReplayingMachine } from './checked.ts';
@@ -12,18 +12,18 @@ import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
 import { viewOf } from './view.ts';
 import { Watch } from './watch.ts';
-import { drawnWorkload, ownWorkload } from './workload.ts';
+import { drawnWorkload, userWorkload } from './workload.ts';
 
 /** Preparing the schemas takes longer than a short run. */
-const systems = new WeakMap<object, OwnSystem>();
+const systems = new WeakMap<object, UserSystem>();
 
 /** Throws UsageError if the config is not valid, or if inputs cannot be drawn. */
-export function definedSystem(config: DefinitionConfig): OwnSystem {
+export function definedSystem(config: DefinitionConfig): UserSystem {
   if (!systems.has(config)) systems.set(config, complete(config));
   return systems.get(config)!;
 }
 
-function complete(config: DefinitionConfig): OwnSystem {
+function complete(config: DefinitionConfig): UserSystem {
   const { machine, before, workload: create, settles, settled } = config;
   if (before !== undefined && !isMachineDefinition(before)) {
     throw new UsageError(
@@ -41,7 +41,7 @@ function complete(config: DefinitionConfig): OwnSystem {
   const workload =
     create === undefined
       ? drawnWorkload(spec, earlier)
-      : ownWorkload(spec, earlier, create as (client: number) => AnyClient);
+      : userWorkload(spec, earlier, create as (client: number) => AnyClient);
 
   return {
     machine,
@@ -72,7 +72,7 @@ function complete(config: DefinitionConfig): OwnSystem {
 function modelsOf(
   spec: Spec,
   { model, timed = false }: DefinitionConfig,
-): Pick<OwnSystem, 'model' | 'inPlaceModel'> {
+): Pick<UserSystem, 'model' | 'inPlaceModel'> {
   if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
   // Members have run the machine itself before, but not a model, which may change built-in objects.
   const copied =

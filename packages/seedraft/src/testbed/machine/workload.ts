@@ -3,7 +3,7 @@
  * upgraded they send only what the earlier version understands, as a careful operator ensures.
  */
 import type { ReadMode } from 'seedraft/replica';
-import type { OwnClient, OwnOperation } from 'seedraft/sim';
+import type { UserClient, UserOperation } from 'seedraft/sim';
 import {
   decodeAnswer,
   encodeRequest,
@@ -12,7 +12,7 @@ import {
   Rejection,
   type Spec,
 } from '#machine';
-import { OwnMistake } from '#simulator';
+import { UserMistake } from '#simulator';
 import type { AnyClient } from './config.ts';
 import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsOf } from './inputs/inputs.ts';
@@ -31,10 +31,10 @@ import {
 export type Workload = (
   isUpgraded: () => boolean,
   progress?: Progress,
-) => (client: number) => OwnClient;
+) => (client: number) => UserClient;
 
 /** Exercises the cluster's reads when there is nothing to ask. */
-export const EMPTY_READ: OwnOperation = {
+export const EMPTY_READ: UserOperation = {
   f: 'read nothing',
   input: null,
   query: ['read nothing'],
@@ -75,7 +75,7 @@ function menuOf(spec: Spec, prefix: string): Menu {
   return { commands: list('commands'), queries: list('queries') };
 }
 
-export function ownWorkload(
+export function userWorkload(
   spec: Spec,
   before: Spec | undefined,
   create: (client: number) => AnyClient,
@@ -108,14 +108,14 @@ function validated<Call extends { readonly f: string; readonly input?: unknown }
   const operation = operationNamed(spec, call?.f);
   if (operation === undefined || 'command' in call || 'query' in call) {
     const names = [...spec.commands.keys(), ...spec.queries.keys()].join(', ');
-    throw new OwnMistake(
+    throw new UserMistake(
       `next of the workload must return { f, input }, where f is one of ${names}; it returned ${brief(call)}`,
     );
   }
 
   const parsed = parseInput(operation.input, call.input);
   if (parsed.ok) return call;
-  throw new OwnMistake(
+  throw new UserMistake(
     `the workload's ${showCall(call.f, call.input)} is not valid: ${parsed.message}`,
   );
 }
@@ -139,7 +139,7 @@ function dropsKeys(input: unknown, parsed: unknown): boolean {
 
 const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer));
 
-function operationOf(spec: Spec, f: string, given: unknown, mode?: ReadMode): OwnOperation {
+function operationOf(spec: Spec, f: string, given: unknown, mode?: ReadMode): UserOperation {
   const request = encodeRequest(f, given);
   const input = inputToJson(spec, f, given);
   if (spec.commands.has(f)) return { f, input, output: outputOf, command: request };

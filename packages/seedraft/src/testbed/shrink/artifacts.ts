@@ -120,17 +120,17 @@ function testText(
 ): string {
   const rule = result.rule === null ? undefined : ruleDefinition(result.rule);
   const title = `${scenario} keeps ${result.rule} (${rule?.name ?? 'its rule'})`;
-  const isOwn = isUsersSystem(workload.kind);
-  const imports = isOwn
+  const isOfUser = isUsersSystem(workload.kind);
+  const imports = isOfUser
     ? importsOf(workload.kind, JSON.stringify(config))
     : ["import { defineScenario, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';"];
-  const act = isOwn
+  const act = isOfUser
     ? `simulate(config, scenario, ${JSON.stringify(seed)})`
     : `run(scenarioToPlan(defineScenario(scenario), ${JSON.stringify(seed)}))`;
 
   return `/**
  * ${(result.sentence ?? '').replaceAll('*/', '* /')}.
- * Fails as long as the bug is there, and passes once it is gone.${isOwn ? ' If you move it, update its imports.' : ''}
+ * Fails as long as the bug is there, and passes once it is gone.${isOfUser ? ' If you move it, update its imports.' : ''}
  */
 import { expect, test } from 'vitest';
 ${imports.join('\n')}

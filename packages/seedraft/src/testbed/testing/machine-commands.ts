@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
-import type { OwnDraw } from 'seedraft/sim';
+import type { UserDraw } from 'seedraft/sim';
 import { type MachineConfig, machineSystemOf } from '../config/define.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { SimulationFailure } from './failure-message.ts';
@@ -95,7 +95,7 @@ const KEYS = 3;
  * Draws from a list of numbers, and draws 0 once it is used up. So shrinking the list simplifies
  * the operation.
  */
-class ListDraw implements OwnDraw {
+class ListDraw implements UserDraw {
   readonly id: number;
   readonly client: number;
   readonly #numbers: readonly number[];

@@ -5,7 +5,7 @@
 import { canonical, type Operation } from 'seedraft/check';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import type { OwnClient, OwnDraw, OwnOperation, OwnSystem } from 'seedraft/sim';
+import type { UserClient, UserDraw, UserOperation, UserSystem } from 'seedraft/sim';
 import { MachineFailure, withoutAmbient, withTimeOf } from '#simulator';
 import { SimulationFailure } from './failure-message.ts';
 
@@ -14,7 +14,7 @@ import { SimulationFailure } from './failure-message.ts';
  * passes the state through a snapshot; `upgrade` does so too, and ends the use of the earlier
  * version.
  */
-export type Step = { readonly time: number; readonly draw: OwnDraw } | 'restore' | 'upgrade';
+export type Step = { readonly time: number; readonly draw: UserDraw } | 'restore' | 'upgrade';
 
 interface Options {
   /** Begins with the earlier version of the machine, if the config names one. */
@@ -25,7 +25,7 @@ interface Options {
 }
 
 /** Returns the operations, for the model. Throws SimulationFailure, or what a class throws. */
-export function runAlone(own: OwnSystem, steps: Iterable<Step>, options: Options): Operation[] {
+export function runAlone(own: UserSystem, steps: Iterable<Step>, options: Options): Operation[] {
   try {
     if (own.forRun === undefined) return play(own, steps, options);
     return withoutAmbient(() => play(own, steps, options), true);
@@ -34,13 +34,13 @@ export function runAlone(own: OwnSystem, steps: Iterable<Step>, options: Options
   }
 }
 
-function play(own: OwnSystem, steps: Iterable<Step>, options: Options): Operation[] {
+function play(own: UserSystem, steps: Iterable<Step>, options: Options): Operation[] {
   let isUpgraded = options.startsEarlier !== true;
   const checked = own.forRun?.(() => isUpgraded);
   const { machine: current, workload } = checked ?? own;
   const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();
 
-  const clients = new Map<number, OwnClient>();
+  const clients = new Map<number, UserClient>();
   const history: Operation[] = [];
   let machine = create();
   for (const step of steps) {
@@ -73,7 +73,7 @@ function play(own: OwnSystem, steps: Iterable<Step>, options: Options): Operatio
   return history;
 }
 
-function execute(machine: StateMachine, operation: OwnOperation, context: ApplyContext): unknown {
+function execute(machine: StateMachine, operation: UserOperation, context: ApplyContext): unknown {
   const { f, command, query } = operation;
   const what = `the ${command === undefined ? 'query' : 'command'} of ${f}`;
   const bytes = encodeChecked(what, command ?? query);

@@ -10,7 +10,7 @@ import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds
 import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure } from '../campaign/unit.ts';
 import { type Exercised, ExercisedSums, exercisedBy, untestedOf } from '../campaign/untested.ts';
-import { type Config, configOf, ownOf, planOptions, systemOf } from '../config/define.ts';
+import { type Config, configOf, planOptions, runOptionsOf, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
@@ -101,7 +101,7 @@ export function scenarioRuns(
       const execute: SeedRun['execute'] = () => {
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
         const story = recordStory();
-        const result = run(plan, { ...ownOf(config), observers: story.observers });
+        const result = run(plan, { ...runOptionsOf(config), observers: story.observers });
         const { verdict } = result;
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });

@@ -1,9 +1,9 @@
 /** The random choices from which one input is made. */
-import type { OwnDraw } from 'seedraft/sim';
+import type { UserDraw } from 'seedraft/sim';
 import { type Known, knownFor } from './known.ts';
 import type { Below } from './pattern.ts';
 
-export type Draw = Pick<OwnDraw, 'integer' | 'key'>;
+export type Draw = Pick<UserDraw, 'integer' | 'key'>;
 
 export interface Sources {
   /** Returns values that the machine knows, and that belong together. */

@@ -1,6 +1,6 @@
 /** Copies and compares the states of users' machines and protocols, part by part. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
-import { shown } from '../../violations/shown.ts';
+import { shown } from './show.ts';
 
 /** The way to a part of a state, as code would write it: `.seats`, `.get(3)`, `[0]`. */
 export type Path = readonly string[];

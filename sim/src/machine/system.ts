@@ -1,7 +1,7 @@
 /**
  * A user's system for the simulator: a state machine, its clients' operations, and a model that
  * defines the valid answers. Errors in it are reported by type: a state machine that violates its
- * contract is a finding (S22, S20, S19, S18), an error in a workload or model is an OwnMistake,
+ * contract is a finding (S22, S20, S19, S18), an error in a workload or model is a UserMistake,
  * which says nothing about the cluster.
  */
 
@@ -9,14 +9,14 @@ import type { Model } from 'seedraft/check';
 import type { Digest } from 'seedraft/codec';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import type { RunResult } from '../engine/result.ts';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
 import { Violation } from '../violations/violation.ts';
 
 /**
  * The next operation of a client. The model gets `f`, `input` and the output; the state machine
  * gets the command or query.
  */
-export type OwnOperation = {
+export type UserOperation = {
   readonly f: string;
   /** Plain data. Default: the command, or the query. */
   readonly input?: unknown;
@@ -36,7 +36,7 @@ export type OwnOperation = {
  * Random values for a workload, which depend on the run's seed, the client and the number of
  * earlier draws.
  */
-export interface OwnDraw {
+export interface UserDraw {
   /** The number of the operation, unique in the whole run, for values that identify their write. */
   readonly id: number;
   /** The number of the client, counted from 0. */
@@ -53,17 +53,17 @@ export interface OwnDraw {
 }
 
 /** One client of the workload, with its state. */
-export interface OwnClient {
-  next(draw: OwnDraw): OwnOperation;
+export interface UserClient {
+  next(draw: UserDraw): UserOperation;
   /** Called when an operation of this client was acknowledged with this output. */
   learn?(operation: { readonly f: string; readonly input: unknown }, output: unknown): void;
 }
 
-export interface OwnSystem {
+export interface UserSystem {
   /** Creates a new state machine in its initial state at each call. */
   readonly machine: () => StateMachine;
   /** Creates a new client for each number, since a client's state must not outlive a run. */
-  readonly workload: (client: number) => OwnClient;
+  readonly workload: (client: number) => UserClient;
   readonly model: Model;
   /**
    * If true, the model's inputs, which must be objects, contain `time`: the cluster time (ms) at
@@ -103,7 +103,7 @@ export interface Sampling {
 export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
 /** @internal The machines and clients of one run. */
-export interface CheckedRun extends Pick<OwnSystem, 'machine' | 'workload'> {
+export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   /** Creates the earlier version, on which members start. */
   readonly before?: () => StateMachine;
   /** With sampled checks: creates the machine that applies the whole log at the end. */
@@ -134,18 +134,18 @@ export interface MachineView {
 export type WithTime = (input: unknown, time: number) => object;
 
 /** Returns null unless the system is timed. The input of a definition need not be an object. */
-export function withTimeOf({ timed, view }: OwnSystem): WithTime | null {
+export function withTimeOf({ timed, view }: UserSystem): WithTime | null {
   if (timed !== true) return null;
   return (input, time) => (view === undefined ? { ...(input as object), time } : { input, time });
 }
 
 /** Runs the user's code; `what` is the beginning of the error message if it throws. */
-export function usersOwn<T>(what: string, action: () => T): T {
+export function runUserCode<T>(what: string, action: () => T): T {
   try {
     return action();
   } catch (thrown) {
-    if (thrown instanceof OwnMistake || thrown instanceof Violation) throw thrown;
-    throw new OwnMistake(`${what} threw`, thrown);
+    if (thrown instanceof UserMistake || thrown instanceof Violation) throw thrown;
+    throw new UserMistake(`${what} threw`, thrown);
   }
 }
 

@@ -10,7 +10,7 @@ import { statusLabel } from './format.ts';
 /** Only the last this many records are shown, plus those that changed. */
 const MAX_RECORDS = 12;
 
-export function OwnMembers(props: {
+export function UserMembers(props: {
   readonly model: RunModel;
   readonly states: States;
   readonly before: States;
@@ -21,7 +21,7 @@ export function OwnMembers(props: {
     <section class="own-members">
       <h2>Members</h2>
       {members.map(({ name }) => (
-        <OwnMember
+        <UserMember
           key={name}
           name={name}
           isNamed={about.members.includes(name)}
@@ -38,7 +38,7 @@ function labelOf(state: MemberState | undefined, { run }: RunModel): string {
   return state === undefined ? 'not started yet' : statusLabel(state, false, run.recording.header);
 }
 
-function OwnMember(props: {
+function UserMember(props: {
   readonly name: string;
   readonly isNamed: boolean;
   readonly label: string;

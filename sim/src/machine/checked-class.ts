@@ -8,19 +8,19 @@
 
 import { encode, Hash64, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
-import { describeThrown, locationOf, OwnMistake } from '../engine/stop-reason.ts';
+import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
+import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
-import { shown } from '../violations/shown.ts';
 import { HostUses } from './host-uses.ts';
 import {
   frozen,
   isFrozenWrite,
   NO_DIGEST,
+  runUserCode,
   type SampledMachine,
   type Sampling,
-  usersOwn,
-} from './own-system.ts';
+} from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
@@ -30,7 +30,7 @@ type Watched = <T>(method: string, action: () => T) => T;
 const hash = new Hash64();
 
 /**
- * Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same
+ * Creates wrapped state machines. Throws UserMistake if the factory fails, or returns the same
  * object twice, since members would share one state. Each gets another time zone and locale than
  * the one before, so that members differ if these matter.
  */
@@ -45,14 +45,14 @@ export function withContractChecks(
     const host = HOSTS[count % HOSTS.length]!;
     count += 1;
     const watched: Watched = (method, action) => onHost(host, () => uses.during(method, action));
-    const machine = usersOwn('machine()', () => watched('machine', create));
+    const machine = runUserCode('machine()', () => watched('machine', create));
     if (typeof machine?.apply !== 'function') {
-      throw new OwnMistake(
+      throw new UserMistake(
         'machine() must return a state machine: an object with apply, query, snapshot and restore',
       );
     }
     if (given.has(machine)) {
-      throw new OwnMistake(
+      throw new UserMistake(
         'machine() returned the same machine twice: it must create a new one for each member',
       );
     }

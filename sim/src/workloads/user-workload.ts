@@ -8,22 +8,22 @@ import { checkClaimedOrder, type Model, type Operation } from 'seedraft/check';
 import { encode, tryEncode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
-import { OwnMistake } from '../engine/stop-reason.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
+import {
+  frozen,
+  runUserCode,
+  type UserClient,
+  type UserDraw,
+  type UserOperation,
+  type UserSystem,
+  withTimeOf,
+} from '../machine/system.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import type { Invocation } from './history.ts';
 import type { ClientTraits, ClientWorkload, Intent, OperationAsk, Subject } from './kv.ts';
 import { drawKey, pick, readModes } from './kv.ts';
-import {
-  frozen,
-  type OwnClient,
-  type OwnDraw,
-  type OwnOperation,
-  type OwnSystem,
-  usersOwn,
-  withTimeOf,
-} from './own-system.ts';
 
 /**
  * Bounds the search for a linearization, since each step calls the user's model. The order of the
@@ -37,13 +37,13 @@ const SEARCH_STEPS = 20_000;
 const QUERY_TRIES = 32;
 
 /** An intent with its own request. */
-interface OwnIntent extends Intent {
+interface UserIntent extends Intent {
   readonly ask: OperationAsk;
   readonly output: (answer: unknown) => unknown;
 }
 
 /** The operations of clients for a user's state machine. */
-export function ownSubject(own: OwnSystem, isSampled = false): Subject {
+export function userSubject(own: UserSystem, isSampled = false): Subject {
   const { machine, model } = own;
   // The search would only confirm the order of the log, and each of its steps copies a whole state.
   const searches = own.forRun === undefined;
@@ -51,22 +51,22 @@ export function ownSubject(own: OwnSystem, isSampled = false): Subject {
     machine,
     // An error thrown by the model is a bug in the model, not a verdict.
     check: (history, blackBox) =>
-      usersOwn(`the model ${model.name}`, () => {
+      runUserCode(`the model ${model.name}`, () => {
         const options = { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS };
         return isSampled && !options.blackBox && fitsLog(own, history)
           ? { outcome: 'linearizable', operations: history.length, steps: 0 }
           : assertHistory(history, options);
       }),
     client: (plan, randomness, index, traits) =>
-      new OwnWorkload(own, plan, randomness, index, traits),
-    askFor: (intent) => (intent as OwnIntent).ask,
+      new UserWorkload(own, plan, randomness, index, traits),
+    askFor: (intent) => (intent as UserIntent).ask,
     outputOf: (intent, answer) => {
-      const { f, output } = intent as OwnIntent;
-      return frozen(usersOwn(`output of ${f}`, () => output(answer)));
+      const { f, output } = intent as UserIntent;
+      return frozen(runUserCode(`output of ${f}`, () => output(answer)));
     },
     // The user's commands may not tolerate being repeated outside a session, so this is a write
     // that the state machine never sees.
-    fresh: (): OwnIntent => ({
+    fresh: (): UserIntent => ({
       f: 'write nothing',
       input: null,
       readOnly: false,
@@ -83,7 +83,7 @@ export function ownSubject(own: OwnSystem, isSampled = false): Subject {
 
 /** Whether the order of the log is legal. Keys of states cost much, and only explain a failure. */
 export function fitsLog(
-  { model, inPlaceModel }: OwnSystem,
+  { model, inPlaceModel }: UserSystem,
   history: readonly Operation[],
 ): boolean {
   const keyless: Model = {
@@ -107,10 +107,10 @@ export function fitsLog(
 function readsBack(operations: readonly Invocation[]): Map<string, Intent> {
   const reads = new Map<string, Intent>();
   for (const { intent } of operations) {
-    const { ask } = intent as OwnIntent;
+    const { ask } = intent as UserIntent;
     if (ask.type !== 'query') continue;
-    const again: OwnIntent = {
-      ...(intent as OwnIntent),
+    const again: UserIntent = {
+      ...(intent as UserIntent),
       mode: 'linearizable',
       ask: { ...ask, mode: 'linearizable' },
     };
@@ -130,7 +130,7 @@ function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map
   const acknowledged = new Set<number>();
   for (const write of writes) {
     if (write.outcome === 'ok') acknowledged.add(write.told);
-    else listOf(lost, keyOf(write.intent as OwnIntent)).push(write);
+    else listOf(lost, keyOf(write.intent as UserIntent)).push(write);
   }
 
   const claims = new Map<number, number>();
@@ -145,7 +145,7 @@ function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map
   return claims;
 }
 
-function keyOf({ ask }: OwnIntent): string {
+function keyOf({ ask }: UserIntent): string {
   return ask.type === 'command' ? encode(ask.command).join() : '';
 }
 
@@ -157,16 +157,16 @@ function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
   return list;
 }
 
-class OwnWorkload implements ClientWorkload {
-  readonly #create: () => OwnClient;
+class UserWorkload implements ClientWorkload {
+  readonly #create: () => UserClient;
   readonly #draw: WorkloadDraw;
   readonly #modes: ReturnType<typeof readModes>;
   readonly #mode: Stream;
   readonly #onlyReads: boolean;
-  #client: OwnClient | null = null;
+  #client: UserClient | null = null;
 
   constructor(
-    own: OwnSystem,
+    own: UserSystem,
     plan: Plan,
     randomness: Randomness,
     index: number,
@@ -189,11 +189,11 @@ class OwnWorkload implements ClientWorkload {
   }
 
   learn(f: string, input: unknown, output: unknown): void {
-    usersOwn('learn of the workload', () => this.#client?.learn?.({ f, input }, output));
+    runUserCode('learn of the workload', () => this.#client?.learn?.({ f, input }, output));
   }
 
-  #ask(): OwnOperation {
-    return usersOwn('next of the workload', () => {
+  #ask(): UserOperation {
+    return runUserCode('next of the workload', () => {
       this.#client ??= this.#create();
       const operation = this.#client.next(this.#draw);
       assertOperation(operation);
@@ -201,7 +201,7 @@ class OwnWorkload implements ClientWorkload {
     });
   }
 
-  #intentFor(operation: OwnOperation): OwnIntent {
+  #intentFor(operation: UserOperation): UserIntent {
     const { f, command, query } = operation;
     const isQuery = query !== undefined;
     const mode = isQuery
@@ -221,16 +221,18 @@ class OwnWorkload implements ClientWorkload {
   }
 }
 
-function assertOperation(operation: OwnOperation): void {
-  const { f, command, query } = (operation ?? {}) as Partial<OwnOperation>;
+function assertOperation(operation: UserOperation): void {
+  const { f, command, query } = (operation ?? {}) as Partial<UserOperation>;
   if (typeof f !== 'string' || f === '' || (command === undefined) === (query === undefined)) {
-    throw new OwnMistake(
+    throw new UserMistake(
       `next of the workload must return { f, command } or { f, query }, not ${shown(operation)}`,
     );
   }
   const encoded = tryEncode(command ?? query);
   if (encoded.ok) return;
-  throw new OwnMistake(`the workload's ${f} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
+  throw new UserMistake(
+    `the workload's ${f} cannot be encoded: ${encoded.code}: ${encoded.reason}`,
+  );
 }
 
 function shown(value: unknown): string {
@@ -239,7 +241,7 @@ function shown(value: unknown): string {
 }
 
 /** Random draws with the interface for users. */
-export class WorkloadDraw implements OwnDraw {
+export class WorkloadDraw implements UserDraw {
   id = 0;
   readonly client: number;
   readonly #stream: Stream;

@@ -1,15 +1,18 @@
 /** Differences between the states of a protocol's member, and how to apply them. */
-import type { OwnPatch, OwnState, Texts } from './recording.ts';
+import type { Texts, UserPatch, UserState } from './recording.ts';
 
-const NOTHING: OwnState = { fields: {}, records: {} };
+const NOTHING: UserState = { fields: {}, records: {} };
 
-export function patchedOwn(state: OwnState | undefined, patch: OwnPatch): OwnState {
+export function patchedUserState(state: UserState | undefined, patch: UserPatch): UserState {
   const { fields, records } = state ?? NOTHING;
   return { fields: added(fields, patch.fields), records: added(records, patch.records) };
 }
 
 /** The patch from one state to the other; null if they are equal. */
-export function ownPatch(from: OwnState | undefined, to: OwnState | undefined): OwnPatch | null {
+export function userPatch(
+  from: UserState | undefined,
+  to: UserState | undefined,
+): UserPatch | null {
   const [before, after] = [from ?? NOTHING, to ?? NOTHING];
   const fields = difference(before.fields, after.fields);
   const records = difference(before.records, after.records);
@@ -17,7 +20,7 @@ export function ownPatch(from: OwnState | undefined, to: OwnState | undefined): 
   return { ...(fields !== null && { fields }), ...(records !== null && { records }) };
 }
 
-function added(texts: Texts, changes: OwnPatch['fields']): Texts {
+function added(texts: Texts, changes: UserPatch['fields']): Texts {
   if (changes === undefined) return texts;
   const all = Object.entries({ ...texts, ...changes });
   return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== null));

@@ -4,7 +4,7 @@
  */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
-import type { OwnClient, OwnSystem } from 'seedraft/sim';
+import type { UserClient, UserSystem } from 'seedraft/sim';
 
 type Command = readonly [name: string, by: number];
 
@@ -42,7 +42,7 @@ export const countersModel: Model = defineModel({
   },
 }) as Model;
 
-export const countersWorkload = (): OwnClient => ({
+export const countersWorkload = (): UserClient => ({
   next: (draw) => {
     const name = draw.key();
     if (draw.chance(0.4)) return { f: 'read', input: { name }, query: name, output: read };
@@ -51,7 +51,7 @@ export const countersWorkload = (): OwnClient => ({
   },
 });
 
-export function counters(over: Partial<OwnSystem> = {}): OwnSystem {
+export function counters(over: Partial<UserSystem> = {}): UserSystem {
   return {
     machine: () => new Counters() as StateMachine,
     workload: countersWorkload,
