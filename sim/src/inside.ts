@@ -31,6 +31,7 @@ export type {
   ResetSide,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
+export { BuiltInChanged, BuiltIns, INHERITED } from './machine/built-ins.ts';
 export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './machine/host-uses.ts';
 export {
   type MachineView,
@@ -57,6 +58,8 @@ export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
+export { type Difference, firstDifference } from './values/compare.ts';
+export { isRecord, sorted } from './values/copy.ts';
 export { shown } from './values/show.ts';
 export { type MachineCheck, MachineFailure } from './violations/machine.ts';
 export { join, msg, ref } from './violations/text.ts';

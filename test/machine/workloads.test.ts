@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
+import { shown } from '#simulator';
 import { validateConfig } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { inputsOf } from '../../packages/seedraft/src/testbed/machine/inputs/inputs.ts';
 import { fixedRandom } from '../../packages/seedraft/src/testbed/machine/inputs/pools.ts';
-import { show } from '../../packages/seedraft/src/testbed/machine/values.ts';
 import { runOf, SEATS, seatsWith } from './fixtures.ts';
 
 function drawn(input) {
@@ -101,7 +101,7 @@ test.each([
 ])('draws %s', (_, schema, wanted) => {
   const inputs = drawn(schema);
   expect(inputs.filter((input) => schema['~standard'].validate(input).issues)).toEqual([]);
-  expect(new Set(inputs.map(show)).size).toBeGreaterThan(1);
+  expect(new Set(inputs.map((one) => shown(one, Infinity))).size).toBeGreaterThan(1);
   for (const input of wanted) expect(inputs).toContainEqual(input);
 });
 

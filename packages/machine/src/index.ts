@@ -28,4 +28,4 @@ export type { Validation } from './validation.ts';
 export { decodeState, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';
-export { assertStorable, entryStep, propertyStep, UnstorableError } from './values/storable.ts';
+export { assertStorable, UnstorableError } from './values/storable.ts';

@@ -10,17 +10,11 @@ import { encode, Hash64, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
+import { frozen, isFrozenWrite } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
 import { HostUses } from './host-uses.ts';
-import {
-  frozen,
-  isFrozenWrite,
-  NO_DIGEST,
-  runUserCode,
-  type SampledMachine,
-  type Sampling,
-} from './system.ts';
+import { NO_DIGEST, runUserCode, type SampledMachine, type Sampling } from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
 type Digest = { readonly hi: number; readonly lo: number };
@@ -214,7 +208,7 @@ function isDigest(digest: Digest | undefined): digest is Digest {
   return Number.isInteger(digest?.hi) && Number.isInteger(digest?.lo);
 }
 
-function isPromise(value: unknown): boolean {
+export function isPromise(value: unknown): boolean {
   const then = (value as { then?: unknown } | null | undefined)?.then;
   return typeof then === 'function';
 }

@@ -148,20 +148,3 @@ export function runUserCode<T>(what: string, action: () => T): T {
     throw new UserMistake(`${what} threw`, thrown);
   }
 }
-
-/** Freezes plain data; bytes cannot be frozen, and remain as they are. */
-export function frozen<T>(value: T): T {
-  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
-  if (ArrayBuffer.isView(value)) return value;
-  Object.freeze(value);
-  for (const inner of Object.values(value)) frozen(inner);
-  return value;
-}
-
-/** Whether the error was caused by changing frozen data. */
-export function isFrozenWrite(thrown: unknown): boolean {
-  if (!(thrown instanceof TypeError)) return false;
-  return /read only|not extensible|^Cannot (add|delete|define|redefine) property/.test(
-    thrown.message,
-  );
-}

@@ -6,7 +6,8 @@
 import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
 import { describeThrown, UserMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
-import { frozen, isFrozenWrite, runUserCode } from '../machine/system.ts';
+import { runUserCode } from '../machine/system.ts';
+import { frozen, isFrozenWrite } from '../values/copy.ts';
 import type { Protocol, ProtocolEffects, ProtocolMember, ProtocolMessage } from './protocol.ts';
 
 /** Distinguishes a user's protocol from a user's state machine. */

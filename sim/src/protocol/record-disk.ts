@@ -8,9 +8,9 @@
 
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { resolveCrash, TransientFault } from '../disk/disk-faults.ts';
-import { frozen } from '../machine/system.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
+import { frozen } from '../values/copy.ts';
 
 /** The disk's interface to its process. Scheduled actions are dropped if the process crashes. */
 export interface RecordDiskHost {

@@ -1,8 +1,11 @@
-/** Copies and compares the states of users' machines and protocols, part by part. */
+/** Compares the values of users, part by part, and names each part by its path. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
 import { shown } from './show.ts';
 
-/** The way to a part of a state, as code would write it: `.seats`, `.get(3)`, `[0]`. */
+/**
+ * The way to a part of a value, as code would write it: `.seats`, `.get(3)`, `[0]`. The errors of
+ * packages/machine, which imports no simulator, write the same steps.
+ */
 export type Path = readonly string[];
 
 /** A part of two states. A side that lacks it has undefined. */
@@ -12,32 +15,13 @@ export interface Part {
   readonly isChanged: boolean;
 }
 
-/** Deeper parts are left out, which also ends cycles. */
-const MAX_DEPTH = 12;
 const MAX_PARTS = 400;
-
-/** Returns a deep copy. Instances of classes become plain objects, and functions are dropped. */
-export function copyOf(value: unknown, above: readonly object[] = []): unknown {
-  if (typeof value === 'function') return undefined;
-  if (typeof value !== 'object' || value === null) return value;
-  if (above.length >= MAX_DEPTH || above.includes(value)) return '…';
-  if (value instanceof Date) return new Date(value.getTime());
-  if (ArrayBuffer.isView(value)) return Array.from(value as Uint8Array);
-
-  const inner = [...above, value];
-  const copy = (one: unknown): unknown => copyOf(one, inner);
-  if (Array.isArray(value)) return value.map(copy);
-  if (value instanceof Set) return new Set(Array.from(value, copy));
-  if (value instanceof Map)
-    return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
-}
 
 /** Compares two copies. The order of a Map or a Set counts, and that of fields does not. */
 export function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return false;
-  if (Object.getPrototypeOf(one) !== Object.getPrototypeOf(other)) return false;
+  if (!isSameClass(one, other)) return false;
   if (one instanceof Date) return one.getTime() === (other as Date).getTime();
   if (one instanceof Map || one instanceof Set) return isSame([...one], [...(other as Set<0>)]);
   if (Array.isArray(one)) {
@@ -71,6 +55,34 @@ export function compare(one: unknown, other: unknown): Part[] {
 export function differencesOf(one: unknown, other: unknown): Part[] {
   return isSame(one, other) ? [] : compare(one, other).filter(({ isChanged }) => isChanged);
 }
+
+export interface Difference {
+  /** Such as `state.seats.get(3)`. */
+  readonly path: string;
+  readonly expected: string;
+  readonly actual: string;
+}
+
+/**
+ * The first place at which two values differ, or the values themselves if only their order does.
+ * As in a digest, the order of fields counts, and so does a field that is undefined.
+ */
+export function firstDifference(path: string, expected: unknown, actual: unknown): Difference {
+  const [left, right] = [partsOf(expected), partsOf(actual)];
+  if (left !== null && right !== null && isSameClass(expected, actual)) {
+    for (const step of new Set([...left.keys(), ...right.keys()])) {
+      const [one, other] = [left.get(step), right.get(step)];
+      if (!left.has(step)) return { path: path + step, expected: 'absent', actual: shown(other) };
+      if (!right.has(step)) return { path: path + step, expected: shown(one), actual: 'absent' };
+      if (shown(one, Infinity) !== shown(other, Infinity))
+        return firstDifference(path + step, one, other);
+    }
+  }
+  return { path, expected: shown(expected), actual: shown(actual) };
+}
+
+const isSameClass = (one: unknown, other: unknown): boolean =>
+  Object.getPrototypeOf(one) === Object.getPrototypeOf(other);
 
 export function valueAt(state: unknown, path: Path): unknown {
   return path.reduce((value, step) => partsOf(value)?.get(step), state);
@@ -108,17 +120,22 @@ function aligned(one: readonly unknown[], other: readonly unknown[]): Pair[] {
 
 /** Returns the parts of a value by step, or null if it has none. */
 function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
-  if (typeof value !== 'object' || value === null || value instanceof Date) return null;
+  if (typeof value !== 'object' || value === null) return null;
+  if (value instanceof Date || ArrayBuffer.isView(value)) return null;
   if (isList(value)) return new Map(value.map((item, at) => [`[${at}]`, item]));
   if (value instanceof Set)
     return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
   if (value instanceof Map)
-    return new Map(Array.from(value, ([key, one]) => [`.get(${shown(key)})`, one]));
+    return new Map(Array.from(value, ([key, one], at) => [entryStep(key, at), one]));
 
   const fields = Array.isArray(value)
     ? (value as [string | number, unknown][])
     : Object.entries(value);
   return new Map(fields.map(([key, one]) => [stepOf(key), one]));
+}
+
+function entryStep(key: unknown, at: number): string {
+  return typeof key === 'object' && key !== null ? `.values()[${at}]` : `.get(${shown(key)})`;
 }
 
 export function stepOf(key: string | number): string {

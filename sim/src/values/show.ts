@@ -1,50 +1,67 @@
-/** Formats the values and operations of users for messages. */
+/** Shows the values and operations of users on one line. */
+/* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
 
 /** The default maximum length of a value, in characters. */
 const FIELD = 300;
+/** States grow and are shown at every step, so only the ends of a long collection are read. */
+const KEPT_ITEMS = { first: 20, last: 40 } as const;
 
-/** Formats a value as one line of JSON, with maps as objects and sets as lists. Never throws. */
+/**
+ * Like JSON, with `Map {1 => "a"}`, `Set {1}`, `Date("…")` and `1n`. Never throws. With the limit
+ * Infinity, two storable values have the same text only if they are equal.
+ */
 export function shown(value: unknown, limit: number = FIELD): string {
-  return clipped(textOf(value), limit);
-}
-
-function textOf(value: unknown): string {
   try {
-    return JSON.stringify(value, plain) ?? 'nothing';
+    return clipped(literalOf(value, limit === Infinity, []), limit);
   } catch {
-    return String(value);
+    return clipped(String(value), limit);
   }
 }
 
-function plain(_key: string, value: unknown): unknown {
-  if (value instanceof Set) return endsOf([...value], leftOut);
-  if (Array.isArray(value)) return endsOf(value, leftOut);
+function literalOf(value: unknown, isWhole: boolean, above: object[]): string {
+  if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'bigint') return `${value}n`;
-  if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes`;
-  if (!(value instanceof Map)) return value;
-  const entries = endsOf([...value], (count): [unknown, unknown] => ['…', leftOut(count)]);
-  const isNamed = entries.every(([key]) => typeof key === 'string' || typeof key === 'number');
-  return isNamed ? Object.fromEntries(entries) : entries;
+  if (typeof value !== 'object' || value === null)
+    return Object.is(value, -0) ? '-0' : String(value);
+  if (above.includes(value)) throw new TypeError('the value holds itself');
+
+  above.push(value);
+  const text = objectLiteralOf(value, isWhole, (part) => literalOf(part, isWhole, above));
+  above.pop();
+  return text;
 }
 
-const KEPT_ITEMS = { first: 20, last: 40 } as const;
-
-const leftOut = (count: number): string => `… ${count} more …`;
-
-/**
- * Keeps both ends of a long list. States grow and are formatted at every step, so this saves time.
- */
-function endsOf<T>(all: readonly T[], between: (count: number) => T): readonly T[] {
+function objectLiteralOf(value: object, isWhole: boolean, show: (part: unknown) => string): string {
   const { first, last } = KEPT_ITEMS;
-  const count = all.length - first - last;
-  return count <= 1 ? all : [...all.slice(0, first), between(count), ...all.slice(-last)];
+  const leftOut = (length: number): number => (isWhole ? 0 : length - first - last);
+  const list = <T>(all: readonly T[], one: (item: T) => string): string[] => {
+    const count = leftOut(all.length);
+    if (count <= 1) return all.map(one);
+    return [...all.slice(0, first).map(one), `… ${count} more …`, ...all.slice(-last).map(one)];
+  };
+
+  if (Array.isArray(value)) return `[${list(value, show)}]`;
+  if (value instanceof Date) return `Date(${show(value.toJSON())})`;
+  if (value instanceof Set) return `Set {${list([...value], show).join(', ')}}`;
+  if (value instanceof Map)
+    return `Map {${list([...value], (entry) => entry.map(show).join(' => ')).join(', ')}}`;
+  if (ArrayBuffer.isView(value)) {
+    const items = value as Uint8Array;
+    if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;
+    return `${value.constructor.name} ${show([...items])}`;
+  }
+  if ('toJSON' in value && typeof value.toJSON === 'function') return show(value.toJSON());
+  const fields = Object.entries(value).filter(([, field]) => typeof field !== 'function');
+  return `{${fields.map(([key, field]) => `${show(key)}:${show(field)}`)}}`;
 }
 
 /** Shortens a text in the middle, since both ends of a growing value are informative. */
 export function clipped(text: string, limit: number): string {
   if (text.length <= limit) return text;
   const head = Math.floor(limit / 3);
-  return `${text.slice(0, head)} … ${text.slice(text.length - (limit - head - 3))}`;
+  const ends = `${text.slice(0, head)} … ${text.slice(text.length - (limit - head - 3))}`;
+  // A cut may leave half of a surrogate pair.
+  return ends.replace(/\p{Cs}/gu, '');
 }
 
 /**
@@ -54,7 +71,8 @@ export function clipped(text: string, limit: number): string {
 export function callText(f: string, input: unknown, limit = 120): string {
   if (input === null || input === undefined) return `${f}()`;
   if (Array.isArray(input) && input[0] === f) {
-    return `${f}(${clipped(input.slice(1).map(textOf).join(', '), limit)})`;
+    const given = input.slice(1).map((one) => shown(one));
+    return `${f}(${clipped(given.join(', '), limit)})`;
   }
   if (Object.getPrototypeOf(input) !== Object.prototype) return `${f}(${shown(input, limit)})`;
 

@@ -9,8 +9,8 @@ import { encode, tryEncode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
 import { UserMistake } from '../engine/stop-reason.ts';
+import { isPromise } from '../machine/checked-class.ts';
 import {
-  frozen,
   runUserCode,
   type UserClient,
   type UserDraw,
@@ -21,6 +21,8 @@ import {
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
+import { frozen } from '../values/copy.ts';
+import { shown } from '../values/show.ts';
 import type { Invocation } from './history.ts';
 import type { ClientTraits, ClientWorkload, Intent, OperationAsk, Subject } from './kv.ts';
 import { drawKey, pick, readModes } from './kv.ts';
@@ -224,8 +226,9 @@ class UserWorkload implements ClientWorkload {
 function assertOperation(operation: UserOperation): void {
   const { f, command, query } = (operation ?? {}) as Partial<UserOperation>;
   if (typeof f !== 'string' || f === '' || (command === undefined) === (query === undefined)) {
+    const given = isPromise(operation) ? 'a promise' : shown(operation);
     throw new UserMistake(
-      `next of the workload must return { f, command } or { f, query }, not ${shown(operation)}`,
+      `next of the workload must return { f, command } or { f, query }, not ${given}`,
     );
   }
   const encoded = tryEncode(command ?? query);
@@ -233,11 +236,6 @@ function assertOperation(operation: UserOperation): void {
   throw new UserMistake(
     `the workload's ${f} cannot be encoded: ${encoded.code}: ${encoded.reason}`,
   );
-}
-
-function shown(value: unknown): string {
-  if (typeof (value as { then?: unknown } | null)?.then === 'function') return 'a promise';
-  return JSON.stringify(value) ?? String(value);
 }
 
 /** Random draws with the interface for users. */

@@ -11,7 +11,8 @@ import {
 import { describe, expect, test } from 'vitest';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
 import { checkVacuity } from '../../../packages/seedraft/src/testbed/campaign/vacuity.ts';
-import { copyOf, differencesOf, pathText } from '../../../sim/src/values/compare.ts';
+import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
+import { copyOf } from '../../../sim/src/values/copy.ts';
 import { unitResult } from '../../seedraft/testbed/unit-results.ts';
 import {
   doubleBooking,

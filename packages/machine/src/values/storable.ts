@@ -267,7 +267,7 @@ export function propertyStep(key: string): string {
 }
 
 /** The step to the value of a Map's entry, whose position is `at`. */
-export function entryStep(key: unknown, at: number): string {
+function entryStep(key: unknown, at: number): string {
   if (typeof key === 'object' && key !== null) return `.values()[${at}]`;
   if (typeof key === 'string') return `.get(${JSON.stringify(key)})`;
   return `.get(${String(key)}${typeof key === 'bigint' ? 'n' : ''})`;

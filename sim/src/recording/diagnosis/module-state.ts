@@ -2,7 +2,8 @@
 import { EMPTY_CONFIGURATION } from 'seedraft/core';
 import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
 import { withoutAmbient } from '../../time/ambient.ts';
-import { copyOf, isSame } from '../../values/compare.ts';
+import { isSame } from '../../values/compare.ts';
+import { copyOf } from '../../values/copy.ts';
 import type { Evidence } from './evidence.ts';
 import { code, entryText, PLAIN_TERMS } from './terms.ts';
 

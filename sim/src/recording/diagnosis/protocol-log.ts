@@ -5,7 +5,6 @@
 import type { ProtocolInput } from '../../protocol/protocol.ts';
 import {
   compare,
-  copyOf,
   differencesOf,
   isSame,
   type Part,
@@ -13,6 +12,7 @@ import {
   pathText,
   valueAt,
 } from '../../values/compare.ts';
+import { copyOf } from '../../values/copy.ts';
 import { plain } from '../explanation/origins.ts';
 import type { EventNumber, Recording } from '../format/recording.ts';
 import type { Findings } from './evidence.ts';

@@ -3,7 +3,8 @@ import type { Entry } from 'seedraft/core';
 import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
 import { machineBehind } from '../../machine/checked-class.ts';
 import type { MachineView } from '../../machine/system.ts';
-import { compare, copyOf, markEntries, type Part, pathText } from '../../values/compare.ts';
+import { compare, markEntries, type Part, pathText } from '../../values/compare.ts';
+import { copyOf } from '../../values/copy.ts';
 import { callText, clipped, shown } from '../../values/show.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';
 

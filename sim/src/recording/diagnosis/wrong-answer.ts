@@ -1,6 +1,7 @@
 /** Explains a history that the model does not allow. */
 
-import { copyOf, differencesOf, pathText } from '../../values/compare.ts';
+import { differencesOf, pathText } from '../../values/compare.ts';
+import { copyOf } from '../../values/copy.ts';
 import { clipped } from '../../values/show.ts';
 import type { ImpossibleHistory } from '../../violations/impossible.ts';
 import type { HistoryBar, RecordedOperation } from '../format/recording.ts';

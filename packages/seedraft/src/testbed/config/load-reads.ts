@@ -14,6 +14,7 @@ import {
   type UserSystem,
 } from 'seedraft/sim';
 import {
+  BuiltIns,
   callerOf,
   current,
   HOST_ADVICE,
@@ -25,7 +26,6 @@ import {
   WorkloadDraw,
 } from '#simulator';
 import { userPositionOf } from '../../support/import-bundle.ts';
-import { BuiltIns } from '../machine/built-ins.ts';
 import { snapshotOf } from '../machine/reference.ts';
 import { within } from '../testing/within.ts';
 

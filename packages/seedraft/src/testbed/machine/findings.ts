@@ -1,9 +1,16 @@
 /** What is said about each mistake in a machine. */
 import type { MachineFinding } from 'seedraft/sim';
 import { UnstorableError } from '#machine';
-import { AmbientAccess, type Host, locationOf, type MachineCheck } from '#simulator';
-import { BuiltInChanged, INHERITED } from './built-ins.ts';
-import { brief, type Difference } from './values.ts';
+import {
+  AmbientAccess,
+  BuiltInChanged,
+  type Difference,
+  type Host,
+  INHERITED,
+  locationOf,
+  type MachineCheck,
+  shown,
+} from '#simulator';
 
 export type Found = readonly [MachineCheck, MachineFinding];
 
@@ -14,10 +21,10 @@ export function brokenInvariant(
   returned: unknown,
 ): Found {
   const problem = `${operation} broke the invariant "${invariant}".`;
-  const advice = `An invariant must return true or false, and this one returned ${brief(returned)}.`;
+  const advice = `An invariant must return true or false, and this one returned ${shown(returned)}.`;
   return [
     'MACHINE.invariant',
-    { problem, operation, invariant, state: brief(state), ...(returned !== false && { advice }) },
+    { problem, operation, invariant, state: shown(state), ...(returned !== false && { advice }) },
   ];
 }
 
@@ -43,7 +50,7 @@ export function thrownBy(operation: string, thrown: unknown, canReject = false):
     return ['MACHINE.ambient', { problem, advice, ...fields }];
   }
 
-  const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : brief(thrown);
+  const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : shown(thrown);
   const problem = `${operation} threw ${what}${at}.`;
   const advice =
     inheritedKeyAdvice(operation) ??

@@ -14,9 +14,8 @@ import {
   Rejection,
   type Request,
 } from '#machine';
-import { TIMER_HORIZON } from '#simulator';
+import { shown, TIMER_HORIZON } from '#simulator';
 import { type MemberState, withTimerRuns } from './progress.ts';
-import { show } from './values.ts';
 import { copyOf, operationNamed } from './view.ts';
 
 function perform(
@@ -136,8 +135,8 @@ export function comparesTimeWithDate({ spec, state }: MemberState, request: Requ
       const copy = copyOf(state);
       const returned = perform(operation, copy, request, time);
       return returned instanceof Rejection
-        ? [returned.code, returned.code, show(copy)]
-        : [null, show(returned), show(copy)];
+        ? [returned.code, returned.code, shown(copy, Infinity)]
+        : [null, shown(returned, Infinity), shown(copy, Infinity)];
     });
     const [early, later, last] = outcomes as [unknown[], unknown[], unknown[]];
     // A part that holds the time itself differs in all three.
@@ -148,4 +147,4 @@ export function comparesTimeWithDate({ spec, state }: MemberState, request: Requ
 }
 
 /** Whether a value holds a Date, or a text that begins with one. */
-export const hasDate = (value: unknown): boolean => /"\d{4}-\d\d-\d\d/.test(show(value));
+export const hasDate = (value: unknown): boolean => /"\d{4}-\d\d-\d\d/.test(shown(value, Infinity));

@@ -12,10 +12,10 @@ import {
   type Spec,
   specOf,
 } from '#machine';
+import { shown, sorted } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { AnySpecification } from './config.ts';
 import { snapshotOf, takeStep } from './reference.ts';
-import { brief, show, sorted } from './values.ts';
 import { inputFromJson, operationNamed, outputFromJson, outputToJson, viewOf } from './view.ts';
 
 interface TimedInput {
@@ -50,8 +50,8 @@ export function copyModel(spec: Spec): Model<State> {
       return spec.commands.has(f) ? stateOf(machine!) : state;
     },
     expects: (state, operation) => outputToJson(run(state, operation)),
-    key: ({ value }) => show(value),
-    show: ({ value }) => brief(value),
+    key: ({ value }) => shown(value, Infinity),
+    show: ({ value }) => shown(value),
     isReadOnly: ({ f }) => !spec.commands.has(f),
     describe: describerOf(spec),
   };
@@ -86,8 +86,8 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
 /** The order of keys, and of the entries of a Map or Set, does not count. */
 function agree(expected: unknown, actual: unknown): boolean {
   const textOf = (returned: unknown): string => {
-    if (!(returned instanceof Rejection)) return show(sorted(returned, 'everything'));
-    return `rejected ${show(returned.code)} ${textOf(returned.details)}`;
+    if (!(returned instanceof Rejection)) return shown(sorted(returned, 'everything'), Infinity);
+    return `rejected ${shown(returned.code, Infinity)} ${textOf(returned.details)}`;
   };
   return Object.is(expected, actual) || textOf(expected) === textOf(actual);
 }

@@ -15,9 +15,15 @@ import {
   type Request,
   type Spec,
 } from '#machine';
-import { HOSTS, MachineFailure, onHost } from '#simulator';
+import {
+  type Difference,
+  firstDifference,
+  HOSTS,
+  MachineFailure,
+  onHost,
+  sorted,
+} from '#simulator';
 import * as findings from './findings.ts';
-import { type Difference, differenceOf, sorted } from './values.ts';
 import { copyOf, showRequest, showReturned } from './view.ts';
 import type { Watch } from './watch.ts';
 
@@ -228,7 +234,7 @@ export class Reference {
     const machine = new DefinedMachine(spec);
     if (machine.state === this.#machine!.state) this.fail(findings.sharedInitialState(null));
     if (isSame(machine.digest(), digestOfState(this.#initial))) return machine;
-    this.fail(findings.sharedInitialState(differenceOf(this.#initial, machine.state, 'state')));
+    this.fail(findings.sharedInitialState(firstDifference('state', this.#initial, machine.state)));
   }
 
   #try(key: string, step: Step, member: DefinedMachine): Trial {
@@ -293,7 +299,7 @@ export class Reference {
       this.guarded(() => this.#createInitial());
       this.fail(findings.changedMeanwhile(operation));
     }
-    const change = differenceOf(member.state, machine.state, 'state');
+    const change = firstDifference('state', member.state, machine.state);
     if (this.#step!.kind === 'query') this.fail(findings.changedByQuery(operation, change));
     this.fail(findings.changedByRejection(operation, code!, change));
   }
@@ -310,7 +316,7 @@ export class Reference {
     if (!hasSameKeys(state, result) || isSame(from, digestOfState(result))) return;
     this.#returnedStates += 1;
     if (this.#returnedStates < RETURNED_STATES) return;
-    this.fail(findings.returnedState(this.#running(null), differenceOf(state, result, 'state')));
+    this.fail(findings.returnedState(this.#running(null), firstDifference('state', state, result)));
   }
 
   #difference(expected: Outcome, actual: Outcome): Difference | null {
@@ -326,7 +332,7 @@ export class Reference {
     const [one, other] = this.#isUpgrade
       ? states.map((state) => sorted(state, 'everything'))
       : states;
-    return differenceOf(one, other, 'state');
+    return firstDifference('state', one, other);
   }
 
   #begin(step: Step | null, timer: string | null = null): void {

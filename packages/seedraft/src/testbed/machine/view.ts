@@ -15,7 +15,7 @@ import {
   toJson,
 } from '#machine';
 import type { MachineView } from '#simulator';
-import { brief, isRecord } from './values.ts';
+import { isRecord, shown } from '#simulator';
 
 export function operationNamed(spec: Spec, f: string): Operation | undefined {
   return spec.commands.get(f) ?? spec.queries.get(f);
@@ -44,17 +44,17 @@ export function outputFromJson(json: unknown): unknown {
 }
 
 export function showCall(f: string, input: unknown): string {
-  return `${f}(${input === undefined ? '' : brief(input)})`;
+  return `${f}(${input === undefined ? '' : shown(input)})`;
 }
 
 export function showRequest(request: unknown): string {
-  return isRequest(request) ? showCall(request[0], inputOf(request)) : brief(request);
+  return isRequest(request) ? showCall(request[0], inputOf(request)) : shown(request);
 }
 
 export function showReturned(returned: unknown): string {
-  if (!(returned instanceof Rejection)) return brief(returned);
+  if (!(returned instanceof Rejection)) return shown(returned);
   const { code, details } = returned;
-  return `rejected: ${code}${details === undefined ? '' : ` ${brief(details)}`}`;
+  return `rejected: ${code}${details === undefined ? '' : ` ${shown(details)}`}`;
 }
 
 export function copyOf<State>(state: State): State {
@@ -69,7 +69,7 @@ export function viewOf(spec: Spec): MachineView {
     answer(answer) {
       // Entries of the session table have plain results.
       const isAnswer = Array.isArray(answer) && answer[0] instanceof Uint8Array;
-      return isAnswer ? showReturned(decodeAnswer(answer)) : brief(answer);
+      return isAnswer ? showReturned(decodeAnswer(answer)) : shown(answer);
     },
     state(machine) {
       try {
@@ -79,6 +79,6 @@ export function viewOf(spec: Spec): MachineView {
         return (thrown as Error).message;
       }
     },
-    show: brief,
+    show: shown,
   };
 }

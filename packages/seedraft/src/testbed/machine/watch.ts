@@ -3,8 +3,7 @@
  * changes built-in objects, and whether it takes the cluster time for a date.
  */
 import type { Operation, Schema, Spec } from '#machine';
-import { current, type HostUse, HostUses, subjectOf, TIMER_HORIZON } from '#simulator';
-import { BuiltIns } from './built-ins.ts';
+import { BuiltIns, current, type HostUse, HostUses, subjectOf, TIMER_HORIZON } from '#simulator';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';

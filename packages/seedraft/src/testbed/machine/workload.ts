@@ -12,12 +12,11 @@ import {
   Rejection,
   type Spec,
 } from '#machine';
-import { UserMistake } from '#simulator';
+import { isRecord, shown, UserMistake } from '#simulator';
 import type { AnyClient } from './config.ts';
 import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsOf } from './inputs/inputs.ts';
 import type { Progress } from './progress.ts';
-import { brief, isRecord } from './values.ts';
 import {
   inputFromJson,
   inputToJson,
@@ -109,7 +108,7 @@ function validated<Call extends { readonly f: string; readonly input?: unknown }
   if (operation === undefined || 'command' in call || 'query' in call) {
     const names = [...spec.commands.keys(), ...spec.queries.keys()].join(', ');
     throw new UserMistake(
-      `next of the workload must return { f, input }, where f is one of ${names}; it returned ${brief(call)}`,
+      `next of the workload must return { f, input }, where f is one of ${names}; it returned ${shown(call)}`,
     );
   }
 

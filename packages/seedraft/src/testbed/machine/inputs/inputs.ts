@@ -7,9 +7,8 @@ import {
   type Schema,
   UnstorableError,
 } from '#machine';
-import { withoutAmbient } from '#simulator';
+import { shown, withoutAmbient } from '#simulator';
 import { UsageError } from '../../../support/exit-codes.ts';
-import { brief } from '../values.ts';
 import { Dice, type Draw, type Sources } from './dice.ts';
 import { DeadEnd, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';
 import { fixedRandom } from './pools.ts';
@@ -124,7 +123,7 @@ function assertValid(path: string, schema: Schema | undefined, input: unknown): 
 
   if (withoutAmbient(() => parseInput(schema, input), true).ok) return;
   throw new UsageError(
-    `${path}: the schema uses the clock or randomness for ${brief(input)}, so each member would get another input. Let the caller set that value, or use the time that run gets`,
+    `${path}: the schema uses the clock or randomness for ${shown(input)}, so each member would get another input. Let the caller set that value, or use the time that run gets`,
   );
 }
 

@@ -2,8 +2,7 @@
  * Draws values for a JSON Schema. It follows the keywords that schema libraries write, and ignores
  * others, so the caller must validate each value.
  */
-import { INHERITED } from '../built-ins.ts';
-import { show } from '../values.ts';
+import { INHERITED, shown } from '#simulator';
 import type { Dice } from './dice.ts';
 import {
   MAX_LENGTH,
@@ -165,7 +164,9 @@ function arrayOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
   const { minItems = prefixItems.length, maxItems = items ? Infinity : prefixItems.length } = node;
   const list = listOf((position) => lazy(prefixItems[position] ?? items), { minItems, maxItems });
   if (uniqueItems !== true) return list;
-  return (dice, depth) => [...new Map(list(dice, depth).map((one) => [show(one), one])).values()];
+  return (dice, depth) => [
+    ...new Map(list(dice, depth).map((one) => [shown(one, Infinity), one])).values(),
+  ];
 }
 
 function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {

@@ -2,7 +2,7 @@
  * Prototype pollution. With the name `__proto__`, `(users[name] ??= {}).age = 3` gives every object
  * of the process an age. That would break the simulator, so it is undone at once.
  */
-import { propertyStep } from '#machine';
+import { stepOf } from '../values/compare.ts';
 
 /** Keys that every object inherits. Drawn strings and keys include them. */
 export const INHERITED = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'];
@@ -56,10 +56,11 @@ export class BuiltIns {
       changed ??= path;
     }
     for (const { path, object, keys } of this.#reached) {
+      // eslint-disable-next-line no-restricted-syntax -- It allocates no list of the keys.
       for (const key in object) {
         if (keys.has(key) || !Object.hasOwn(object, key)) continue;
         delete object[key];
-        changed ??= path + propertyStep(key);
+        changed ??= path + stepOf(key);
       }
     }
     for (const { key, method, parent } of this.#methods) {

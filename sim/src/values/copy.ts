@@ -1,0 +1,70 @@
+/** Copies and freezes the values of users. */
+/* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
+import { shown } from './show.ts';
+
+/** Deeper parts are left out, which also ends cycles. */
+const MAX_DEPTH = 12;
+
+/**
+ * Returns a deep copy to be shown or compared. Instances of classes become plain objects, and
+ * functions are dropped.
+ */
+export function copyOf(value: unknown, above: readonly object[] = []): unknown {
+  if (typeof value === 'function') return undefined;
+  if (typeof value !== 'object' || value === null) return value;
+  if (above.length >= MAX_DEPTH || above.includes(value)) return '…';
+  if (value instanceof Date) return new Date(value.getTime());
+  if (ArrayBuffer.isView(value)) return Array.from(value as Uint8Array);
+
+  const inner = [...above, value];
+  const copy = (one: unknown): unknown => copyOf(one, inner);
+  if (Array.isArray(value)) return value.map(copy);
+  if (value instanceof Set) return new Set(Array.from(value, copy));
+  if (value instanceof Map)
+    return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
+}
+
+/** A copy with the keys of objects in order, and if asked also the entries of Maps and Sets. */
+export function sorted(value: unknown, what: 'keys' | 'everything'): unknown {
+  const inner = (one: unknown): unknown => sorted(one, what);
+  const entries = (all: Iterable<unknown>): unknown[] =>
+    what === 'keys' ? Array.from(all, inner) : byText(Array.from(all, inner));
+
+  if (Array.isArray(value)) return value.map(inner);
+  if (value instanceof Set) return new Set(entries(value));
+  if (value instanceof Map) return new Map(entries(value) as [unknown, unknown][]);
+  if (!isRecord(value)) return value;
+  const keys = Object.keys(value).sort();
+  return Object.fromEntries(keys.map((key) => [key, inner(value[key])]));
+}
+
+function byText(all: readonly unknown[]): unknown[] {
+  return all
+    .map((one) => ({ one, text: shown(one, Infinity) }))
+    .sort((a, b) => Number(a.text > b.text) - Number(a.text < b.text))
+    .map(({ one }) => one);
+}
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return (
+    typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+  );
+}
+
+/** Freezes plain data; bytes cannot be frozen, and remain as they are. */
+export function frozen<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
+  if (ArrayBuffer.isView(value)) return value;
+  Object.freeze(value);
+  for (const inner of Object.values(value)) frozen(inner);
+  return value;
+}
+
+/** Whether the error was caused by changing frozen data. */
+export function isFrozenWrite(thrown: unknown): boolean {
+  if (!(thrown instanceof TypeError)) return false;
+  return /read only|not extensible|^Cannot (add|delete|define|redefine) property/.test(
+    thrown.message,
+  );
+}
