@@ -31,6 +31,7 @@ test('--fail-on-untested fails run, fuzz and a merge, in every format', async ()
     await seedraft(`corpus merge r ${strict}`),
   ];
   for (const { code, text } of results) {
+    expect(JSON.parse(text).warnings).toContainEqual(expect.stringContaining('process.env.RATE'));
     expect([code, JSON.parse(text).untested]).toMatchObject([
       14,
       [

@@ -336,7 +336,8 @@ function recorderFor({
 }: Request): CorpusRecorder | null {
   if (flags.results === undefined) return null;
   const learned = guide instanceof Steering ? guide.learned : [];
-  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, activeConfig, learned));
+  const campaign = campaignLine(scenarios, root, activeConfig, learned);
+  return new CorpusRecorder(flags.results, campaign, warningsOf(activeConfig.config));
 }
 
 function reportOf(request: Request, result: CampaignResult): CampaignReport {

@@ -20,6 +20,7 @@ interface Lost {
 export class CorpusRecorder {
   readonly #file: string;
   readonly #campaign: CampaignLine;
+  readonly #warnings: readonly string[];
   #began = performance.now();
   #first = -1;
   #last = -1;
@@ -28,8 +29,10 @@ export class CorpusRecorder {
 
   /**
    * Writes the line that describes the campaign. Throws UsageError if the file cannot be written.
+   * The `warnings` about the config go into every block, since a merge may get any of them alone.
    */
-  constructor(file: string, campaign: CampaignLine) {
+  constructor(file: string, campaign: CampaignLine, warnings: readonly string[] = []) {
+    this.#warnings = warnings;
     this.#file = file;
     this.#campaign = campaign;
     try {
@@ -59,6 +62,7 @@ export class CorpusRecorder {
     if (this.#first === -1) return;
 
     const now = performance.now();
+    this.#tally.warn(this.#warnings);
     const line: SeedsLine = {
       corpus: CORPUS_FORMAT,
       type: 'seeds',
