@@ -116,6 +116,36 @@ describe('JUnit XML', () => {
   });
 });
 
+describe('text of a pass', () => {
+  const linesOf = (report: CampaignReport, isVerbose = false) =>
+    stripVTControlCharacters(campaignText(report, isVerbose)).split('\n');
+
+  test('counts the faults that struck by name, without settings, and what no seed reached', () => {
+    const faults = { 'crash:torn': 2, 'crash:leader': 1, pause: 4, lease: 9 };
+    const overview = { replay: 'again', gaps: ['the fault wipe never occurred', 'never seen: x'] };
+    const report = { ...reportOf([unitResult(2, { faults })]), overview };
+    expect(linesOf(report).slice(0, -1)).toEqual([
+      'Simulated:   3 seconds, 102 events, 2 acknowledged operations',
+      'Faults:      4 pause, 3 crash',
+      'Not reached: 2 kinds of faults, messages, rules and situations (--verbose)',
+      'Replay one:  again',
+    ]);
+    expect(linesOf(report, true)).toContain('Not reached: the fault wipe never occurred');
+  });
+
+  test('gives many faults that never struck one line, so that they hide no command', () => {
+    const missed = { scenario: 'story', at: 1000, struck: 0, missed: 1, notDue: 0 };
+    const writtenFaults = [...'aaaaaaabbbcdefg'].map((fault, id) => ({ ...missed, id, fault }));
+    const handlers = [{ kind: 'command' as const, name: 'book', accepted: 0, rejected: 0 }];
+    const report = reportOf([unitResult(0, { writtenFaults, handlers })]);
+    expect(linesOf(report).slice(0, -1)).toEqual([
+      'not tested: 15 written faults never struck: 7 a, 3 b, 1 c, 1 d, 1 e, 2 others (--verbose)',
+      'not tested: the command book was never called',
+    ]);
+    expect(linesOf(report, true).filter((line) => line.includes('never struck'))).toHaveLength(15);
+  });
+});
+
 describe('text of a run', () => {
   const anything = fc.array(
     fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('::', '##', '[', '\n', ' ', '\u009b')),

@@ -46,6 +46,15 @@ test('--fail-on-untested fails run, fuzz and a merge, in every format', async ()
   expect(junit).toContain('<failure type="exit 14"');
 });
 
+test('a pass without --seeds names a run to replay, by a line that works', async () => {
+  const { code, text } = await seedraft(
+    'fuzz --for 1ms --workers 1 --root a --config untested.mjs',
+  );
+  const [, line] = /^Replay one: .*seedraft(?:\.js)? (run .*)$/m.exec(text);
+  expect([code, line]).toEqual([0, 'run early --seed a/1 --config untested.mjs']);
+  expect((await seedraft(line)).text).toMatch(/^PASS early, seed a\/1/m);
+});
+
 test('a machine that depends on when its file was loaded is refused', async () => {
   const { code, text } = await seedraft('fuzz --seeds 1 --config loaded.mjs');
   expect(code).toBe(64);

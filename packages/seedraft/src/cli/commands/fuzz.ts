@@ -2,8 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { UserSystem } from 'seedraft/sim';
+import { type UserSystem, vacuityGaps } from 'seedraft/sim';
 import { sanitizeLine } from '../../support/escape.ts';
+import { EXIT } from '../../support/exit-codes.ts';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
@@ -177,10 +178,14 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
 
   const recorder = recorderFor(request);
   const learning = request.guide instanceof Learning ? request.guide : null;
-  const result = await execute(request, recorder, learning);
+  let example: UnitResult | undefined;
+  const result = await execute(request, learning, (seed, results) => {
+    recorder?.take(seed, results);
+    for (const one of results) if (isBetterExample(one, example)) example = one;
+  }).finally(() => recorder?.flush());
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   result.tally.warn(warningsOf(request.activeConfig.config));
-  const report = reportOf(request, result);
+  const report = reportOf(request, result, example);
 
   const shortest = flags.shrink ? shortestFailure(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
@@ -192,6 +197,11 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
   await shrink();
   return code;
 }
+
+/** The run to offer for a replay is the one that passed under the most kinds of faults. */
+const isBetterExample = ({ verdict, faults }: UnitResult, best?: UnitResult): boolean =>
+  verdict === 'pass' &&
+  (best === undefined || Object.keys(faults).length > Object.keys(best.faults).length);
 
 type SavedFailure = DetailedFailure & { readonly folder: string };
 
@@ -237,8 +247,8 @@ const canBeShrunk = ({ verdict, rule }: UnitResult): boolean =>
 
 function execute(
   request: Request,
-  recorder: CorpusRecorder | null,
   learning: Learning | null,
+  onSeed: (seed: number, results: readonly UnitResult[]) => void,
 ): Promise<CampaignResult> {
   const { guide, ...options } = request;
   const { flags, seeds, scenarios, activeConfig } = request;
@@ -251,7 +261,7 @@ function execute(
     if (!quiet && request.suggestsMachine) remark(machineHint(activeConfig));
     try {
       // A file of results has a line for each seed, and no place for another failure.
-      const early = recorder === null ? await withoutCluster(request) : null;
+      const early = flags.results === undefined ? await withoutCluster(request) : null;
       if (early !== null) return early;
       return await runCampaign({
         ...options,
@@ -263,7 +273,7 @@ function execute(
         ...(request.isOpenEnded && flags.for === undefined && { maxFailures: MAX_FAILURES }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
-        onSeed: (seed, results) => recorder?.take(seed, results),
+        onSeed,
         onFirstFailure: (result) => {
           if (quiet || runs === 1) return;
           status.print(runLine(request, result, `failed (${result.rule ?? result.verdict})`));
@@ -279,7 +289,6 @@ function execute(
       });
     } finally {
       status.stop();
-      recorder?.flush();
       const kept = learning?.finish();
       if (!quiet && learning?.problem === null) note(`seeds kept in ${flags.learn}: ${kept}`);
     }
@@ -314,8 +323,12 @@ function runLine(
   what: string,
 ): string {
   const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
-  const line = commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
-  return `${sanitizeLine(`${file}, seed ${seed} ${what}`)}: ${line}`;
+  return `${sanitizeLine(`${file}, seed ${seed} ${what}`)}: ${runCommand(request, { unit, seed })}`;
+}
+
+function runCommand(request: Request, { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>): string {
+  const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
+  return commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
 }
 
 const CAUSE_LENGTH = 300;
@@ -340,7 +353,7 @@ function recorderFor({
   return new CorpusRecorder(flags.results, campaign, warningsOf(activeConfig.config));
 }
 
-function reportOf(request: Request, result: CampaignResult): CampaignReport {
+function reportOf(request: Request, result: CampaignResult, example?: UnitResult): CampaignReport {
   const { scenarios, flags, activeConfig, root, seeds } = request;
   const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
   const units = [...result.tally.failures, ...result.beyond];
@@ -360,6 +373,13 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     flags.failOnUntested,
   );
 
+  const overview = request.isOpenEnded &&
+    verdict.exit === EXIT.pass &&
+    example && {
+      replay: runCommand(request, example),
+      gaps: free > 0 ? vacuityGaps(result.tally, expected) : [],
+    };
+
   const rest = { first: result.seeds.last + 1, last: seeds.last };
   return {
     result,
@@ -374,7 +394,7 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     // Without --seeds no range was requested, so none is missing.
     missing: request.isOpenEnded ? null : formatSeeds(rest),
     isOpenEnded: request.isOpenEnded,
-    lineOf: ({ unit, seed }) =>
-      commandLine('run', sourceOf(unit).file, '--seed', seed, ...activeConfig.words),
+    ...(overview && { overview }),
+    lineOf: (run) => runCommand(request, run),
   };
 }

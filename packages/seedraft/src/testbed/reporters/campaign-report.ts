@@ -6,6 +6,7 @@ import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { Undecided } from '../campaign/tally.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignVerdict } from '../campaign/verdict.ts';
+import type { Overview } from './overview.ts';
 
 export interface CampaignReport {
   /** The totals of the campaign. */
@@ -28,6 +29,7 @@ export interface CampaignReport {
   readonly missing: string | null;
   /** The time limit has decided the number of seeds. */
   readonly isOpenEnded?: boolean;
+  readonly overview?: Overview;
   /** Returns the command that repeats an inconclusive run. */
   readonly lineOf: (undecided: Undecided) => string;
 }

@@ -14,6 +14,7 @@ import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
+import { overviewLines } from './overview.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
 
 const SECONDS_PER_YEAR = 31_557_600;
@@ -50,10 +51,14 @@ export function brokenText({ rule, sentence, outcomes = [] }: UnitResult): strin
 export function campaignText(report: CampaignReport, isVerbose: boolean): string {
   const { exit, message } = report.verdict;
   const verdict = `${exit === EXIT.pass ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(message)}`;
-  const lines = isVerbose
-    ? [...verboseLines(report), `${verdict} (exit ${exit})`]
-    : [...briefLines(report), `${verdict}; ${briefCounts(report)}`];
-  return wrap([...lines, ...caveatLines(report.result.tally.caveats)].join('\n'));
+  const { tally } = report.result;
+  const lines = [
+    ...(isVerbose ? verboseLines(report) : briefLines(report)),
+    ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
+    isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,
+    ...caveatLines(tally.caveats),
+  ];
+  return wrap(lines.join('\n'));
 }
 
 function briefLines(report: CampaignReport): string[] {

@@ -103,3 +103,16 @@ const CODE = /`([^`]+)`/g;
 
 export const plural = (count: number, word: string): string =>
   `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
+
+const NAMES_SHOWN = 5;
+
+/** Adds up the counts of each name, and returns text like `9 crash, 4 pause, 2 others`. */
+export function mostFrequent(counts: readonly (readonly [name: string, count: number])[]): string {
+  const sums = new Map<string, number>();
+  for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count);
+  const sorted = [...sums].sort(([, one], [, other]) => other - one);
+  const shown = sorted.splice(0, NAMES_SHOWN);
+  const rest = sorted.reduce((sum, [, count]) => sum + count, 0);
+  const parts = shown.map(([name, count]) => `${count.toLocaleString('en')} ${name}`);
+  return [...parts, ...(rest > 0 ? [plural(rest, 'other')] : [])].join(', ');
+}
