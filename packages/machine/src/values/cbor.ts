@@ -17,13 +17,12 @@ const OPTIONS = {
   copyBuffers: true,
 } as const;
 
-/** The decoder makes a DataView for each new source, which costs more than a small value. */
+/**
+ * The decoder makes a DataView for each new source, which costs more than a small value. So small
+ * values are copied here, and decoded from one lasting view for each length.
+ */
 const scratch = new Uint8Array(1024);
-
-/** cbor-x takes the end of the input, though its types do not say so. */
-interface BoundedDecoder {
-  decode(source: Uint8Array, end: number): unknown;
-}
+const scratchViews = new Map<number, Uint8Array>();
 
 const compact = new Encoder(OPTIONS);
 /** Keeps -0, which the compact encoder writes as 0. */
@@ -46,8 +45,13 @@ function encode(value: unknown, { hasNegativeZero }: Traits): Uint8Array {
 /** Decodes bytes that this module has encoded. */
 export function decodeWritten(bytes: Uint8Array): unknown {
   if (bytes.length <= scratch.length) {
-    scratch.set(bytes);
-    return (decoder as BoundedDecoder).decode(scratch, bytes.length);
+    let view = scratchViews.get(bytes.length);
+    if (view === undefined) {
+      view = scratch.subarray(0, bytes.length);
+      scratchViews.set(bytes.length, view);
+    }
+    view.set(bytes);
+    return decoder.decode(view);
   }
   // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
   return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
