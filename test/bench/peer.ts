@@ -8,8 +8,8 @@ import { createRequire } from 'node:module';
 // The package ships CommonJS and publishes only its controller; the raw node underneath is what
 // compares with a core.
 const require = createRequire(import.meta.url);
-// Its controller wants sqlite3, a native module that this workspace never builds; the raw node does
-// not use it.
+// Its controller loads sqlite3, which the raw node does not use. `overrides` in package.json puts
+// another small package in its place, so that `npm ci` compiles nothing.
 const sqlite = require.resolve('sqlite3');
 require.cache[sqlite] = {
   id: sqlite,
