@@ -65,6 +65,13 @@ test("GitHub's schemas: the Action, and the workflow that `seedraft init` writes
   }
 });
 
+test("GitHub's schema: the repository's workflow, which runs .ci/run on the whole history", () => {
+  const workflow = text('.github/workflows/ci.yml');
+  expect(validateWorkflow(workflow).errors).toEqual([]);
+  const { steps } = parse(workflow).jobs.ci;
+  expect([steps[0].with, steps.at(-1)]).toEqual([{ 'fetch-depth': 0 }, { run: '.ci/run' }]);
+});
+
 interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;

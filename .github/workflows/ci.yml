@@ -1,0 +1,26 @@
+name: CI
+on:
+  push:
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    # .ci/run installs Debian's packages as root. Tests create network namespaces, keep database
+    # servers in /dev/shm, and need a first process that reaps the processes they orphan.
+    container:
+      image: node:20.20-bookworm
+      options: --privileged --shm-size=4g --init
+    steps:
+      - uses: actions/checkout@v6
+        # Tests of upgrades build the released versions from the history.
+        with: { fetch-depth: 0 }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      # The checkout belongs to the runner's user, and git refuses it to root otherwise.
+      - run: git config --system safe.directory '*'
+      # The image has npm 10, and the lock file and `npm run packing` are kept with npm 11.
+      - run: npm install --global npm@11
+      - run: .ci/run
