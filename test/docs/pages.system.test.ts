@@ -3,7 +3,9 @@
  *
  * - `sh`: each line must succeed, or end in a comment such as `# exit 10`.
  * - `sh terminal`: runs in the background until the page ends.
+ * - `sh clone`: needs a clone of the repository, and is left to test/tools/readme.mjs.
  * - `ts file.ts` (any language, with a name): writes the file.
+ * - `diff file.ts`: changes the file.
  * - `text output`: must equal the stdout of the command before it. `text output head` is only its
  *   first paragraph, `text output tail` its last line. There are no wildcards, so show no wall
  *   times or ports.
@@ -88,6 +90,11 @@ test.each([
     { code: 1, output: 'exit code 0; the page says 3\n' },
   ],
   [
+    'a diff that does not fit',
+    '```js a.js\none\n```\n```diff a.js\n-two\n+three\n```',
+    { code: 1, output: expect.stringContaining('the diff does not fit a.js') },
+  ],
+  [
     'a different number in the output',
     '```sh\necho 3 cats\necho 2 cats\n```\n```text output\n3 cats\n```',
     { code: 0, updated: '```sh\necho 3 cats\necho 2 cats\n```\n```text output\n2 cats\n```' },
@@ -106,6 +113,6 @@ test('output outside an output block is detected', () => {
 /** Whether a page has a fenced block that is not source code or data, and thus is output. */
 function hasPlainBlock(text) {
   return [...text.matchAll(/^```(\w*).*\n[\s\S]*?^```$/gm)].some(
-    ([, language]) => !['sh', 'ts', 'js', 'json', 'sql', 'yaml', 'edn'].includes(language),
+    ([, language]) => !['sh', 'ts', 'js', 'json', 'sql', 'yaml', 'edn', 'diff'].includes(language),
   );
 }

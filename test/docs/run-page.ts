@@ -114,6 +114,7 @@ function scriptOf(page: string): string {
     block = language === 'sh' && name === '' ? 'shell' : 'text';
     if (block === 'shell') return '';
     if (language === 'sh') return `${name} <<'\`\`\`'`;
+    if (language === 'diff') return `apply ${name} <<'\`\`\`'`;
     if (name.startsWith('output')) return `printf '${OUTPUT_MARK}' <<'\`\`\`'`;
     return name === '' || language === 'text' ? ": <<'```'" : `put ${name} <<'\`\`\`'`;
   });

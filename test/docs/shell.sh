@@ -26,6 +26,18 @@ ended() { [ "$1" = "$2" ] || { echo "exit code $1; the page says $2" >&2; exit 1
 # put FILE <TEXT
 put() { mkdir -p "$(dirname "$1")"; cat >"$1"; }
 
+# apply FILE <DIFF: the diff has one hunk without a header, which must match in exactly one place.
+apply() {
+  local diff text old new
+  diff="$(cat)" text="$(cat "$1")"
+  old="$(sed -n 's/^[ -]//p' <<<"$diff")" new="$(sed -n 's/^[ +]//p' <<<"$diff")"
+  [[ $text == *"$old"* && $text != *"$old"*"$old"* ]] || { echo "the diff does not fit $1" >&2; return 1; }
+  printf '%s\n' "${text%%"$old"*}$new${text#*"$old"}" >"$1"
+}
+
+# clone <COMMANDS: they need a clone of the repository, and test/tools/readme.mjs runs them.
+clone() { :; }
+
 # terminal <COMMANDS: runs them in the background, and returns at their first output on stdout.
 terminal() {
   local out; out="$(mktemp "$TMPDIR/terminal.XXXX")"

@@ -110,9 +110,8 @@ describe('two-phase commit, which is not Raft', () => {
     cpSync(EXAMPLE, folder, { recursive: true });
     const file = path.join(folder, 'two-phase-commit.ts');
     const text = readFileSync(file, 'utf8');
-    const [, right] = /(return \{ persist: .* tag: tx \} \};)/.exec(text) ?? [];
-    const [, wrong] =
-      /```ts\n\s*(return .*)\n```/.exec(readFileSync(path.join(folder, 'README.md'), 'utf8')) ?? [];
+    const readme = readFileSync(path.join(folder, 'README.md'), 'utf8');
+    const [, right, wrong] = /^```diff .*\n-(.*)\n\+(.*)$/m.exec(readme) ?? [];
     writeFileSync(file, text.replace(right ?? 'nothing', wrong ?? 'nothing'));
     const args = ['fuzz', '--seeds', '13..13', '--workers', '1', '--verbose'];
     const failed = await seedraft(folder, ...args);

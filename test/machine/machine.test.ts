@@ -1,5 +1,5 @@
 /**
- * Proves: a definition yields a state machine that keeps the contract of docs/state-machines.md.
+ * Proves: a definition yields a state machine that keeps the contract of docs/definitions.md.
  */
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';

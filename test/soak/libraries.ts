@@ -1,7 +1,7 @@
 /**
  * `npm run soak -- libraries [NAME]`: tests libraries that are not development dependencies. Each
  * is installed into a separate project, whose service and client run twice on simulated machines
- * and must behave the same both times. Prints the table in docs/services.md. Needs an npm registry.
+ * and must behave the same both times. Prints a table of the results. Needs an npm registry.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,0 +1,38 @@
+/** Proves: package.json follows the policy on versions that docs/development.md states. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+
+const read = (file) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
+const { dependencies, devDependencies, allowScripts } = JSON.parse(read('package.json'));
+const locked = JSON.parse(read('package-lock.json')).packages;
+
+const EXACT = /^(npm:[\w-]+@)?\d+\.\d+\.\d+$/;
+
+function kindOf(version) {
+  if (EXACT.test(version)) return 'exact';
+  return /^\^\d+\.\d+\.\d+$/.test(version) ? 'caret' : version;
+}
+
+test('every runtime dependency has the kind of version that the table gives it', () => {
+  const rows = read('docs/development.md').matchAll(/^\| (.+) \| (exact|caret) \|/gm);
+  const stated = [...rows].flatMap(([, names, kind]) =>
+    names.split(', ').map((name) => [name.replaceAll('`', ''), kind]),
+  );
+  const actual = Object.entries(dependencies).map(([name, version]) => [name, kindOf(version)]);
+  expect(Object.fromEntries(actual)).toEqual(Object.fromEntries(stated));
+});
+
+test('development dependencies are exact, except the link to the package itself', () => {
+  const others = Object.entries(devDependencies).filter(([, version]) => !EXACT.test(version));
+  expect(others).toEqual([['seedraft', 'file:.']]);
+});
+
+test('the lock file was made from these versions', () => {
+  expect(locked[''].dependencies).toEqual(dependencies);
+  expect(locked[''].devDependencies).toEqual(devDependencies);
+});
+
+test('allowScripts names every install script, since an older npm runs them all', () => {
+  const withScript = Object.keys(locked).filter((at) => at !== '' && locked[at].hasInstallScript);
+  expect(withScript).toEqual(Object.keys(allowScripts).map((name) => `node_modules/${name}`));
+});
