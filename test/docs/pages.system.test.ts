@@ -61,6 +61,11 @@ test('no page shows output that is not compared', () => {
   expect(uncompared).toEqual([]);
 });
 
+test('getting started installs by the lines of the README, which test/tools/readme.mjs runs', () => {
+  const [install] = /^```sh clone\n[^`]*```$/m.exec(read('docs/getting-started.md'));
+  expect(read('README.md')).toContain(install);
+});
+
 test('the TypeScript samples compile under strict settings', () => {
   const files = runnablePages.map(folderOf).flatMap((folder) =>
     readdirSync(folder)
