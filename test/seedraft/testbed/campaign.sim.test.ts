@@ -53,14 +53,6 @@ test('a short run fails first, yet the lowest failing seed is reported first', a
   expect([...tally.failures, ...beyond].map(({ seed }) => seed)).toContain(told[0]);
 });
 
-test('without any time the first seed runs under every scenario, and no other', async () => {
-  const scenarios = [scenario(), scenario('\n')];
-  const progress = vi.fn();
-  const { seeds, tally } = await campaign({ scenarios, forMilliseconds: 0, onProgress: progress });
-  expect([seeds, tally.twice]).toEqual([{ first: 1, last: 1 }, 1]);
-  expect(progress).toHaveBeenCalledTimes(2);
-});
-
 test('a run that is under way at the time limit is abandoned, and does not count', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-campaign-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

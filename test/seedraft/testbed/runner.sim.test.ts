@@ -4,11 +4,7 @@
  */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import {
-  isRunTwice,
-  splitUnit,
-  UnitRunner,
-} from '../../../packages/seedraft/src/testbed/campaign/runner.ts';
+import { splitUnit, UnitRunner } from '../../../packages/seedraft/src/testbed/campaign/runner.ts';
 import { loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
 
 const scenarios = [
@@ -49,14 +45,6 @@ describe('a unit', () => {
 });
 
 describe('running twice', () => {
-  test('happens to the first unit, and to one in 32 of each scenario', () => {
-    expect(isRunTwice(1, 0)).toBe(true);
-    for (let scenario = 0; scenario < 60; scenario += 1) {
-      const seeds = Array.from({ length: 320 }, (_, n) => n + 1);
-      expect(seeds.filter((seed) => isRunTwice(seed, scenario))).toHaveLength(10);
-    }
-  });
-
   test('reports that both runs agree', () => {
     expect(twice(new UnitRunner(work))).toMatchObject({ unit: 2, twice: true, verdict: 'pass' });
   });

@@ -11,7 +11,7 @@ export class CampaignWorker {
   readonly #data: WorkerData;
   readonly #watch: UnitWatch;
   #isLoaded = false;
-  #isClosed = false;
+  isClosed = false;
   /** The duration of the last task. */
   milliseconds = 0;
 
@@ -30,14 +30,14 @@ export class CampaignWorker {
     let watched: WatchedRun | undefined;
     try {
       // The time to load code is not that of a run.
-      if (!this.#isLoaded && !this.#isClosed) await this.#pool.run(null);
-      if (this.#isClosed) return null;
+      if (!this.#isLoaded && !this.isClosed) await this.#pool.run(null);
+      if (this.isClosed) return null;
       this.#isLoaded = true;
 
       watched = this.#watch.begin(task.unit, this.#pool.threads[0]?.threadId);
       return await this.#pool.run(task, { signal: watched.overdue.signal });
     } catch (error) {
-      if (this.#isClosed) return null;
+      if (this.isClosed) return null;
       this.#isLoaded = false;
 
       const { campaign } = this.#data;
@@ -57,7 +57,7 @@ export class CampaignWorker {
 
   /** Ends the thread, and abandons its run. */
   close(): Promise<void> {
-    this.#isClosed = true;
+    this.isClosed = true;
     return this.#pool.destroy();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A campaign runs every scenario with a range of seeds, on all workers. The result covers the
- * longest range of seeds without gaps, so it does not depend on the order of the runs.
+ * A campaign runs every scenario with a range of seeds, on all workers. This file has the threads
+ * and the clock, and carries out what scheduler.ts decides.
  */
 import { availableParallelism } from 'node:os';
 import { type PlanOptions, scenarioToPlan } from 'seedraft/sim';
@@ -9,13 +9,13 @@ import { runBundle } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Coverage } from './coverage.ts';
-import { CampaignLedger } from './ledger.ts';
-import { type Estimate, estimateOf, UnitOrder } from './order.ts';
-import { isRunTwice, seedOf, splitUnit } from './runner.ts';
+import { type Estimate, estimateOf } from './order.ts';
+import { seedOf, splitUnit } from './runner.ts';
+import { type Job, Scheduler, type SchedulerAction, type SchedulerEvent } from './scheduler.ts';
 import type { SeedRange } from './seeds.ts';
 import type { CampaignTally } from './tally.ts';
-import type { CampaignWork, ParsedWork, ScenarioSource } from './task.ts';
-import { isFailure, type MeasuredResult, type UnitResult } from './unit.ts';
+import type { CampaignTask, CampaignWork, ParsedWork, ScenarioSource } from './task.ts';
+import type { UnitResult } from './unit.ts';
 import { UnitWatch, type WatchOptions } from './watch.ts';
 
 /** Options of `runCampaign`. */
@@ -83,15 +83,7 @@ export interface CampaignResult {
   readonly workers: number;
 }
 
-/** Short runs come first for at most this share of the time, so that long ones get their turn. */
-const OPENING_SHARE = 0.2;
-/** A failure is run again without a warm compiler, and with observers. */
-const SAVING_FACTOR = 2;
-/** The first one is also recorded, explained and drawn, by code that has not run before. */
-const FIRST_SAVING_MILLISECONDS = 1_000;
-/** Inconclusive runs that confirm that a service does not work. */
-const FUTILE_RUNS = 4;
-const CLOCK_MILLISECONDS = 50;
+const TICK_MILLISECONDS = 50;
 
 export const defaultWorkers = (): number => availableParallelism();
 
@@ -113,233 +105,136 @@ export const defaultWorkers = (): number => availableParallelism();
  */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
   const planned = options.config ? planOptions(await runBundle(options.config)) : {};
-  return await new Campaign(options, planned).run();
+  return await new Driver(options, planned).run();
 }
 
-class Campaign {
-  readonly #options: CampaignOptions;
-  readonly #planned: PlanOptions;
-  readonly #work: ParsedWork;
+class Driver {
   readonly #began = performance.now();
-  readonly #first: number;
-  readonly #threads: number;
-  readonly #ledger: CampaignLedger;
-  readonly #order: UnitOrder;
+  readonly #options: CampaignOptions;
+  readonly #work: ParsedWork;
+  readonly #scheduler: Scheduler;
   readonly #watch: UnitWatch;
-
-  /** Units from here on are not needed. It falls when the campaign has a reason to end. */
-  #limit: number;
-  #isLate = false;
-  #savingMilliseconds = 0;
-  #withoutFaults: UnitResult | null = null;
+  readonly #workers: readonly CampaignWorker[];
+  /** They settle the wait of `run`. */
   #stop = (): void => {};
+  #fail = (_error: unknown): void => {};
 
   constructor(options: CampaignOptions, planned: PlanOptions) {
-    const { scenarios, root, config, seeds, workers, forMilliseconds, onSeed } = options;
-    this.#options = options;
-    this.#planned = planned;
-    this.#work = {
+    const { scenarios, root, config, guide, maxFailures = Infinity, savedFailures = 0 } = options;
+    const work = {
       scenarios,
       parsed: scenarios.map(loadScenario),
       root,
       ...(config && { config: { file: config.file, module: config.module } }),
     };
-
-    this.#first = seeds.first * scenarios.length;
-    this.#limit = (seeds.last + 1) * scenarios.length;
-    this.#threads = Math.max(0, Math.min(workers, this.#limit - this.#first));
-    this.#ledger = new CampaignLedger(this.#first, scenarios.length, onSeed);
-
-    // A guide has an order of its own, and under a time limit a unit that waits holds up the count.
-    const endsTogether = options.guide === undefined && forMilliseconds === Infinity;
-    this.#order = new UnitOrder({
-      first: this.#first,
+    this.#options = options;
+    this.#work = work;
+    this.#scheduler = new Scheduler({
+      ...options,
       scenarios: scenarios.length,
-      workers: endsTogether ? this.#threads : 1,
-      estimateOf: (unit) => this.#estimateOf(unit),
+      maxFailures,
+      savedFailures,
+      isGuided: guide !== undefined,
+      hasPrograms: planned.programs !== undefined,
+      estimateOf: (unit) => estimateUnit(work, unit, planned),
     });
-    if (options.guide !== undefined) this.#order.endOpening();
     this.#watch = new UnitWatch({
       ...options,
       hasHandlers: planned.own === true || planned.protocol !== undefined,
-      isOver: () => this.#isLate,
+      isOver: () => this.#scheduler.isOutOfTime,
     });
+    const data = { campaign: work, measures: guide?.take !== undefined };
+    const length = this.#scheduler.workers;
+    this.#workers = Array.from({ length }, () => new CampaignWorker(data, this.#watch));
   }
 
   async run(): Promise<CampaignResult> {
-    const { signal, guide, seeds, scenarios } = this.#options;
-    const data = { campaign: this.#work, measures: guide?.take !== undefined };
-    const workers = Array.from(
-      { length: this.#threads },
-      () => new CampaignWorker(data, this.#watch),
-    );
-    const stopped = new Promise<void>((resolve) => {
-      this.#stop = resolve;
-    });
-    const review = (): void => this.#review();
-    const clock = setInterval(review, CLOCK_MILLISECONDS);
-    signal.addEventListener('abort', review);
-
+    const { signal, seeds, scenarios } = this.#options;
+    const tick = (): void => this.#send({ type: 'tick', seemsToHang: this.#watch.hasSuspect });
+    const interrupt = (): void => this.#send({ type: 'interrupt' });
+    const clock = setInterval(tick, TICK_MILLISECONDS);
     try {
-      review();
-      const probed = this.#runWithoutFaults(workers[0]);
-      const loops = workers.map(async (worker, index) => {
-        if (index === 0) await probed;
-        await this.#keepBusy(worker, probed);
+      await new Promise<void>((resolve, reject) => {
+        [this.#stop, this.#fail] = [resolve, reject];
+        signal.addEventListener('abort', interrupt);
+        if (signal.aborted) interrupt();
+        tick();
       });
-      await Promise.race([stopped, Promise.all(loops)]);
     } finally {
-      signal.removeEventListener('abort', review);
+      signal.removeEventListener('abort', interrupt);
       clearInterval(clock);
       this.#watch.close();
-      await Promise.all(workers.map((worker) => worker.close()));
+      await Promise.all(this.#workers.map((worker) => worker.close()));
     }
 
-    const { tally, counted, beyond } = this.#ledger;
+    const { ledger, withoutFaults, workers } = this.#scheduler;
     return {
-      tally,
-      seeds: { first: seeds.first, last: counted / scenarios.length - 1 },
-      beyond,
-      ...(this.#withoutFaults && { withoutFaults: this.#withoutFaults }),
+      tally: ledger.tally,
+      seeds: { first: seeds.first, last: ledger.counted / scenarios.length - 1 },
+      beyond: ledger.beyond,
+      ...(withoutFaults && { withoutFaults }),
       interrupted: signal.aborted,
-      wallSeconds: this.#milliseconds / 1000,
-      workers: this.#threads,
+      wallSeconds: this.#elapsed() / 1000,
+      workers,
     };
   }
 
-  get #milliseconds(): number {
+  #elapsed(): number {
     return performance.now() - this.#began;
   }
 
-  get #isOpeningOver(): boolean {
-    return this.#milliseconds >= OPENING_SHARE * this.#options.forMilliseconds;
+  #send(event: SchedulerEvent): void {
+    for (const action of this.#scheduler.step(event, this.#elapsed())) this.#perform(action);
   }
 
-  #estimateOf(unit: number): Estimate {
-    const scenario = this.#work.parsed[splitUnit(this.#work, unit).scenario]!;
-    try {
-      return estimateOf(scenarioToPlan(scenario, seedOf(this.#work, unit), this.#planned));
-    } catch {
-      // Its worker will report this.
-      return { cost: 0, classes: 0 };
+  #perform(action: SchedulerAction): void {
+    const { guide, onBroken, onFirstFailure, onProgress, onSeed } = this.#options;
+    switch (action.type) {
+      case 'run':
+        this.#runJob(action.worker, action.job).catch(this.#fail);
+        break;
+      case 'broken':
+        onBroken?.(action.result);
+        break;
+      case 'first failure':
+        onFirstFailure?.(action.result);
+        break;
+      case 'finished':
+        guide?.take?.(action.result, action.coverage);
+        break;
+      case 'seed':
+        onSeed?.(action.seed, action.results);
+        break;
+      case 'progress':
+        onProgress({ ...action.totals, wallSeconds: this.#elapsed() / 1000 });
+        break;
+      case 'stop':
+        this.#stop();
     }
   }
 
-  /** A run that hangs or kills its worker gives no result: the first seed will report that. */
-  async #runWithoutFaults(worker: CampaignWorker | undefined): Promise<void> {
-    if (this.#planned.programs === undefined) return;
-    const unit = this.#first;
-    const result = await worker?.run({
-      unit,
-      seed: seedOf(this.#work, unit),
-      isWithoutFaults: true,
-    });
-    if (!result || result.verdict === 'error' || result.verdict === 'unfinished') return;
-
-    this.#withoutFaults = result;
-    if (result.verdict === 'pass') return;
-    this.#order.endOpening();
-    this.#options.onBroken?.(result);
+  async #runJob(index: number, job: Job): Promise<void> {
+    const worker = this.#workers[index]!;
+    const result = await worker.run(this.#taskOf(job));
+    if (worker.isClosed) return;
+    this.#send({ type: 'done', worker: index, result, milliseconds: worker.milliseconds });
   }
 
-  /**
-   * A unit that runs twice does so on the same worker, with another run in between if there is one.
-   */
-  async #keepBusy(worker: CampaignWorker, probed: Promise<void>): Promise<void> {
-    let waiting: MeasuredResult | null = null;
-    for (;;) {
-      const unit = this.#order.take(this.#limit);
-      const result = unit === undefined ? null : await this.#runUnit(worker, unit, probed);
-      const isDueTwice = result !== null && this.#isDueTwice(result);
-      if (result !== null && !isDueTwice) this.#finish(result);
-
-      if (waiting !== null) await this.#runAgain(worker, waiting);
-      if (result === null) return;
-      waiting = isDueTwice ? result : null;
-
-      // A short campaign has no time for a run in between, since it must complete its first seed.
-      if (waiting !== null && this.#isOpeningOver && this.#ledger.tally.units === 0) {
-        await this.#runAgain(worker, waiting);
-        waiting = null;
-      }
-    }
+  #taskOf(job: Job): CampaignTask {
+    const { unit } = job;
+    if (job.kind === 'second run') return { unit, seed: job.first.seed, first: job.first };
+    const seed = seedOf(this.#work, unit);
+    if (job.kind === 'without faults') return { unit, seed, isWithoutFaults: true };
+    return { unit, seed: this.#options.guide?.seedOf(unit) ?? seed };
   }
+}
 
-  async #runUnit(
-    worker: CampaignWorker,
-    unit: number,
-    probed: Promise<void>,
-  ): Promise<MeasuredResult | null> {
-    const { guide, savedFailures = 0 } = this.#options;
-    const result = await worker.run({
-      unit,
-      seed: guide?.seedOf(unit) ?? seedOf(this.#work, unit),
-    });
-    await probed;
-    if (result === null || !isFailure(result)) return result;
-
-    const { failed } = this.#ledger.totals;
-    if (failed < savedFailures) {
-      if (failed === 0) this.#savingMilliseconds = FIRST_SAVING_MILLISECONDS;
-      this.#savingMilliseconds += SAVING_FACTOR * worker.milliseconds;
-    }
-    this.#fail(result);
-    return result;
-  }
-
-  #isDueTwice({ unit, verdict }: UnitResult): boolean {
-    const { seed, scenario } = splitUnit(this.#work, unit);
-    const canDiffer = !['error', 'nondeterminism', 'unfinished'].includes(verdict);
-    return canDiffer && isRunTwice(seed, scenario);
-  }
-
-  async #runAgain(worker: CampaignWorker, { coverage, ...first }: MeasuredResult): Promise<void> {
-    const result = await worker.run({ unit: first.unit, seed: first.seed, first });
-    if (result === null) return;
-    if (isFailure(result)) this.#fail(result);
-    this.#finish({ ...result, ...(coverage && { coverage }) });
-  }
-
-  #fail({ coverage: _, ...result }: MeasuredResult): void {
-    if (this.#ledger.totals.failed === 0) this.#options.onFirstFailure?.(result);
-    this.#ledger.fail(result);
-    this.#order.endOpening();
-  }
-
-  #finish({ coverage, ...result }: MeasuredResult): void {
-    const { guide, onProgress } = this.#options;
-    guide?.take?.(result, coverage);
-    this.#ledger.finish(result);
-    onProgress({ ...this.#ledger.totals, wallSeconds: this.#milliseconds / 1000 });
-    this.#review();
-  }
-
-  /**
-   * Lowers the limit if there is a reason to end, and stops once all units below it have finished.
-   */
-  #review(): void {
-    const { forMilliseconds, maxFailures = Infinity, scenarios, signal } = this.#options;
-    const { totals, tally, firstFailed, unfinished, contiguous } = this.#ledger;
-    const endOfSeed = (unit: number): number => unit - (unit % scenarios.length) + scenarios.length;
-    const lower = (limit: number): void => {
-      this.#limit = Math.min(this.#limit, limit);
-    };
-
-    if (this.#isOpeningOver) this.#order.endOpening();
-    this.#isLate = this.#milliseconds + this.#savingMilliseconds >= forMilliseconds;
-    if (this.#isLate) lower(unfinished === null ? endOfSeed(this.#first) : this.#first);
-
-    // The units before a failure still run, so that the first one reported is always the same.
-    if (totals.failed >= maxFailures) lower(endOfSeed(firstFailed));
-    // A state machine that hangs usually does so under many seeds, and each would block a worker.
-    if (unfinished !== null) lower(unfinished.unit);
-    // More seeds tell nothing about a service that does not work at all.
-    const isBroken = this.#withoutFaults?.verdict === 'inconclusive';
-    if (isBroken && tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units)
-      lower(this.#first);
-    if (signal.aborted) lower(this.#first);
-
-    const awaitsSuspect = totals.failed === 0 && !signal.aborted && this.#watch.hasSuspect;
-    if (contiguous >= this.#limit && !awaitsSuspect) this.#stop();
+function estimateUnit(work: ParsedWork, unit: number, planned: PlanOptions): Estimate {
+  const scenario = work.parsed[splitUnit(work, unit).scenario]!;
+  try {
+    return estimateOf(scenarioToPlan(scenario, seedOf(work, unit), planned));
+  } catch {
+    // Its worker will report this.
+    return { cost: 0, classes: 0 };
   }
 }

@@ -6,10 +6,18 @@
 import { CampaignTally } from './tally.ts';
 import type { UnitResult } from './unit.ts';
 
+export type Totals = Record<'units' | 'failed' | 'events' | 'simulatedMicros', number>;
+
+/** A seed number, with its results for all scenarios. */
+export interface CompleteSeed {
+  readonly seed: number;
+  readonly results: readonly UnitResult[];
+}
+
 export class CampaignLedger {
   readonly tally = new CampaignTally();
   /** Totals over all finished runs, also those that are not counted yet. */
-  readonly totals = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
+  readonly totals: Totals = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
   /** The first unit that has not finished, and the first that is not counted. */
   contiguous: number;
   counted: number;
@@ -19,20 +27,14 @@ export class CampaignLedger {
   unfinished: UnitResult | null = null;
 
   readonly #scenarios: number;
-  readonly #onSeed: (seed: number, results: readonly UnitResult[]) => void;
   readonly #finished = new Map<number, UnitResult>();
   /** Failures that are not counted yet, and those that still wait for their second run. */
   readonly #failed = new Map<number, UnitResult>();
 
-  constructor(
-    first: number,
-    scenarios: number,
-    onSeed: (seed: number, results: readonly UnitResult[]) => void = () => {},
-  ) {
+  constructor(first: number, scenarios: number) {
     this.contiguous = first;
     this.counted = first;
     this.#scenarios = scenarios;
-    this.#onSeed = onSeed;
   }
 
   /** Keeps a failure, so that it is reported whenever the campaign ends. */
@@ -43,16 +45,20 @@ export class CampaignLedger {
     else if (result.unit < (this.unfinished?.unit ?? Infinity)) this.unfinished = result;
   }
 
-  /** Takes the final result of a unit. A failure must have been passed to `fail`. */
-  finish(result: UnitResult): void {
-    if (result.verdict === 'unfinished') return;
+  /**
+   * Takes the final result of a unit, and returns the seeds that it completes. A failure must have
+   * been passed to `fail`.
+   */
+  finish(result: UnitResult): CompleteSeed[] {
+    if (result.verdict === 'unfinished') return [];
     this.totals.units += 1;
     this.totals.events += result.events;
     this.totals.simulatedMicros += result.simulatedMicros;
     this.#finished.set(result.unit, result);
 
     while (this.#finished.has(this.contiguous)) this.contiguous += 1;
-    while (this.contiguous - this.counted >= this.#scenarios) this.#countSeed();
+    const complete = Math.floor((this.contiguous - this.counted) / this.#scenarios);
+    return Array.from({ length: complete }, () => this.#countSeed());
   }
 
   /** The failures that are not in the tally, by unit. */
@@ -61,7 +67,7 @@ export class CampaignLedger {
     return [...this.#failed.values(), ...unfinished].sort((one, other) => one.unit - other.unit);
   }
 
-  #countSeed(): void {
+  #countSeed(): CompleteSeed {
     const { counted } = this;
     const results = Array.from(
       { length: this.#scenarios },
@@ -72,7 +78,7 @@ export class CampaignLedger {
       this.#finished.delete(result.unit);
       this.#failed.delete(result.unit);
     }
-    this.#onSeed(counted / this.#scenarios, results);
     this.counted += this.#scenarios;
+    return { seed: counted / this.#scenarios, results };
   }
 }

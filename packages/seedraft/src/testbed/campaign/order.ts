@@ -1,7 +1,9 @@
 /**
- * The order in which units start. It decides when a failure is found, and no result. Short runs
- * with many faults come first, and long ones are not left for last, when the other workers would
- * have to wait.
+ * The order in which units start. It decides when a failure is found, and no result.
+ *
+ * 1. The opening: of the first units, those with the lowest cost per class of faults go first.
+ * 2. Then units go by number, that is by seed and within a seed by scenario.
+ * 3. The closing: of the last units the longest go first, so that the workers end together.
  */
 import type { Plan } from 'seedraft/sim';
 
@@ -30,7 +32,7 @@ export function estimateOf(plan: Plan): Estimate {
 type Estimated = Estimate & { readonly unit: number };
 
 /** By cost alone the calmest runs would come first, and planted bugs took 1.4 times as long. */
-const byPromise = (one: Estimate, other: Estimate): number =>
+const byCostPerClass = (one: Estimate, other: Estimate): number =>
   one.cost / (1 + one.classes) - other.cost / (1 + other.classes);
 
 const longestFirst = (one: Estimate, other: Estimate): number => other.cost - one.cost;
@@ -56,7 +58,7 @@ export class UnitOrder {
     this.#next = options.first;
   }
 
-  /** From now on no unit comes early for being short, and those that were passed over catch up. */
+  /** The units that the opening has passed over now go by number. */
   endOpening(): void {
     if (this.#isOpening) this.#waiting.sort((one, other) => one - other);
     this.#isOpening = false;
@@ -72,21 +74,22 @@ export class UnitOrder {
     return this.#waiting.shift();
   }
 
+  /** The next units in their order, out of the `left` from `#next` on. */
   #batch(left: number): number[] {
     const { first, workers } = this.#options;
+    const unitsOf = (batch: Estimated[]): number[] => batch.map(({ unit }) => unit);
     this.#isOpening &&= this.#next === first;
-    const isClosing = workers > 1 && left <= CLOSING_UNITS * workers;
-    if (!this.#isOpening && !isClosing) return [this.#next];
+    if (this.#isOpening) return unitsOf(this.#opening(left));
 
-    const batch = this.#isOpening ? this.#opening(left) : this.#estimates(left).sort(longestFirst);
-    return batch.map(({ unit }) => unit);
+    const isClosing = workers > 1 && left <= CLOSING_UNITS * workers;
+    return isClosing ? unitsOf(this.#estimates(left).sort(longestFirst)) : [this.#next];
   }
 
-  /** If little follows, the second half of the work goes longest first. */
+  /** If too few units follow for a closing, the second half of the work serves as that. */
   #opening(left: number): Estimated[] {
     const { workers, scenarios } = this.#options;
     const count = Math.min(left, Math.max(OPENING_UNITS, scenarios));
-    const sorted = this.#estimates(count).sort(byPromise);
+    const sorted = this.#estimates(count).sort(byCostPerClass);
     if (workers === 1 || left - count >= CLOSING_UNITS * workers) return sorted;
 
     let half = sorted.reduce((sum, { cost }) => sum + cost, 0) / 2;

@@ -27,17 +27,6 @@ import {
 } from './unit.ts';
 import { exercisedBy } from './untested.ts';
 
-/** Each scenario runs twice for one seed in this many. */
-const TWICE_EVERY = 32;
-
-/**
- * Selects the units that run twice as a determinism check. They are spread over seeds and
- * scenarios, and include the first unit of a campaign that starts at seed 1.
- */
-export function isRunTwice(seedNumber: number, scenario: number): boolean {
-  return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
-}
-
 /** Enough for most services to show that they work, in µs. */
 const SHORT_RUN = 3_000_000;
 

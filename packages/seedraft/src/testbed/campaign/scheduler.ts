@@ -1,0 +1,287 @@
+/**
+ * Decides which worker runs what, and when a campaign ends. It is pure: events go in, with the time
+ * at which they occurred, and actions come out. campaign.ts drives it; README.md has the rules.
+ */
+import type { Coverage } from './coverage.ts';
+import { CampaignLedger, type CompleteSeed, type Totals } from './ledger.ts';
+import { type Estimate, UnitOrder } from './order.ts';
+import { type SeedRange, seedsIn } from './seeds.ts';
+import { isFailure, type MeasuredResult, type UnitResult } from './unit.ts';
+
+export interface SchedulerSettings {
+  readonly seeds: SeedRange;
+  readonly scenarios: number;
+  readonly workers: number;
+  readonly forMilliseconds: number;
+  readonly maxFailures: number;
+  /** The number of failures that the caller runs again within the time limit, to save them. */
+  readonly savedFailures: number;
+  /** A guide chooses the seeds, so their cost is not known beforehand. */
+  readonly isGuided: boolean;
+  /** Programs run once without faults, before any result is reported. */
+  readonly hasPrograms: boolean;
+  readonly estimateOf: (unit: number) => Estimate;
+}
+
+export type Job =
+  | { readonly kind: 'without faults' | 'first run'; readonly unit: number }
+  | {
+      readonly kind: 'second run';
+      readonly unit: number;
+      readonly first: UnitResult;
+      readonly coverage: Coverage | undefined;
+    };
+
+/** A worker has done its job. Only a run without faults may have no result. */
+interface JobDone {
+  readonly type: 'done';
+  readonly worker: number;
+  readonly result: MeasuredResult | null;
+  readonly milliseconds: number;
+}
+
+export type SchedulerEvent =
+  | JobDone
+  /** Time has passed. The first tick starts the campaign. */
+  | { readonly type: 'tick'; readonly seemsToHang: boolean }
+  | { readonly type: 'interrupt' };
+
+export type SchedulerAction =
+  | { readonly type: 'run'; readonly worker: number; readonly job: Job }
+  | { readonly type: 'broken' | 'first failure'; readonly result: UnitResult }
+  /** The final result of a unit: after its second run, if it has one. */
+  | {
+      readonly type: 'finished';
+      readonly result: UnitResult;
+      readonly coverage: Coverage | undefined;
+    }
+  | ({ readonly type: 'seed' } & CompleteSeed)
+  | { readonly type: 'progress'; readonly totals: Totals }
+  /** The last action. Jobs under way are abandoned. */
+  | { readonly type: 'stop' };
+
+interface WorkerState {
+  job: Job | null;
+  /** The unit of its latest first run. */
+  latest: number | null;
+  /** Oldest first. */
+  readonly secondRuns: Job[];
+}
+
+/** Cheap runs go first for at most this share of the time, so that long ones get their turn. */
+const OPENING_SHARE = 0.2;
+/** Each scenario runs twice for one seed in this many. */
+const TWICE_EVERY = 32;
+/** A failure is run again without a warm compiler, and with observers. */
+const SAVING_FACTOR = 2;
+/** The first one is also recorded, explained and drawn, by code that has not run before. */
+const FIRST_SAVING_MILLISECONDS = 1_000;
+/** Inconclusive runs that confirm that a service does not work. */
+const FUTILE_RUNS = 4;
+
+export class Scheduler {
+  readonly ledger: CampaignLedger;
+  /** The result of the run without faults, if it has one that says something about the programs. */
+  withoutFaults: UnitResult | null = null;
+
+  readonly #settings: SchedulerSettings;
+  readonly #first: number;
+  readonly #order: UnitOrder;
+  readonly #workers: WorkerState[];
+
+  #phase: 'without faults' | 'running' | 'stopped';
+  /** Jobs that were done before the run without faults. */
+  readonly #postponed: JobDone[] = [];
+  /** Units from here on are not needed. It only falls. */
+  #limit: number;
+  #elapsed = 0;
+  #savingMilliseconds = 0;
+  #seemsToHang = false;
+  #isInterrupted = false;
+  #actions: SchedulerAction[] = [];
+
+  constructor(settings: SchedulerSettings) {
+    const { seeds, scenarios, forMilliseconds, isGuided, estimateOf } = settings;
+    const workers = Math.max(0, Math.min(settings.workers, seedsIn(seeds) * scenarios));
+    this.#settings = settings;
+    this.#first = seeds.first * scenarios;
+    this.#limit = (seeds.last + 1) * scenarios;
+    this.#phase = settings.hasPrograms ? 'without faults' : 'running';
+    this.#workers = Array.from({ length: workers }, () => ({
+      job: null,
+      latest: null,
+      secondRuns: [],
+    }));
+    this.ledger = new CampaignLedger(this.#first, scenarios);
+
+    // Under a time limit, a unit that is put off would keep all later seeds from being counted.
+    const hasClosing = !isGuided && forMilliseconds === Infinity;
+    const ending = hasClosing ? workers : 1;
+    this.#order = new UnitOrder({ first: this.#first, scenarios, workers: ending, estimateOf });
+  }
+
+  /** The number of workers that get jobs. */
+  get workers(): number {
+    return this.#workers.length;
+  }
+
+  /** Whether the rest of the time is needed to save the failures. */
+  get isOutOfTime(): boolean {
+    return this.#elapsed + this.#savingMilliseconds >= this.#settings.forMilliseconds;
+  }
+
+  /** `elapsed` is the time since the campaign began, in ms. */
+  step(event: SchedulerEvent, elapsed: number): SchedulerAction[] {
+    this.#actions = [];
+    this.#elapsed = elapsed;
+    this.#handle(event);
+    return this.#actions;
+  }
+
+  #handle(event: SchedulerEvent): void {
+    if (this.#phase === 'stopped') return;
+    if (event.type === 'tick') this.#seemsToHang = event.seemsToHang;
+    if (event.type === 'interrupt') this.#isInterrupted = true;
+    if (event.type === 'done') this.#takeResult(event);
+    else this.#lowerLimit();
+
+    if (!this.#isComplete()) this.#assignJobs();
+    if (this.#isComplete() || this.#workers.every(({ job }) => job === null)) {
+      this.#phase = 'stopped';
+      this.#actions.push({ type: 'stop' });
+    }
+
+    const postponed = this.#phase === 'running' ? this.#postponed.shift() : undefined;
+    if (postponed !== undefined) this.#handle(postponed);
+  }
+
+  // --- what runs next
+
+  #assignJobs(): void {
+    if (this.#isOpeningOver()) this.#order.endOpening();
+    for (const [index, worker] of this.#workers.entries()) {
+      if (worker.job !== null) continue;
+      const runsWithoutFaults = index === 0 && this.#phase === 'without faults';
+      worker.job = runsWithoutFaults
+        ? { kind: 'without faults', unit: this.#first }
+        : this.#nextJob(worker);
+      if (worker.job !== null) this.#actions.push({ type: 'run', worker: index, job: worker.job });
+    }
+  }
+
+  /** The opening looks for a first failure. */
+  #isOpeningOver(): boolean {
+    const isBroken = this.withoutFaults !== null && this.withoutFaults.verdict !== 'pass';
+    const hasFailed = isBroken || this.ledger.totals.failed > 0;
+    return hasFailed || this.#settings.isGuided || this.#isPastOpeningTime();
+  }
+
+  #isPastOpeningTime(): boolean {
+    return this.#elapsed >= OPENING_SHARE * this.#settings.forMilliseconds;
+  }
+
+  /**
+   * A second run finds state that leaks from run to run, so it takes place on the same worker, and
+   * after another unit. A short campaign has no time for that, since it must complete a seed.
+   */
+  #nextJob(worker: WorkerState): Job | null {
+    const [due] = worker.secondRuns;
+    const isShortOfTime = this.#isPastOpeningTime() && this.ledger.tally.units === 0;
+    const isDueNow = due !== undefined && (due.unit !== worker.latest || isShortOfTime);
+    const unit = isDueNow ? undefined : this.#order.take(this.#limit);
+    if (unit !== undefined) {
+      worker.latest = unit;
+      return { kind: 'first run', unit };
+    }
+    return worker.secondRuns.shift() ?? null;
+  }
+
+  /** Spread over seeds and scenarios; the first unit of seed 1 is among them. */
+  #runsTwice({ unit, verdict }: UnitResult): boolean {
+    const { scenarios } = this.#settings;
+    const [seed, scenario] = [Math.floor(unit / scenarios), unit % scenarios];
+    const canDiffer = !['error', 'nondeterminism', 'unfinished'].includes(verdict);
+    return canDiffer && (seed + 7 * scenario) % TWICE_EVERY === 1;
+  }
+
+  // --- what a result changes
+
+  #takeResult(done: JobDone): void {
+    const worker = this.#workers[done.worker]!;
+    const job = worker.job!;
+    if (this.#phase === 'without faults' && job.kind !== 'without faults') {
+      this.#postponed.push(done);
+      return;
+    }
+
+    worker.job = null;
+    if (job.kind === 'without faults') this.#afterRunWithoutFaults(done.result);
+    else if (job.kind === 'second run') this.#afterSecondRun(done.result!, job.coverage);
+    else this.#afterFirstRun(worker, done.result!, done.milliseconds);
+  }
+
+  /** If it has hung or killed its worker, the first seed will do so too, and report that. */
+  #afterRunWithoutFaults(result: UnitResult | null): void {
+    this.#phase = 'running';
+    if (result === null || result.verdict === 'error' || result.verdict === 'unfinished') return;
+    this.withoutFaults = result;
+    if (result.verdict !== 'pass') this.#actions.push({ type: 'broken', result });
+  }
+
+  #afterFirstRun(worker: WorkerState, measured: MeasuredResult, milliseconds: number): void {
+    const { coverage, ...result } = measured;
+    const { failed } = this.ledger.totals;
+    if (isFailure(result) && failed < this.#settings.savedFailures) {
+      if (failed === 0) this.#savingMilliseconds = FIRST_SAVING_MILLISECONDS;
+      this.#savingMilliseconds += SAVING_FACTOR * milliseconds;
+    }
+    if (isFailure(result)) this.#fail(result);
+    if (!this.#runsTwice(result)) this.#finish(result, coverage);
+    else worker.secondRuns.push({ kind: 'second run', unit: result.unit, first: result, coverage });
+  }
+
+  #afterSecondRun(result: UnitResult, coverage: Coverage | undefined): void {
+    if (isFailure(result)) this.#fail(result);
+    this.#finish(result, coverage);
+  }
+
+  #fail(result: UnitResult): void {
+    if (this.ledger.totals.failed === 0) this.#actions.push({ type: 'first failure', result });
+    this.ledger.fail(result);
+  }
+
+  #finish(result: UnitResult, coverage: Coverage | undefined): void {
+    this.#actions.push({ type: 'finished', result, coverage });
+    for (const seed of this.ledger.finish(result)) this.#actions.push({ type: 'seed', ...seed });
+    this.#actions.push({ type: 'progress', totals: { ...this.ledger.totals } });
+    this.#lowerLimit();
+  }
+
+  // --- when it ends
+
+  #lowerLimit(): void {
+    const { maxFailures, scenarios } = this.#settings;
+    const { totals, tally, firstFailed, unfinished } = this.ledger;
+    const endOfSeed = (unit: number): number => unit - (unit % scenarios) + scenarios;
+    const lowerTo = (limit: number): void => {
+      this.#limit = Math.min(this.#limit, limit);
+    };
+
+    if (this.#isInterrupted) lowerTo(this.#first);
+    // The first seed is completed, unless a run has hung.
+    if (this.isOutOfTime) lowerTo(unfinished === null ? endOfSeed(this.#first) : this.#first);
+    // The units before a failure still run, so that the first one reported is always the same.
+    if (totals.failed >= maxFailures) lowerTo(endOfSeed(firstFailed));
+    // A state machine that hangs usually does so under many seeds, and each would block a worker.
+    if (unfinished !== null) lowerTo(unfinished.unit);
+    // More seeds tell nothing about a service that does not work at all.
+    const isFutile = tally.units >= FUTILE_RUNS && tally.inconclusive === tally.units;
+    if (isFutile && this.withoutFaults?.verdict === 'inconclusive') lowerTo(this.#first);
+  }
+
+  /** To abandon a run that seems to hang would turn a finding into a pass. */
+  #isComplete(): boolean {
+    const awaitsHang = this.#seemsToHang && this.ledger.totals.failed === 0 && !this.#isInterrupted;
+    return this.ledger.contiguous >= this.#limit && !awaitsHang;
+  }
+}
