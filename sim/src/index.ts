@@ -112,6 +112,7 @@ export type {
 } from './recording/format/recording.ts';
 export { stateAt } from './recording/format/state-at.ts';
 export { type Recorded, record } from './recording/recorder/record.ts';
+export { CHECKS } from './run/checks.ts';
 export { type Divergence, runTwice, type TwiceResult } from './run/divergence.ts';
 export type { RunOptions } from './run/run.ts';
 export { run } from './run/run.ts';
@@ -146,7 +147,7 @@ export type { Micros } from './time/clock.ts';
 export type { LatencyKnobs } from './time/latency.ts';
 export type { Draw } from './time/random.ts';
 export { STREAM_VERSION } from './time/random.ts';
-export { CHECKS, type CheckDefinition } from './violations/checks.ts';
+export type { CheckDefinition } from './violations/checks.ts';
 export type { MachineFinding } from './violations/machine.ts';
 export { Violation } from './violations/violation.ts';
 

@@ -31,8 +31,20 @@ export type {
   ResetSide,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
-export { BuiltInChanged, BuiltIns, INHERITED } from './machine/built-ins.ts';
-export { callerOf, HOST_ADVICE, HostUses, isFromNode, subjectOf } from './machine/host-uses.ts';
+export { BuiltIns, INHERITED } from './machine/built-ins.ts';
+export { MACHINE_CHECKS } from './machine/checks.ts';
+export {
+  type HookArguments,
+  type Hooks,
+  type MachineCheck,
+  RESULT,
+  type Start,
+  type Taken,
+  type Thrown,
+  type Trial,
+} from './machine/hooks.ts';
+export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
+export { runAlone, type SoloStep } from './machine/run-alone.ts';
 export {
   type MachineView,
   NEWER_MACHINE,
@@ -40,6 +52,7 @@ export {
   runUserCode,
   type SampledMachine,
   type Sampling,
+  snapshotOf,
   withTimeOf,
 } from './machine/system.ts';
 export { largestDrift } from './plan/settings.ts';
@@ -58,9 +71,9 @@ export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
 export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
-export { type Difference, firstDifference } from './values/compare.ts';
-export { isRecord, sorted } from './values/copy.ts';
+export { type Difference, firstDifferingPart } from './values/compare.ts';
+export { copyOf, isRecord, sorted } from './values/copy.ts';
 export { shown } from './values/show.ts';
-export { type MachineCheck, MachineFailure } from './violations/machine.ts';
+export { MachineFailure } from './violations/machine.ts';
 export { join, msg, ref } from './violations/text.ts';
 export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';

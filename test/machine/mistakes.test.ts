@@ -1,12 +1,15 @@
 /** Proves: each kind of mistake in a machine is found, and its violation names the cause. */
+
+import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
-import { CHECKS } from 'seedraft/sim';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
+import { MACHINE_CHECKS } from '#simulator';
 import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith } from './fixtures.ts';
 
+const README = new URL('../../packages/seedraft/src/testbed/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
 const invariants = {
@@ -29,9 +32,33 @@ function withWeakMap() {
   return seatsWith(booking((state) => counts.set(state, (counts.get(state) ?? 0) + 1).get(state)));
 }
 
+function withToggle(alsoRuns = () => {}) {
+  let flag = false;
+  const toggle = () => {
+    alsoRuns();
+    flag = !flag;
+    return flag;
+  };
+  return seatsWith(booking(toggle));
+}
+
 function withSharedState() {
+  const state = SEATS.state();
+  return seatsWith({}, { state: () => state });
+}
+
+function withSharedPart() {
   const seats = new Map();
   return seatsWith({}, { state: () => ({ seats }) });
+}
+
+function withSharedFlag() {
+  const flags = { isRead: false };
+  return defineMachine({
+    state: () => ({ flags }),
+    commands: { refuse: () => reject('NO') },
+    queries: { read: () => void Object.assign(flags, { isRead: true }) },
+  });
 }
 
 const timers = (run) => ({ sweep: { at: ({ seats }) => (seats.size > 1 ? 0 : undefined), run } });
@@ -40,21 +67,28 @@ const MISTAKES = [
   [
     'local time',
     () => seatsWith(booking((_, { seat }) => new Date(Date.UTC(2030, 0, seat)).getDay())),
-    'host',
+    'host afterStep',
     { operation: BOOK, path: 'the result' },
     /on a host with UTC and en-US, and \d on one with UTC-9:30/,
   ],
   [
+    'local time in the initial state',
+    () => seatsWith({}, { state: () => ({ ...SEATS.state(), opens: new Date(0).getHours() }) }),
+    'host onStart',
+    { operation: 'state()', path: 'state.opens' },
+    /is 0 on a host with UTC and en-US, and 14 on one with UTC\+14/,
+  ],
+  [
     'a changed built-in object',
     () => seatsWith(booking((state, { seat }) => void Object.assign(state.constructor, { seat }))),
-    'prototype',
+    'prototype onThrow',
     { operation: BOOK, path: 'Object.seat' },
     /which the whole process shares/,
   ],
   [
     'a broken invariant',
     () => seatsWith({}, { invariants }),
-    'invariant',
+    'invariant onState',
     {
       invariant: 'one seat a guest',
       operation: BOOK,
@@ -72,14 +106,14 @@ const MISTAKES = [
           invariants: { 'seats count from 1': ({ seats }) => !seats.has(0) },
         },
       ),
-    'invariant',
+    'invariant onState',
     { invariant: 'seats count from 1', operation: 'the timer sweep' },
     /^the timer sweep broke/,
   ],
   [
     'an invariant that never held',
     () => seatsWith({}, { invariants: { full: ({ seats }) => void seats.size } }),
-    'invariant',
+    'invariant onState',
     { invariant: 'full', operation: 'state()' },
     /must return true or false, and this one returned undefined/,
   ],
@@ -90,85 +124,119 @@ const MISTAKES = [
         state: () => ({ total: 0 }),
         commands: { add: { input: z.int(), run: ({ total }, n) => ({ total: total + n }) } },
       }),
-    'reducer',
+    'reducer afterStep',
     { path: 'state.total', expected: '0' },
     /^add\(-?\d+\) returned a new state, with state\.total from 0 to .* in place/,
   ],
   [
     'a clock',
     () => seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, Date.now()))),
-    'ambient',
+    'ambient onThrow',
     { operation: BOOK, location: HERE },
     /called Date\.now\(\) at mistakes\.test\.ts.* cluster time/,
   ],
   [
     'randomness in a query',
     () => seatsWith({}, { queries: { any: () => Math.random() } }),
-    'ambient',
+    'ambient onThrow',
     { operation: 'any()', location: HERE },
     /called Math\.random\(\)/,
   ],
   [
     'a counter in the module',
     withModuleCounter,
-    'module-state',
+    'module-state onMismatch',
     { operation: BOOK, path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
     /Likely cause: module state/,
   ],
   [
     'a list in the module, which only a query reads',
     withModuleList,
-    'module-state',
+    'module-state beforeStep',
     { operation: 'waiting()' },
     /^waiting\(\) returned \d+ at first, and \d+ when it is repeated.*module state/,
   ],
-  ['an initial state that members share', withSharedState, 'module-state', {}, /module state/],
+  [
+    'a toggle in the module',
+    withToggle,
+    'module-state onMismatch',
+    { operation: BOOK, expected: 'true', actual: 'false' },
+    /Likely cause: module state/,
+  ],
+  [
+    'a toggle beside a harmless use of the time zone',
+    () => withToggle(() => new Date(0).getDay()),
+    'module-state beforeStep',
+    { operation: BOOK, path: 'the result' },
+    /returned (true|false) at first/,
+  ],
+  [
+    'an initial state that members share',
+    withSharedState,
+    'module-state onStart',
+    { operation: 'state()' },
+    /returned the same object twice/,
+  ],
+  [
+    'a part of the initial state that members share',
+    withSharedPart,
+    'module-state onMismatch',
+    { operation: 'state()', path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
+    /state\(\) must create everything anew/,
+  ],
+  [
+    'a shared part of the state that changes between two steps',
+    withSharedFlag,
+    'module-state afterStep',
+    { path: 'state.flags.isRead' },
+    /Likely cause: module state/,
+  ],
   [
     'state outside the snapshot',
     withWeakMap,
-    'snapshot',
+    'snapshot onMismatch',
     { operation: BOOK, expected: '1', actual: '2' },
     /Likely cause: state outside the snapshot/,
   ],
   [
     'an exception',
     () => seatsWith(booking(({ seats }, { seat }) => seats.get(seat).length)),
-    'exception',
+    'exception onThrow',
     { operation: BOOK, location: HERE },
     /threw TypeError: Cannot read properties of undefined .* at mistakes\.test\.ts/,
   ],
   [
     'a timer that stays due',
     () => seatsWith({}, { timers: timers(() => {}) }),
-    'exception',
+    'exception onThrow',
     { operation: 'the timer sweep' },
     /stays due: its run must change what its at returns\.$/,
   ],
   [
     'a state that cannot be stored',
     () => seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, new (class Guest {})()))),
-    'value',
+    'value onThrow',
     { operation: BOOK, path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
     /cannot be stored: it is an instance of Guest/,
   ],
   [
     'a result that cannot be stored',
     () => seatsWith({}, { queries: { all: ({ seats }) => ({ keys: seats.keys() }) } }),
-    'value',
+    'value onThrow',
     { operation: 'all()', path: 'result.keys' },
     /result\.keys cannot be stored/,
   ],
   [
     'a change before a rejection',
     () => seatsWith(booking(({ seats }, { seat }) => seats.set(seat, 'x') && reject('FULL'))),
-    'rejection',
+    'rejection afterStep',
     { operation: BOOK, expected: 'absent', actual: '"x"' },
     /was rejected with FULL, but changed state\.seats\.get\(\d+\) from absent to "x"/,
   ],
   [
     'a query that changes the state',
     () => seatsWith({}, { queries: { reset: ({ seats }) => seats.clear() } }),
-    'query',
+    'query afterStep',
     { operation: 'reset()', actual: 'absent' },
     /^The query reset\(\) changed state\.seats\.get/,
   ],
@@ -178,27 +246,60 @@ const MISTAKES = [
       before: seatsWith(),
       machine: seatsWith(booking(({ seats }, { seat, guest }) => seats.set(seat, guest).size)),
     }),
-    'upgrade',
+    'upgrade onMismatch',
     { operation: BOOK, actual: expect.stringMatching(/^rejected: TAKEN/) },
     /^The upgrade changes a meaning.*Give the new behaviour a new command/,
   ],
+  [
+    'a new field without migrate',
+    () => ({
+      before: seatsWith(),
+      machine: seatsWith({}, { state: () => ({ seats: new Map(), waiting: [] }) }),
+    }),
+    'upgrade onStart',
+    { operation: 'state()' },
+    /state\.waiting is \[\] in the current version, and absent .* Raise version/,
+  ],
+  [
+    'a new version without migrate',
+    () => ({ before: seatsWith(), machine: seatsWith({}, { version: 2 }) }),
+    'upgrade onThrow',
+    { operation: 'migrate()' },
+    /cannot open a snapshot of the earlier one: .* add migrate/,
+  ],
 ];
 
-test('every check of MACHINE has a mistake that it finds', () => {
-  const checks = CHECKS.filter(({ rule }) => rule === 'MACHINE').map(({ id }) => id);
-  expect(new Set(MISTAKES.map(([, , check]) => `MACHINE.${check}`))).toEqual(new Set(checks));
+/** By a name such as `invariant onState`. */
+const HOOKS = new Map(
+  MACHINE_CHECKS.flatMap((check) =>
+    Object.keys(check)
+      .filter((hook) => typeof check[hook] === 'function')
+      .map((hook) => [`${check.id.replace('MACHINE.', '')} ${hook}`, { check, hook }]),
+  ),
+);
+
+test('every hook of every check has a mistake that it finds, and is in the README', () => {
+  expect(new Set(MISTAKES.map(([, , name]) => name))).toEqual(new Set(HOOKS.keys()));
+
+  const rows = readFileSync(README, 'utf8').matchAll(/^\| `(\w+)` \|.*\| (.*) \|$/gm);
+  const listed = [...rows].flatMap(([, hook, ids]) => ids.split(', ').map((id) => `${id} ${hook}`));
+  expect(new Set(listed)).toEqual(new Set(HOOKS.keys()));
 });
 
-test.each(MISTAKES)('%s', (_, create, check, finding, sentence) => {
+test.each(MISTAKES)('%s', (_, create, name, finding, sentence) => {
+  const { check, hook } = HOOKS.get(name);
+  const spy = vi.spyOn(check, hook);
+  onTestFinished(() => spy.mockRestore());
   expect(runOf(create())).toMatchObject({
     verdict: 'violation',
     rule: 'MACHINE',
-    check: `MACHINE.${check}`,
+    check: check.id,
     finding,
     sentence: expect.stringMatching(sentence),
     subject: { members: [expect.stringMatching(/^n\d$/)] },
   });
-  expect(simulate(create(), SAMPLED, 1).check).toBe(`MACHINE.${check}`);
+  expect(spy).toHaveLastReturnedWith(expect.objectContaining(finding));
+  expect(simulate(create(), SAMPLED, 1).check).toBe(check.id);
 });
 
 test('a wrong answer is found by an own model, and only by that', () => {

@@ -70,12 +70,6 @@ const { cancel: _, ...withoutCancel } = SEATS.commands;
 
 test.each([
   [
-    'a new field without migrate',
-    seatsWith({}, { state: () => ({ seats: new Map(), waiting: [] }) }),
-    /state\.waiting is \[\] in the current version, and absent .* Raise version/,
-  ],
-  ['a new version without migrate', seatsWith({}, { version: 2 }), /add migrate/],
-  [
     'a migrate that loses what commands count',
     seatsWith(SECOND_COMMANDS, {
       ...SECOND,

@@ -6,14 +6,14 @@
  * behaviour of a correct state machine.
  */
 
-import { encode, Hash64, tryEncode } from 'seedraft/codec';
+import { encode, Hash64 } from 'seedraft/codec';
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { describeThrown, locationOf, UserMistake } from '../engine/stop-reason.ts';
 import { HOSTS, onHost } from '../time/host.ts';
-import { frozen, isFrozenWrite } from '../values/copy.ts';
+import { encodedOr, frozen, isFrozenWrite } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { BrokenMachine } from '../violations/machine.ts';
-import { HostUses } from './host-uses.ts';
+import type { HostUses } from './host-uses.ts';
 import { NO_DIGEST, runUserCode, type SampledMachine, type Sampling } from './system.ts';
 
 type QueryContext = Parameters<StateMachine['query']>[1];
@@ -30,8 +30,8 @@ const hash = new Hash64();
  */
 export function withContractChecks(
   create: () => StateMachine,
-  sampling?: Sampling,
-  uses = new HostUses(),
+  sampling: Sampling | undefined,
+  uses: HostUses,
 ): () => SampledMachine {
   const given = new WeakSet<StateMachine>();
   let count = 0;
@@ -51,16 +51,16 @@ export function withContractChecks(
       );
     }
     given.add(machine);
-    return new CheckedMachine(machine, sampling, watched);
+    return new CheckedClass(machine, sampling, watched);
   };
 }
 
 /** Returns the user's own object. */
 export function machineBehind(machine: StateMachine): StateMachine {
-  return machine instanceof CheckedMachine ? machine.machine : machine;
+  return machine instanceof CheckedClass ? machine.machine : machine;
 }
 
-class CheckedMachine implements SampledMachine {
+class CheckedClass implements SampledMachine {
   readonly machine: StateMachine;
   readonly disk?: MachineOnDisk;
   readonly #sampling: Sampling | undefined;
@@ -125,12 +125,12 @@ class CheckedMachine implements SampledMachine {
   }
 
   stateDigest(): Digest {
-    if (this.machine.digest !== undefined) return this.#ownDigest();
+    if (this.machine.digest !== undefined) return this.#userDigest();
     this.#digest ??= this.#digestOfSnapshot();
     return this.#digest;
   }
 
-  #ownDigest(): Digest {
+  #userDigest(): Digest {
     const digest = this.#call('digest', () => this.machine.digest?.());
     if (isDigest(digest)) return digest;
     throw this.#error('digest must return { hi, lo }, two whole numbers of 32 bits');
@@ -158,9 +158,7 @@ class CheckedMachine implements SampledMachine {
   }
 
   #assertPlain(what: string, value: unknown): void {
-    const encoded = tryEncode(value);
-    if (encoded.ok) return;
-    throw this.#error(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
+    encodedOr(what, value, (problem) => this.#error(problem));
   }
 
   #call<T>(method: string, action: () => T, request?: unknown): T {

@@ -48,14 +48,14 @@ export class HostUses {
     if (kind === 'ambient' || kind === 'epoch') return;
     if (kind === 'time zone' || kind === 'locale') this.local += 1;
     this.warn(`${current.handler} ${called} ${kind}`, () => {
-      const subject = subjectOf(use);
+      const subject = culpritOf(use);
       return subject && `${subject} uses ${called}, ${HOST_ADVICE[kind]}`;
     });
   }
 }
 
 /** The line that made the call, or else the handler. Null if Node made it, as console.log does. */
-export function subjectOf(use: HostUse): string | null {
+export function culpritOf(use: HostUse): string | null {
   const caller = callerOf(use);
   if (isFromNode(caller)) return null;
   // A schema runs in a library, whose lines tell nothing.

@@ -139,6 +139,10 @@ export function withTimeOf({ timed, view }: UserSystem): WithTime | null {
   return (input, time) => (view === undefined ? { ...(input as object), time } : { input, time });
 }
 
+export function snapshotOf(machine: Pick<StateMachine, 'snapshot'>): unknown[] {
+  return [...{ [Symbol.iterator]: () => machine.snapshot() }];
+}
+
 /** Runs the user's code; `what` is the beginning of the error message if it throws. */
 export function runUserCode<T>(what: string, action: () => T): T {
   try {

@@ -10,13 +10,9 @@ import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/s
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
 import { machineBehind } from '../machine/checked-class.ts';
-import {
-  type CheckedRun,
-  runUserCode,
-  type SampledMachine,
-  type Sampling,
-  type UserSystem,
-} from '../machine/system.ts';
+import { checkedRunOf } from '../machine/checked-run.ts';
+import { SampledStates } from '../machine/sampled-states.ts';
+import { type CheckedRun, runUserCode, type Sampling, type UserSystem } from '../machine/system.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
@@ -25,7 +21,6 @@ import { subjectOf } from '../workloads/subject.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
 import { Rollout } from './rollout.ts';
-import { SampledStates } from './sampled-states.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
 
@@ -37,8 +32,8 @@ export class RaftSystem implements System {
   readonly clients: Clients;
   readonly trace: Trace | null;
   readonly #subject: Subject;
-  readonly #own: UserSystem | null;
-  readonly #run: CheckedRun | undefined;
+  readonly #user: UserSystem | null;
+  readonly #run: CheckedRun | null;
   readonly #nemesis: Nemesis;
   readonly #rulebook: Rulebook;
   readonly #states: SampledStates | null = null;
@@ -52,13 +47,11 @@ export class RaftSystem implements System {
     const sampling: Sampling | undefined = isSampled
       ? { beforeRestore: (restoring) => this.#states!.beforeRestore(restoring) }
       : undefined;
-    this.#own = plan.workload.kind === 'own' ? own! : null;
-    const checked = this.#own?.forRun?.(
-      () => this.world.roster.rollout?.isComplete ?? true,
-      sampling,
-    );
+    this.#user = plan.workload.kind === 'own' ? (own ?? null) : null;
+    const isUpgraded = (): boolean => this.world.roster.rollout?.isComplete ?? true;
+    const checked = this.#user && checkedRunOf(this.#user, isUpgraded, sampling);
     this.#run = checked;
-    this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, sampling);
+    this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, isSampled);
     this.world = new World({
       plan,
       machine: this.#subject.machine,
@@ -67,10 +60,7 @@ export class RaftSystem implements System {
       digests: record?.digests,
     });
     if (checked?.before !== undefined) this.world.roster.rollout = new Rollout(checked.before);
-    if (isSampled) {
-      const replay = checked?.replay ?? (this.#subject.machine as () => SampledMachine);
-      this.#states = new SampledStates(this.world, replay);
-    }
+    if (isSampled) this.#states = new SampledStates(this.world, checked!.replay);
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });
@@ -99,7 +89,7 @@ export class RaftSystem implements System {
     const verdict = yield* livenessPhase(this.#nemesis, this.#rulebook.ledger);
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
     this.#live = verdict.checks;
-    if (this.#own?.settled !== undefined) yield* this.#settle(this.#own, verdict.core);
+    if (this.#user?.settled !== undefined) yield* this.#settle(this.#user, verdict.core);
     return PASS;
   }
 
@@ -141,7 +131,7 @@ export class RaftSystem implements System {
     LINK_TYPES.forEach((type, number) => {
       if (!type.startsWith('Client')) messages[type] = delivered[number]!;
     });
-    const { handlers, warnings = this.#subject.uses?.warnings ?? [] } = this.#run?.observed() ?? {};
+    const { handlers, warnings = [] } = this.#run?.observed() ?? {};
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,

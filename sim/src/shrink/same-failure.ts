@@ -5,9 +5,9 @@
 
 import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
+import { CHECKS } from '../run/checks.ts';
 import type { RunOptions } from '../run/run.ts';
 import { run } from '../run/run.ts';
-import { CHECKS } from '../violations/checks.ts';
 
 /** The verdict and rule that must stay the same. */
 export interface Failure {

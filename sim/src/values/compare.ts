@@ -67,7 +67,7 @@ export interface Difference {
  * The first place at which two values differ, or the values themselves if only their order does.
  * As in a digest, the order of fields counts, and so does a field that is undefined.
  */
-export function firstDifference(path: string, expected: unknown, actual: unknown): Difference {
+export function firstDifferingPart(path: string, expected: unknown, actual: unknown): Difference {
   const [left, right] = [partsOf(expected), partsOf(actual)];
   if (left !== null && right !== null && isSameClass(expected, actual)) {
     for (const step of new Set([...left.keys(), ...right.keys()])) {
@@ -75,7 +75,7 @@ export function firstDifference(path: string, expected: unknown, actual: unknown
       if (!left.has(step)) return { path: path + step, expected: 'absent', actual: shown(other) };
       if (!right.has(step)) return { path: path + step, expected: shown(one), actual: 'absent' };
       if (shown(one, Infinity) !== shown(other, Infinity))
-        return firstDifference(path + step, one, other);
+        return firstDifferingPart(path + step, one, other);
     }
   }
   return { path, expected: shown(expected), actual: shown(actual) };

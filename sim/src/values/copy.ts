@@ -1,5 +1,6 @@
-/** Copies and freezes the values of users. */
+/** Copies, encodes and freezes the values of users. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
+import { tryEncode } from 'seedraft/codec';
 import { shown } from './show.ts';
 
 /** Deeper parts are left out, which also ends cycles. */
@@ -50,6 +51,17 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
   return (
     typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
   );
+}
+
+/** Encodes a value as the cluster would. If that is impossible, it throws what `error` returns. */
+export function encodedOr(
+  what: string,
+  value: unknown,
+  error: (problem: string) => Error,
+): Uint8Array {
+  const encoded = tryEncode(value);
+  if (encoded.ok) return encoded.bytes;
+  throw error(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
 }
 
 /** Freezes plain data; bytes cannot be frozen, and remain as they are. */

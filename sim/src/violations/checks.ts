@@ -160,30 +160,15 @@ const DEFINITIONS = {
   'S26.delay': efficiency(
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover.`,
   ),
-
-  'MACHINE.invariant': safety('The invariants hold at first, and after every command and timer.'),
-  'MACHINE.reducer': safety(
-    'A command changes the state in place, instead of returning a new one.',
-  ),
-  'MACHINE.rejection': safety('A rejected command has changed nothing.'),
-  'MACHINE.query': safety('A query changes nothing.'),
-  'MACHINE.value': safety('States and results hold only values that can be stored.'),
-  'MACHINE.exception': safety('No function of the machine throws.'),
-  'MACHINE.ambient': safety('The machine uses no clock, randomness or timer of its host.'),
-  'MACHINE.host': safety('An operation has the same outcome in every time zone and locale.'),
-  'MACHINE.prototype': safety('No input makes the machine change a built-in object.'),
-  'MACHINE.module-state': safety('The same operation in the same state has the same outcome.'),
-  'MACHINE.snapshot': safety('A machine that restored a snapshot behaves like one that did not.'),
-  'MACHINE.upgrade': safety('What the earlier version accepts means the same in the current one.'),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;
 
-/** All checks that have a sub-id, in the order of their rules. */
-export const CHECKS: readonly CheckDefinition[] = Object.entries(DEFINITIONS).map(
+/** In the order of their rules. Those of MACHINE are in machine/checks.ts. */
+export const RULE_CHECKS: readonly CheckDefinition[] = Object.entries(DEFINITIONS).map(
   ([id, definition]) => ({ id, rule: id.slice(0, id.indexOf('.')), ...definition }),
 );
 
 export function checkNamed(id: string): CheckDefinition | undefined {
-  return CHECKS.find((check) => check.id === id);
+  return RULE_CHECKS.find((check) => check.id === id);
 }

@@ -1,6 +1,5 @@
 /** The rule MACHINE: a machine of `defineMachine` checks itself, and reports in its own terms. */
 import { MachineError } from 'seedraft/replica';
-import type { CheckId } from './checks.ts';
 import { Text } from './text.ts';
 import { Violation } from './violation.ts';
 
@@ -23,8 +22,6 @@ export interface MachineFinding {
   readonly location?: string;
 }
 
-export type MachineCheck = Extract<CheckId, `MACHINE.${string}`>;
-
 /** Thrown for a class that broke its contract, which is a violation of S22. */
 export class BrokenMachine extends MachineError {
   readonly finding: MachineFinding;
@@ -37,11 +34,11 @@ export class BrokenMachine extends MachineError {
 
 /** Thrown by a checked machine. As a MachineError it passes through the replica unchanged. */
 export class MachineFailure extends MachineError {
-  readonly check: MachineCheck;
+  readonly check: string;
   readonly finding: MachineFinding;
   readonly sentence: string;
 
-  constructor(index: number, check: MachineCheck, finding: MachineFinding) {
+  constructor(index: number, check: string, finding: MachineFinding) {
     const { problem, state, advice } = finding;
     const parts = [problem, state && `State: ${state}`, advice];
     const sentence = parts.filter((part) => part !== undefined).join(' ');
@@ -53,10 +50,12 @@ export class MachineFailure extends MachineError {
 }
 
 export class MachineViolation extends Violation {
+  override readonly check: string;
   readonly finding: MachineFinding;
 
   constructor(member: string, { check, sentence, index, finding }: MachineFailure) {
-    super(check, new Text(sentence, { members: [member], indexes: [index] }));
+    super('MACHINE', new Text(sentence, { members: [member], indexes: [index] }));
+    this.check = check;
     this.finding = finding;
   }
 }

@@ -20,7 +20,6 @@ import {
   transact,
 } from 'seedraft/kv';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
-import type { HostUses } from '../machine/host-uses.ts';
 import type { WithTime } from '../machine/system.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
@@ -72,8 +71,6 @@ export type OperationAsk = Extract<Ask, { type: 'command' | 'batch' | 'query' | 
  * are checked. For users' state machines see user-workload.ts.
  */
 export interface Subject {
-  /** What a user's class has taken from its host. */
-  readonly uses?: HostUses;
   readonly machine: () => StateMachine;
   /** Checks a history. Null if there is no model. */
   readonly check: ((history: readonly Operation[], blackBox: boolean) => HistoryVerdict) | null;

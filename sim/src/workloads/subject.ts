@@ -1,9 +1,7 @@
 import { KvMachine, type KvOptions } from 'seedraft/kv';
 import type { StateMachine } from 'seedraft/replica';
 import { UserMistake } from '../engine/stop-reason.ts';
-import { withContractChecks } from '../machine/checked-class.ts';
-import { HostUses } from '../machine/host-uses.ts';
-import type { Sampling, UserSystem } from '../machine/system.ts';
+import type { UserSystem } from '../machine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
@@ -19,16 +17,12 @@ const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, dea
  */
 export function subjectOf(
   plan: Plan,
-  own: UserSystem | undefined,
+  user: UserSystem | undefined,
   substitute: (() => StateMachine) | undefined,
-  sampling?: Sampling,
+  isSampled: boolean,
 ): Subject {
   if (plan.workload.kind === 'own') {
-    if (own !== undefined) {
-      const uses = new HostUses();
-      const machine = own.forRun ? own.machine : withContractChecks(own.machine, sampling, uses);
-      return { ...userSubject({ ...own, machine }, sampling !== undefined), uses };
-    }
+    if (user !== undefined) return userSubject(user, isSampled);
     throw new UserMistake(
       'the plan needs a user-defined state machine (kind: own), but none was given',
     );

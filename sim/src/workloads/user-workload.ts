@@ -5,7 +5,7 @@
  */
 
 import { checkClaimedOrder, type Model, type Operation } from 'seedraft/check';
-import { encode, tryEncode } from 'seedraft/codec';
+import { encode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
 import { UserMistake } from '../engine/stop-reason.ts';
@@ -21,7 +21,7 @@ import {
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
-import { frozen } from '../values/copy.ts';
+import { encodedOr, frozen } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import type { Invocation } from './history.ts';
 import type { ClientTraits, ClientWorkload, Intent, OperationAsk, Subject } from './kv.ts';
@@ -45,22 +45,22 @@ interface UserIntent extends Intent {
 }
 
 /** The operations of clients for a user's state machine. */
-export function userSubject(own: UserSystem, isSampled = false): Subject {
-  const { machine, model } = own;
+export function userSubject(user: UserSystem, isSampled = false): Subject {
+  const { machine, model } = user;
   // The search would only confirm the order of the log, and each of its steps copies a whole state.
-  const searches = own.forRun === undefined;
+  const searches = user.forRun === undefined;
   return {
     machine,
     // An error thrown by the model is a bug in the model, not a verdict.
     check: (history, blackBox) =>
       runUserCode(`the model ${model.name}`, () => {
         const options = { blackBox: blackBox && searches, model, maxSteps: SEARCH_STEPS };
-        return isSampled && !options.blackBox && fitsLog(own, history)
+        return isSampled && !options.blackBox && fitsLog(user, history)
           ? { outcome: 'linearizable', operations: history.length, steps: 0 }
           : assertHistory(history, options);
       }),
     client: (plan, randomness, index, traits) =>
-      new UserWorkload(own, plan, randomness, index, traits),
+      new UserWorkload(user, plan, randomness, index, traits),
     askFor: (intent) => (intent as UserIntent).ask,
     outputOf: (intent, answer) => {
       const { f, output } = intent as UserIntent;
@@ -79,7 +79,7 @@ export function userSubject(own: UserSystem, isSampled = false): Subject {
     }),
     readsBack,
     claimsOf,
-    withTime: withTimeOf(own),
+    withTime: withTimeOf(user),
   };
 }
 
@@ -168,14 +168,14 @@ class UserWorkload implements ClientWorkload {
   #client: UserClient | null = null;
 
   constructor(
-    own: UserSystem,
+    user: UserSystem,
     plan: Plan,
     randomness: Randomness,
     index: number,
     { isReader }: ClientTraits,
   ) {
     this.#onlyReads = isReader;
-    this.#create = () => own.workload(index);
+    this.#create = () => user.workload(index);
     this.#draw = new WorkloadDraw(randomness.stream('client.own', index), index, plan.workload);
     this.#modes = readModes(plan.workload);
     this.#mode = randomness.stream('client.mode', index);
@@ -231,11 +231,7 @@ function assertOperation(operation: UserOperation): void {
       `next of the workload must return { f, command } or { f, query }, not ${given}`,
     );
   }
-  const encoded = tryEncode(command ?? query);
-  if (encoded.ok) return;
-  throw new UserMistake(
-    `the workload's ${f} cannot be encoded: ${encoded.code}: ${encoded.reason}`,
-  );
+  encodedOr(`the workload's ${f}`, command ?? query, (problem) => new UserMistake(problem));
 }
 
 /** Random draws with the interface for users. */

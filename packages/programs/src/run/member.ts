@@ -19,7 +19,7 @@ export function settingsOf(
   start: MemberStart,
 ): Readonly<Record<string, string>> {
   const name = start.machine;
-  const own = Object.entries(typeof settings === 'function' ? settings(start) : settings);
+  const given = Object.entries(typeof settings === 'function' ? settings(start) : settings);
   const members = names.map((one, at) => `${at + 1}=${one}:7000/${one}:7001`);
   const ports = Object.entries(api).map(([protocol, port]) => `${protocol}=${name}:${port}`);
   return {
@@ -35,7 +35,7 @@ export function settingsOf(
     SEEDRAFT_INSECURE: 'true',
     ...(ports.length > 0 && { SEEDRAFT_API: ports.join() }),
     ...Object.fromEntries(
-      own.map(([setting, value]) => [
+      given.map(([setting, value]) => [
         `SEEDRAFT_${setting.toUpperCase().replaceAll('-', '_')}`,
         value,
       ]),
@@ -43,15 +43,27 @@ export function settingsOf(
   };
 }
 
+/** The part of Raft's state by which faults choose their targets. A node's status has no more. */
+interface TargetState extends Pick<Raft, 'role' | 'currentTerm' | 'commitIndex' | 'configuration'> {
+  readonly log: Pick<Raft['log'], 'firstIndex' | 'lastIndex'>;
+}
+
 /**
- * Returns the part of a node's Raft state by which faults choose their targets. Faults know members
- * by the ids of their hosts, and `hostIds` has those in the order of the cluster's own ids.
+ * Faults know members by the ids of their hosts, and `hostIds` has those in the order of the
+ * cluster's own ids.
  */
 export function raftOf(node: RunningNode, hostIds: readonly number[]): Raft {
-  const status = node.status({ digest: false });
-  const { role, term, commitIndex, lastIndex, firstIndex } = status;
-  const members = status.configuration.members.map((one) => ({ ...one, id: hostIds[one.id - 1] }));
-  const configuration = { ...status.configuration, members };
-  const log = { lastIndex, firstIndex };
-  return { role, currentTerm: term, commitIndex, configuration, log } as unknown as Raft;
+  const { role, term, commitIndex, firstIndex, lastIndex, configuration } = node.status({
+    digest: false,
+  });
+  const members = configuration.members.map((one) => ({ ...one, id: hostIds[one.id - 1]! }));
+  const state: TargetState = {
+    role,
+    currentTerm: term,
+    commitIndex,
+    configuration: { ...configuration, members },
+    log: { firstIndex, lastIndex },
+  };
+  // MemberView is public, and has a whole Raft.
+  return state as Raft;
 }

@@ -14,9 +14,8 @@ import {
   scenarioToPlan,
   type UserSystem,
 } from 'seedraft/sim';
-import { fitsLog, Pace, soloSeeds, WorkloadDraw } from '#simulator';
+import { fitsLog, Pace, runAlone, type SoloStep, soloSeeds, WorkloadDraw } from '#simulator';
 import { loadScenario } from '../scenarios.ts';
-import { runAlone, type Step } from '../testing/run-alone.ts';
 import { within } from '../testing/within.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { seedOf, UnitRunner } from './runner.ts';
@@ -102,7 +101,7 @@ function failsAlone(own: UserSystem, plan: Plan): boolean {
 }
 
 /** The operations that the plan's clients draw, in the order of their arrival, and its restarts. */
-function* stepsOf({ root, workload, faults, duration }: Plan): Generator<Step> {
+function* stepsOf({ root, workload, faults, duration }: Plan): Generator<SoloStep> {
   const randomness = new Randomness(root);
   const pace = new Pace({ now: 0, scheduleClient: () => {} }, workload.clients, workload.rate);
   const arrivals: { readonly at: number; readonly draw: WorkloadDraw }[] = [];

@@ -23,10 +23,10 @@ import {
   type HostUse,
   isFromNode,
   setHostTraps,
+  snapshotOf,
   WorkloadDraw,
 } from '#simulator';
 import { userPositionOf } from '../../support/import-bundle.ts';
-import { snapshotOf } from '../machine/reference.ts';
 import { within } from '../testing/within.ts';
 
 export interface Read {
@@ -109,7 +109,7 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
   const one = await load('here', HOSTS[0]);
   const other = await elsewhere(() => load('elsewhere', HOSTS[1]));
-  const where = within(2_000, () => firstDifference(one, other));
+  const where = within(2_000, () => whereLoadsDiffer(one, other));
   if (where === null) return null;
   return (
     `${varied.map(({ text }) => text).join(', ')} while the file loads, so members would differ: ` +
@@ -120,7 +120,7 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
 const OPERATIONS = 300;
 
-function firstDifference(own: UserSystem, other: UserSystem): string | null {
+function whereLoadsDiffer(own: UserSystem, other: UserSystem): string | null {
   const builtIns = new BuiltIns();
   const differ = (read: (machine: StateMachine) => unknown, machines: StateMachine[]): boolean => {
     const [here, there] = machines.map((machine) => {

@@ -82,10 +82,10 @@ export class DrawnCalls {
       return inputs(draw, isMostlyRejected && draw.integer(0, 2) > 0 ? this.#eager : this.#sources);
     }
 
-    const own = fixedDraw(draw.integer(0, 0xffff));
+    const seeded = fixedDraw(draw.integer(0, 0xffff));
     const sources = { ...this.#eager, isSearch: true };
     const { input, isFound, tried, bytes } = searchInput(latest.member, latest.time, f, () =>
-      inputs(own, sources),
+      inputs(seeded, sources),
     );
     const misses = isFound ? 0 : (this.#searches.get(f)?.misses ?? 0) + 1;
     const wait =

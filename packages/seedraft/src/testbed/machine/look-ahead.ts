@@ -16,7 +16,8 @@ import {
 } from '#machine';
 import { shown, TIMER_HORIZON } from '#simulator';
 import { type MemberState, withTimerRuns } from './progress.ts';
-import { copyOf, operationNamed } from './view.ts';
+import { restored } from './step.ts';
+import { operationNamed } from './view.ts';
 
 function perform(
   { input, run }: Operation,
@@ -107,7 +108,7 @@ export function farDeadline(
       else left.delete(name);
     });
 
-    const copy = new DefinedMachine({ ...observed, state: () => copyOf(state) });
+    const copy = new DefinedMachine({ ...observed, state: () => restored(state) });
     const mayGoOn = (): boolean =>
       others < (untried.size > 0 ? OTHER_RUNS.first : OTHER_RUNS.later);
     while (left.size > 0 && mayGoOn() && copy.nextDeadline() <= TIMER_HORIZON) {
@@ -132,7 +133,7 @@ export function comparesTimeWithDate({ spec, state }: MemberState, request: Requ
   if (operation === undefined) return false;
   try {
     const outcomes = TIMES.map((time) => {
-      const copy = copyOf(state);
+      const copy = restored(state);
       const returned = perform(operation, copy, request, time);
       return returned instanceof Rejection
         ? [returned.code, returned.code, shown(copy, Infinity)]

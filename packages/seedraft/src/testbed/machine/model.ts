@@ -12,10 +12,10 @@ import {
   type Spec,
   specOf,
 } from '#machine';
-import { shown, sorted } from '#simulator';
+import { shown, snapshotOf, sorted } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { AnySpecification } from './config.ts';
-import { snapshotOf, takeStep } from './reference.ts';
+import { takeStep } from './step.ts';
 import { inputFromJson, operationNamed, outputFromJson, outputToJson, viewOf } from './view.ts';
 
 interface TimedInput {
@@ -85,11 +85,11 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
 
 /** The order of keys, and of the entries of a Map or Set, does not count. */
 function agree(expected: unknown, actual: unknown): boolean {
-  const textOf = (returned: unknown): string => {
+  const orderless = (returned: unknown): string => {
     if (!(returned instanceof Rejection)) return shown(sorted(returned, 'everything'), Infinity);
-    return `rejected ${shown(returned.code, Infinity)} ${textOf(returned.details)}`;
+    return `rejected ${shown(returned.code, Infinity)} ${orderless(returned.details)}`;
   };
-  return Object.is(expected, actual) || textOf(expected) === textOf(actual);
+  return Object.is(expected, actual) || orderless(expected) === orderless(actual);
 }
 
 function describerOf(spec: Spec): (operation: Operation) => string {
@@ -100,26 +100,26 @@ function describerOf(spec: Spec): (operation: Operation) => string {
 
 /** The user's simpler machine, which borrows the schemas of the real one. Throws UsageError. */
 export function specificationOf(spec: Spec, specification: AnySpecification): Spec {
-  let own: Spec;
+  let simpler: Spec;
   try {
-    own = specOf(specification, 'model');
+    simpler = specOf(specification, 'model');
   } catch (thrown) {
     throw new UsageError((thrown as Error).message);
   }
 
-  const missing = [...spec.commands.keys()].find((f) => !own.commands.has(f));
+  const missing = [...spec.commands.keys()].find((f) => !simpler.commands.has(f));
   if (missing !== undefined) throw new UsageError(`model: commands.${missing} is missing`);
   const withSchemas = (group: 'commands' | 'queries'): Spec[typeof group] =>
     new Map(
-      Array.from(own[group], ([f, { run }]) => {
+      Array.from(simpler[group], ([f, { run }]) => {
         const real = spec[group].get(f);
         if (real === undefined) throw new UsageError(`model: the machine has no ${group}.${f}`);
         return [f, { ...real, run }];
       }),
     );
 
-  const name = own.name ?? spec.name;
-  return { ...own, name, commands: withSchemas('commands'), queries: withSchemas('queries') };
+  const name = simpler.name ?? spec.name;
+  return { ...simpler, name, commands: withSchemas('commands'), queries: withSchemas('queries') };
 }
 
 /**

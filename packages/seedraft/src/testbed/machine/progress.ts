@@ -4,7 +4,7 @@
  */
 import type { Answer, Spec } from '#machine';
 import type { HandlerCount } from '#simulator';
-import type { Step } from './reference.ts';
+import type { Step } from './step.ts';
 
 /** A state, with the version of the definition that it belongs to. */
 export interface MemberState {
@@ -78,4 +78,21 @@ export function withTimerRuns(spec: Spec, onRun: (timer: string) => void): Spec 
     return [name, { at, run: observed }] as const;
   });
   return { ...spec, timers: new Map(timers) };
+}
+
+/** More than a simulated client puts into one entry. */
+const COMMANDS_PER_ENTRY = 1024;
+
+/** Numbers the steps of a member as all members do: an entry's timers, then its commands. */
+export class Positions {
+  #last = 0;
+
+  ofTimers(index: number): number {
+    return index * COMMANDS_PER_ENTRY;
+  }
+
+  ofNextCommand(index: number): number {
+    this.#last = Math.max(this.#last, this.ofTimers(index)) + 1;
+    return this.#last;
+  }
 }

@@ -1,52 +1,77 @@
 /**
- * The checks of a definition in a run with sampled checks. Invariants run after every command, but
- * on one copy of the machine. The reference checks only some steps, fewer as the state grows.
+ * The checks of a definition in a run with sampled checks. The reference checks only some steps,
+ * fewer as the state grows. Invariants still run after every command, but only once.
  */
-import type { Answer } from '#machine';
-import type { Reference, Step } from './reference.ts';
+import { type Answer, DefinedMachine } from '#machine';
+import { MachineFailure } from '#simulator';
+import type { Checker } from './checker.ts';
+import type { Reference } from './reference.ts';
+import { handlerOf, type Step, stepText, takeStep } from './step.ts';
+import type { Watch } from './watch.ts';
 
 /** A check copies the state several times. These keep its share of a run's time constant. */
 const FEWEST_STEPS = 64;
 const BYTES_PER_STEP = 4;
+/** The further steps of an operation that are checked once it has used the time zone or locale. */
+const HOST_TRIALS = 100;
 
 export class Sampler {
   /** The answers of rejected commands, by position. */
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
+  readonly #watch: Watch;
+  readonly #checker: Checker;
+  /** By operation: how many of HOST_TRIALS are left. */
+  readonly #hostTrials = new Map<string, number>();
+  /** Takes every step of the log in place, for the invariants. */
+  #follower: DefinedMachine | null = null;
   #steps = 0;
 
-  constructor(reference: Reference) {
+  constructor(reference: Reference, watch: Watch, checker: Checker) {
     this.#reference = reference;
+    this.#watch = watch;
+    this.#checker = checker;
   }
 
   /** Counts a step of a member, and tells whether the reference is to check it. */
-  isDue(): boolean {
+  isDue(step: Step): boolean {
     this.#steps += 1;
-    if (this.#steps < FEWEST_STEPS + this.#reference.stateBytes / BYTES_PER_STEP) return false;
-    this.#steps = 0;
-    return true;
+    if (this.#steps >= FEWEST_STEPS + this.#reference.stateBytes / BYTES_PER_STEP) {
+      this.#steps = 0;
+      return true;
+    }
+    const left = this.#hostTrials.get(handlerOf(step)) ?? 0;
+    if (left > 0) this.#hostTrials.set(handlerOf(step), left - 1);
+    return left > 0;
   }
 
-  /** The first member has taken a step that changes the state. */
+  /** Lets a member's machine take a step without the reference. */
+  unchecked(step: Step, machine: DefinedMachine, isEarlier: boolean): Answer | null {
+    const { local } = this.#watch;
+    this.#checker.index = step.index;
+    this.#checker.begin(step);
+    const answer = this.#checker.guarded(() => takeStep(machine, step), isEarlier);
+    if (this.#watch.local > local && !this.#hostTrials.has(handlerOf(step)))
+      this.#hostTrials.set(handlerOf(step), HOST_TRIALS);
+    return answer;
+  }
+
+  /**
+   * The first member has taken a step that changes the state. The invariants get no copy, and may
+   * change the state, so a failure here is only a reason to run every check (run/sampled.ts).
+   */
   taken(position: number, step: Step, answer: Answer | null): void {
     if (answer?.[1] !== undefined) this.rejections.set(position, answer);
-    this.#reference.follow(step);
-  }
-}
-
-/** More than a simulated client puts into one entry. */
-const COMMANDS_PER_ENTRY = 1024;
-
-/** Numbers the steps of a member as all members do: an entry's timers, then its commands. */
-export class Positions {
-  #last = 0;
-
-  ofTimers(index: number): number {
-    return index * COMMANDS_PER_ENTRY;
-  }
-
-  ofNextCommand(index: number): number {
-    this.#last = Math.max(this.#last, this.ofTimers(index)) + 1;
-    return this.#last;
+    const { spec } = this.#reference;
+    if (spec.invariants.size === 0) return;
+    this.#checker.begin(step);
+    try {
+      this.#follower ??= new DefinedMachine(this.#checker.withStateChecks(spec, 'in place'));
+      this.#follower.onTime(step.time);
+      takeStep(this.#follower, step);
+    } catch (thrown) {
+      const finding = { problem: String(thrown), operation: stepText(step) };
+      throw new MachineFailure(step.index, 'MACHINE.invariant', finding);
+    }
   }
 }

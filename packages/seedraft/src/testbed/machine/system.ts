@@ -2,14 +2,17 @@
 import type { Model } from 'seedraft/check';
 import type { UserSystem } from 'seedraft/sim';
 import { isMachineDefinition, type Spec } from '#machine';
+import { MACHINE_CHECKS } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
-import { CheckedMachine, type Checks, ReplayingMachine } from './checked.ts';
+import { Checker } from './checker.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
 import { DateProbe } from './date-probe.ts';
+import { MemberMachine, ReplayingMachine, type Shared } from './member.ts';
 import { adaptedModel, copyModel, inPlaceModel, specificationOf } from './model.ts';
 import { Progress } from './progress.ts';
 import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
+import { Outcomes } from './step.ts';
 import { viewOf } from './view.ts';
 import { Watch } from './watch.ts';
 import { drawnWorkload, userWorkload } from './workload.ts';
@@ -49,21 +52,26 @@ function complete(config: DefinitionConfig): UserSystem {
     ...modelsOf(spec, config),
     timed: true,
     ...(settles !== undefined && { settles }),
-    ...(settled !== undefined && { settled: (one) => settled(one as CheckedMachine) }),
+    ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
     view: viewOf(spec),
     forRun(isUpgraded, sampling) {
       const watch = new Watch();
       const before = earlier && watch.of(earlier);
-      const reference = new Reference(spec, watch, earlier !== undefined);
-      const sampled = sampling === undefined ? null : { sampling, sampler: new Sampler(reference) };
+      const checker = new Checker(MACHINE_CHECKS, watch);
+      const outcomes = new Outcomes(earlier !== undefined);
+      const reference = new Reference(spec, watch, checker, outcomes);
+      const sampled = sampling
+        ? { sampling, sampler: new Sampler(reference, watch, checker) }
+        : null;
       const progress = new Progress(spec);
-      const checks: Checks = { reference, progress, dates: new DateProbe(watch), sampled };
+      const dates = new DateProbe(watch);
+      const shared: Shared = { checker, outcomes, reference, progress, dates, sampled };
       return {
-        machine: () => new CheckedMachine(checks),
-        replay: () => new ReplayingMachine(checks),
+        machine: () => new MemberMachine(shared),
+        replay: () => new ReplayingMachine(shared),
         workload: workload(isUpgraded, progress),
         observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),
-        ...(earlier !== undefined && { before: () => new CheckedMachine(checks, before) }),
+        ...(earlier !== undefined && { before: () => new MemberMachine(shared, before) }),
       };
     },
   };

@@ -4,8 +4,6 @@
  */
 import {
   decodeAnswer,
-  decodeState,
-  encodeState,
   fromJson,
   inputOf,
   isRequest,
@@ -15,7 +13,7 @@ import {
   toJson,
 } from '#machine';
 import type { MachineView } from '#simulator';
-import { isRecord, shown } from '#simulator';
+import { copyOf, isRecord, shown } from '#simulator';
 
 export function operationNamed(spec: Spec, f: string): Operation | undefined {
   return spec.commands.get(f) ?? spec.queries.get(f);
@@ -57,10 +55,6 @@ export function showReturned(returned: unknown): string {
   return `rejected: ${code}${details === undefined ? '' : ` ${shown(details)}`}`;
 }
 
-export function copyOf<State>(state: State): State {
-  return decodeState(encodeState(state)) as State;
-}
-
 export function viewOf(spec: Spec): MachineView {
   return {
     call: (f, input) => showCall(f, inputFromJson(spec, f, input)),
@@ -71,14 +65,7 @@ export function viewOf(spec: Spec): MachineView {
       const isAnswer = Array.isArray(answer) && answer[0] instanceof Uint8Array;
       return isAnswer ? showReturned(decodeAnswer(answer)) : shown(answer);
     },
-    state(machine) {
-      try {
-        return copyOf((machine as unknown as { readonly state: object }).state);
-      } catch (thrown) {
-        // The run has failed for this reason.
-        return (thrown as Error).message;
-      }
-    },
+    state: (machine) => copyOf((machine as typeof machine & { readonly state: object }).state),
     show: shown,
   };
 }

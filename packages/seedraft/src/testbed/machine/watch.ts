@@ -3,7 +3,7 @@
  * changes built-in objects, and whether it takes the cluster time for a date.
  */
 import type { Operation, Schema, Spec } from '#machine';
-import { BuiltIns, current, type HostUse, HostUses, subjectOf, TIMER_HORIZON } from '#simulator';
+import { BuiltIns, culpritOf, current, type HostUse, HostUses, TIMER_HORIZON } from '#simulator';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';
@@ -125,7 +125,7 @@ export class Watch extends HostUses {
     if (dates.size < DATES_OF_TIME) return;
     this.warn(
       `${handler} epoch`,
-      () => `${subjectOf(use)} makes a Date of the cluster time, which is in 1970. ${NO_DATE}`,
+      () => `${culpritOf(use)} makes a Date of the cluster time, which is in 1970. ${NO_DATE}`,
     );
   }
 }

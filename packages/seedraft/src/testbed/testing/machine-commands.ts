@@ -5,10 +5,10 @@
 import * as fc from 'fast-check';
 import { checkLinearizability, explain, type Operation } from 'seedraft/check';
 import type { UserDraw } from 'seedraft/sim';
+import { MachineFailure, runAlone, type SoloStep } from '#simulator';
 import { type MachineConfig, machineSystemOf } from '../config/define.ts';
 import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
 import { SimulationFailure } from './failure-message.ts';
-import { runAlone, type Step } from './run-alone.ts';
 
 /**
  * One step of a test with `runCommands`: an operation of a client, or a snapshot with a restore.
@@ -67,24 +67,29 @@ export function runCommands(
   config: MachineConfig | DefinitionConfig | AnyDefinition,
   commands: readonly MachineCommand[],
 ): Operation[] {
-  const own = machineSystemOf(config);
+  const user = machineSystemOf(config);
   const transcript: string[] = [];
   transcripts.set(commands, transcript);
 
-  const steps = commands.map((command, number): Step => {
+  const steps = commands.map((command, number): SoloStep => {
     if ('snapshot' in command) return 'restore';
     const index = number + 1;
-    const time = own.view === undefined ? index : index * STEP_TIME;
+    const time = user.view === undefined ? index : index * STEP_TIME;
     return { time, draw: new ListDraw(index, command.ask, command.draws) };
   });
-  const history = runAlone(own, steps, {
-    onOperation: (f, input) =>
-      transcript.push(own.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`),
-    onRestore: () => transcript.push('snapshot and restore'),
-  });
+  let history: Operation[];
+  try {
+    history = runAlone(user, steps, {
+      onOperation: (f, input) =>
+        transcript.push(user.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`),
+      onRestore: () => transcript.push('snapshot and restore'),
+    });
+  } catch (thrown) {
+    throw thrown instanceof MachineFailure ? new SimulationFailure(thrown.sentence) : thrown;
+  }
 
-  const verdict = checkLinearizability(history, own.model);
-  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, own.model));
+  const verdict = checkLinearizability(history, user.model);
+  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, user.model));
   return history;
 }
 

@@ -25,17 +25,21 @@ import {
   NO_DIGEST,
   type SampledMachine,
   type Sampling,
+  snapshotOf,
 } from '#simulator';
+import type { Checker } from './checker.ts';
 import type { DateProbe } from './date-probe.ts';
-import { thrownBy, unreadableSnapshot } from './findings.ts';
 import { farDeadline } from './look-ahead.ts';
-import type { MemberState, Progress } from './progress.ts';
-import { type Reference, type Step, snapshotOf, takeStep } from './reference.ts';
-import { Positions, type Sampler } from './sampler.ts';
+import { type MemberState, Positions, type Progress } from './progress.ts';
+import type { Reference } from './reference.ts';
+import type { Sampler } from './sampler.ts';
+import { type Outcomes, type Step, takeStep } from './step.ts';
 import { EMPTY_READ } from './workload.ts';
 
 /** What the machines of a run share. */
-export interface Checks {
+export interface Shared {
+  readonly checker: Checker;
+  readonly outcomes: Outcomes;
   readonly reference: Reference;
   readonly progress: Progress;
   readonly dates: DateProbe;
@@ -43,14 +47,11 @@ export interface Checks {
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
 
-export class CheckedMachine implements StateMachine, SampledMachine, FarDeadlines {
-  readonly #reference: Reference;
-  readonly #progress: Progress;
-  readonly #dates: DateProbe;
+export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines {
+  readonly #shared: Shared;
   readonly #member: MemberState;
   /** The cluster time of the latest entry. */
   #time = 0;
-  readonly #sampled: Checks['sampled'];
   readonly #machine: DefinedMachine;
   /**
    * The state in the current version: the machine itself, or a converted copy of an earlier one.
@@ -66,16 +67,14 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
   #digest: Digest | null = null;
 
   /** `earlier` is the version that this member runs, unless it runs the current one. */
-  constructor({ reference, progress, dates, sampled }: Checks, earlier?: Spec) {
-    this.#reference = reference;
-    this.#progress = progress;
-    this.#dates = dates;
-    this.#sampled = sampled;
+  constructor(shared: Shared, earlier?: Spec) {
+    const { checker, reference, progress } = shared;
+    this.#shared = shared;
     this.#current = reference.create(progress.counting(reference.spec));
     this.#machine =
       earlier === undefined
         ? this.#current
-        : reference.guarded(() => new DefinedMachine(progress.counting(earlier)), true);
+        : checker.guarded(() => new DefinedMachine(progress.counting(earlier)), true);
     const machine = this.#machine;
     this.#member = {
       spec: earlier ?? reference.spec,
@@ -85,20 +84,23 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
     };
 
     this.stateDigest();
-    if (earlier !== undefined) reference.assertInitial(this.#current);
+    if (earlier !== undefined) reference.checkConverted(this.#current);
     this.machineInfo = this.#machine.machineInfo;
-    this.definedMachine = this.#guarded();
+    this.definedMachine = this.#forGuards();
   }
 
-  /** Timers always behave as in a new cluster, since the reference and the model have no level. */
-  #guarded(): Definition {
+  /**
+   * What the replica's guards ask of a definition, with `apply` leading through the checks. Timers
+   * always behave as in a new cluster, since the reference and the model have no level.
+   */
+  #forGuards(): Definition {
     const real = this.#machine.definedMachine;
     return {
       ...real,
       setLevel: () => {},
       validate: (command) => {
         // Clients send new commands once all members are upgraded, also those that are down.
-        const validation = this.#reference.guarded(() => real.validate(command, () => null));
+        const validation = this.#shared.checker.guarded(() => real.validate(command, () => null));
         // The version of Node must not enter the log of a run.
         return typeof validation === 'string' ? true : validation;
       },
@@ -113,7 +115,7 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
 
   get state(): object {
     if (this.#digest === null) this.#convert();
-    return (this.#reference.failed ?? this.#current).state;
+    return (this.#shared.reference.failed ?? this.#current).state;
   }
 
   apply(command: unknown, { index, time }: ApplyContext): unknown {
@@ -125,9 +127,9 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
     const request = query as Request;
     if (request[0] === EMPTY_READ.f) return encodeAnswer(null);
     const step: Step = { kind: 'query', request, index, time };
-    this.#dates.before(this.#member, request);
+    this.#shared.dates.before(this.#member, request);
     const answer = this.#take(step);
-    this.#progress.answered(step, answer);
+    this.#shared.progress.answered(step, answer);
     return answer;
   }
 
@@ -136,7 +138,9 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
   }
 
   farDeadline(runs: number): number {
-    return farDeadline(this.#member, this.#time, runs, (timer) => this.#progress.runsOf(timer));
+    return farDeadline(this.#member, this.#time, runs, (timer) =>
+      this.#shared.progress.runsOf(timer),
+    );
   }
 
   onTime(time: number, index: number): void {
@@ -151,7 +155,7 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
   }
 
   restore(chunks: Iterable<unknown>): void {
-    this.#sampled?.sampling.beforeRestore(this);
+    this.#shared.sampled?.sampling.beforeRestore(this);
     try {
       this.#machine.restore(chunks);
     } catch (thrown) {
@@ -162,7 +166,7 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
   }
 
   digest(): Digest {
-    return this.#sampled === null ? this.stateDigest() : NO_DIGEST;
+    return this.#shared.sampled === null ? this.stateDigest() : NO_DIGEST;
   }
 
   stateDigest(): Digest {
@@ -178,27 +182,29 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
   }
 
   #change(position: number, step: Step): Answer | null {
-    const isFirst = this.#progress.begin(position, this.#member, step.time);
-    if (isFirst && 'request' in step) this.#dates.before(this.#member, step.request);
+    const { progress, dates, sampled } = this.#shared;
+    const isFirst = progress.begin(position, this.#member, step.time);
+    if (isFirst && 'request' in step) dates.before(this.#member, step.request);
     const answer = this.#take(step);
     if (!isFirst) return answer;
-    this.#progress.answered(step, answer);
-    this.#sampled?.sampler.taken(position, step, answer);
+    progress.answered(step, answer);
+    sampled?.sampler.taken(position, step, answer);
     return answer;
   }
 
   #take(step: Step): Answer | null {
+    const { reference, outcomes, sampled } = this.#shared;
     const isEarlier = this.#machine !== this.#current;
-    if (this.#sampled?.sampler.isDue() === false && !this.#reference.suspects(step)) {
+    if (sampled !== null && !sampled.sampler.isDue(step)) {
       this.#digest = null;
-      return this.#reference.unchecked(step, this.#machine, isEarlier);
+      return outcomes.answer(sampled.sampler.unchecked(step, this.#machine, isEarlier));
     }
 
-    const before = { member: this.#current, digest: this.stateDigest(), isEarlier };
-    const outcome = this.#reference.check(step, before, () => {
+    const before = { machine: this.#current, digest: this.stateDigest(), isEarlier };
+    const outcome = reference.check(step, before, () => {
       const answer = takeStep(this.#machine, step);
       this.#convert();
-      return this.#reference.outcomeOf(this.#current, answer);
+      return outcomes.of(this.#current, answer);
     });
     this.#digest = outcome.digest;
     return outcome.answer;
@@ -206,33 +212,34 @@ export class CheckedMachine implements StateMachine, SampledMachine, FarDeadline
 
   #updateDigest(): Digest {
     this.#convert();
-    this.#digest = this.#reference.digestOf(this.#current);
+    this.#digest = this.#shared.outcomes.of(this.#current, null).digest;
     return this.#digest;
   }
 
   #convert(): void {
     if (this.#machine === this.#current) return;
-    const snapshot = this.#reference.guarded(() => snapshotOf(this.#machine), true);
+    const { checker } = this.#shared;
+    const snapshot = checker.guarded(() => snapshotOf(this.#machine), true);
     try {
       this.#current.restore(snapshot);
       this.#current.digest();
     } catch (thrown) {
-      const isRefused = thrown instanceof SnapshotError;
-      this.#reference.fail(
-        isRefused ? unreadableSnapshot(thrown.message) : thrownBy('migrate()', thrown),
-      );
+      checker.blame('migrate()', thrown);
     }
   }
 }
 
-/** Leaves out the commands that members rejected, so its state differs if one changed theirs. */
-export class ReplayingMachine extends CheckedMachine {
+/**
+ * With sampled checks, it applies the whole log at the end. It leaves out the commands that members
+ * rejected, so its state differs if one changed theirs.
+ */
+export class ReplayingMachine extends MemberMachine {
   readonly #rejections: Sampler['rejections'];
   readonly #positions = new Positions();
 
-  constructor(checks: Checks) {
-    super(checks);
-    this.#rejections = checks.sampled!.sampler.rejections;
+  constructor(shared: Shared) {
+    super(shared);
+    this.#rejections = shared.sampled!.sampler.rejections;
   }
 
   override apply(command: unknown, context: ApplyContext): unknown {

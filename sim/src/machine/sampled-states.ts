@@ -5,14 +5,21 @@
  * through each of these states.
  */
 
-import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
-import { ClusterTime, ReplicatedState } from 'seedraft/replica';
-import type { SampledMachine } from '../machine/system.ts';
+import type { Configuration, Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import type { Digest, MemberView, Observer } from '../plan/observer.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
-import type { World } from './world.ts';
+import { Replay } from './replay.ts';
+import type { SampledMachine } from './system.ts';
+
+/** What it needs of a Raft cluster. */
+interface Cluster {
+  readonly members: readonly MemberView[];
+  readonly acting: MemberView | null;
+  readonly roster: { readonly bootstrap: Configuration };
+  readonly choices: { mix(word: number): void };
+}
 
 interface Sample {
   readonly member: MemberView;
@@ -24,14 +31,14 @@ interface Sample {
 const REPLAY = 'a replay of the log';
 
 export class SampledStates implements Observer {
-  readonly #world: World;
+  readonly #world: Cluster;
   readonly #createReplay: () => SampledMachine;
   readonly #log: Entry[] = [];
   readonly #samples: Sample[] = [];
   /** The machine that restores a snapshot. During a boot its member does not have it yet. */
   #restoring: SampledMachine | null = null;
 
-  constructor(world: World, createReplay: () => SampledMachine) {
+  constructor(world: Cluster, createReplay: () => SampledMachine) {
     this.#world = world;
     this.#createReplay = createReplay;
   }
@@ -57,13 +64,11 @@ export class SampledStates implements Observer {
   onEnd(): void {
     for (const member of this.#world.members) this.#noteRunning(member);
 
-    const machine = this.#createReplay();
-    const { bootstrap } = this.#world.roster;
-    const state = new ReplicatedState(machine, new ClusterTime(0), bootstrap, undefined);
+    const replay = new Replay(this.#createReplay(), this.#world.roster.bootstrap);
     for (const { member, index, digest } of this.#samples.sort((a, b) => a.index - b.index)) {
       const expected = blaming(REPLAY, () => {
-        while (state.index < index) state.apply(this.#log[state.index]!, 0);
-        return machine.stateDigest();
+        while (replay.index < index) replay.apply(this.#log[replay.index]!);
+        return replay.machine.stateDigest();
       });
       if (expected.hi === digest.hi && expected.lo === digest.lo) continue;
       throw new Violation(

@@ -1,0 +1,103 @@
+/** A step of a machine, and its outcome. */
+import type { Digest } from 'seedraft/codec';
+import {
+  type Answer,
+  type DefinedMachine,
+  decodeAnswer,
+  decodeState,
+  digestOfState,
+  encodeAnswer,
+  encodeState,
+  Rejection,
+  type Request,
+} from '#machine';
+import { type Difference, firstDifferingPart, RESULT, sorted } from '#simulator';
+import { showRequest, showReturned } from './view.ts';
+
+/** An outcome may depend on nothing but this and the state. */
+export type Step = { readonly index: number; readonly time: number } & (
+  | { readonly kind: 'command' | 'query'; readonly request: Request }
+  | { readonly kind: 'timers' }
+);
+
+/** The reference, the members and the model all run the user's handlers through this. */
+export function takeStep(machine: DefinedMachine, step: Step): Answer | null {
+  if (step.kind === 'command') return machine.apply(step.request, step);
+  if (step.kind === 'query') return machine.query(step.request, step);
+  machine.onTime(step.time);
+  return null;
+}
+
+/** The name of the command or query. Empty for timers. */
+export const handlerOf = (step: Step): string => (step.kind === 'timers' ? '' : step.request[0]);
+
+/** Names the timer if one ran, and else the step: `book({"seat":3})`. */
+export function stepText(step: Step | null, timer: string | null = null): string {
+  if (timer !== null) return `the timer ${timer}`;
+  if (step === null) return 'state()';
+  return step.kind === 'timers' ? `the time ${step.time}` : showRequest(step.request);
+}
+
+/** A state as a member has it after a snapshot: a copy on which handlers can run. */
+export function restored<State>(state: State): State {
+  return decodeState(encodeState(state)) as State;
+}
+
+export interface Outcome {
+  /** Null for timers, and for the initial state. */
+  readonly answer: Answer | null;
+  readonly state: object;
+  readonly digest: Digest;
+}
+
+/**
+ * Makes outcomes comparable. Members compare bytes, so the order of keys and entries counts, except
+ * in a run with an upgrade, since `migrate` seldom keeps it.
+ */
+export class Outcomes {
+  readonly #isUpgrade: boolean;
+
+  constructor(isUpgrade: boolean) {
+    this.#isUpgrade = isUpgrade;
+  }
+
+  of(machine: Pick<DefinedMachine, 'state' | 'digest'>, answer: Answer | null): Outcome {
+    const { state } = machine;
+    // It throws if the state cannot be stored, which `sorted` would hide.
+    const exact = machine.digest();
+    const digest = this.#isUpgrade ? digestOfState(this.#state(state)) : exact;
+    return { answer: this.answer(answer), state, digest };
+  }
+
+  answer(answer: Answer | null): Answer | null {
+    if (answer === null || !this.#isUpgrade) return answer;
+    const returned = decodeAnswer(answer);
+    const ordered =
+      returned instanceof Rejection
+        ? new Rejection(returned.code, sorted(returned.details, 'keys'))
+        : sorted(returned, 'keys');
+    return encodeAnswer(ordered);
+  }
+
+  difference(expected: Outcome, actual: Outcome): Difference | null {
+    if (!isSameAnswer(expected.answer, actual.answer)) {
+      const [one, other] = [expected, actual].map(({ answer }) => decodeAnswer(answer));
+      return { path: RESULT, expected: showReturned(one), actual: showReturned(other) };
+    }
+    if (isSameDigest(expected.digest, actual.digest)) return null;
+    return firstDifferingPart('state', this.#state(expected.state), this.#state(actual.state));
+  }
+
+  #state(state: object): unknown {
+    return this.#isUpgrade ? sorted(state, 'everything') : state;
+  }
+}
+
+export function isSameDigest(one: Digest, other: Digest): boolean {
+  return one.hi === other.hi && one.lo === other.lo;
+}
+
+function isSameAnswer(one: Answer | null, other: Answer | null): boolean {
+  if (one === null || other === null) return one === other;
+  return one[1] === other[1] && Buffer.compare(one[0], other[0]) === 0;
+}

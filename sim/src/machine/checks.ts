@@ -1,0 +1,312 @@
+/**
+ * The checks of a machine of `defineMachine`: what each promises, when it looks (hooks.ts), and
+ * what it says. Of two checks with the same hook, the earlier in the list is asked first, and the
+ * first finding ends the run.
+ */
+import { AmbientAccess } from '../time/ambient.ts';
+import { HOSTS } from '../time/host.ts';
+import { type Difference, firstDifferingPart, isSame } from '../values/compare.ts';
+import { shown } from '../values/show.ts';
+import type { MachineFinding } from '../violations/machine.ts';
+import { BuiltInChanged, INHERITED } from './built-ins.ts';
+import {
+  type MachineCheck,
+  RESULT,
+  type Repeatable,
+  type Start,
+  type Taken,
+  type Thrown,
+} from './hooks.ts';
+
+export const MACHINE_CHECKS: readonly MachineCheck[] = [
+  {
+    id: 'MACHINE.invariant',
+    definition: 'The invariants hold at first, and after every command and timer.',
+    onState(given) {
+      for (const invariant of given.invariants) {
+        const returned = given.evaluate(invariant);
+        if (returned) continue;
+        const operation = given.operation();
+        const problem = `${operation} broke the invariant "${invariant}".`;
+        const advice = `An invariant must return true or false, and this one returned ${shown(returned)}.`;
+        const state = shown(given.state);
+        return { problem, operation, invariant, state, ...(returned !== false && { advice }) };
+      }
+      return null;
+    },
+  },
+  {
+    // Module state makes any two outcomes differ, so it is ruled out before another cause is named.
+    id: 'MACHINE.module-state',
+    definition: 'The same operation in the same state has the same outcome.',
+    onStart: sharedInitialState,
+    // A query that reads what commands wrote into the module agrees with itself when it is repeated
+    // at once, but not later.
+    beforeStep: (previous) => notRepeatable(previous, 1),
+    afterStep(step) {
+      if (mayChange(step) || !step.isChanged || step.change() !== null) return null;
+      const operation = step.operation();
+      const problem = `The state of a member changed before ${operation}, while none of its commands ran.`;
+      const advice =
+        'Likely cause: module state. The state holds an object that was created outside of the handlers, so members share it. Store a copy.';
+      return sharedInitialState(step.trial.restart()) ?? { problem, advice, operation };
+    },
+    onMismatch: ({ trial }) =>
+      notRepeatable(trial, TOGGLE_REPETITIONS) ?? sharedInitialState(trial.restart()),
+  },
+  {
+    id: 'MACHINE.reducer',
+    definition: 'A command changes the state in place, instead of returning a new one.',
+    afterStep(step) {
+      if (!mayChange(step) || !isReducer(step)) return null;
+      const change = firstDifferingPart('state', step.state, step.result());
+      const operation = step.operation();
+      const problem = `${operation} returned a new state, with ${changeText(change)}, but no command has changed the state.`;
+      const advice =
+        'What run returns is only the result for the caller. Change the state in place: Object.assign(state, next).';
+      return { problem, advice, operation, ...change };
+    },
+  },
+  {
+    id: 'MACHINE.rejection',
+    definition: 'A rejected command has changed nothing.',
+    afterStep(step) {
+      const isRejected = step.trial.kind === 'command' && step.rejection !== undefined;
+      const change = isRejected && step.isChanged ? step.change() : null;
+      if (change === null) return null;
+      const operation = step.operation();
+      const problem = `${operation} was rejected with ${step.rejection}, but changed ${changeText(change)}.`;
+      return { problem, advice: 'Make every check before the first change.', operation, ...change };
+    },
+  },
+  {
+    id: 'MACHINE.query',
+    definition: 'A query changes nothing.',
+    afterStep(step) {
+      const change = step.trial.kind === 'query' && step.isChanged ? step.change() : null;
+      if (change === null) return null;
+      const operation = step.operation();
+      const problem = `The query ${operation} changed ${changeText(change)}.`;
+      const advice = 'Only one member runs a query. Work on a copy, or make it a command.';
+      return { problem, advice, operation, ...change };
+    },
+  },
+  {
+    id: 'MACHINE.value',
+    definition: 'States and results hold only values that can be stored.',
+    onThrow({ thrown, operation, unstorable: path }) {
+      if (path === null) return null;
+      return { problem: `After ${operation}, ${(thrown as Error).message}.`, operation, path };
+    },
+  },
+  {
+    id: 'MACHINE.ambient',
+    definition: 'The machine uses no clock, randomness or timer of its host.',
+    onThrow(given) {
+      if (!(given.thrown instanceof AmbientAccess)) return null;
+      const called = `called ${given.thrown.called}()${placeText(given)}, so members would differ`;
+      const advice =
+        'Use the cluster time, run: (state, input, { time }), or a timer; let the caller send random values in the input.';
+      return { ...blamed(given, called), advice };
+    },
+  },
+  {
+    id: 'MACHINE.host',
+    definition: 'An operation has the same outcome in every time zone and locale.',
+    onStart: differsBetweenHosts,
+    afterStep: ({ trial }) => differsBetweenHosts(trial),
+  },
+  {
+    id: 'MACHINE.prototype',
+    definition: 'No input makes the machine change a built-in object.',
+    onThrow(given) {
+      if (!(given.thrown instanceof BuiltInChanged)) return null;
+      const { path } = given.thrown;
+      const changed = `changed ${path}, which the whole process shares`;
+      const advice = inheritedKeyAdvice(given.operation) ?? USE_A_MAP;
+      return { ...blamed({ ...given, location: null }, changed), advice, path };
+    },
+  },
+  {
+    id: 'MACHINE.upgrade',
+    definition: 'What the earlier version accepts means the same in the current one.',
+    onStart({ isEarlier, difference }) {
+      if (!isEarlier || difference === null) return null;
+      return differs('state()', difference, {
+        preface: 'The upgrade changes the initial state. ',
+        sides: ['in the current version', 'in the upgraded earlier one'],
+        advice:
+          'Raise version if the state has a new shape, and let migrate turn the earlier initial state into the current one.',
+      });
+    },
+    onMismatch({ trial, difference, isEarlier, isReordered }) {
+      if (isEarlier) {
+        return differs(trial.operation(), difference, {
+          preface: 'The upgrade changes a meaning. ',
+          sides: ['in the current version', 'in the earlier one'],
+          advice: ROLL_OUT[trial.kind],
+        });
+      }
+      if (!isReordered) return null;
+      return differs(trial.operation(), difference, {
+        sides: ['on one member', 'on one that was upgraded at another time'],
+        advice:
+          'Likely cause: migrate puts entries in another order than the commands do. Sort them before their order matters.',
+      });
+    },
+    onThrow({ thrown, operation, isUnreadable }) {
+      if (!isUnreadable) return null;
+      const problem = `The current version cannot open a snapshot of the earlier one: ${(thrown as Error).message}.`;
+      return { problem, operation };
+    },
+  },
+  {
+    // It takes every mismatch that is left: the reference has restored a snapshot, the member not.
+    id: 'MACHINE.snapshot',
+    definition: 'A machine that restored a snapshot behaves like one that did not.',
+    onMismatch: ({ trial, difference }) =>
+      differs(trial.operation(), difference, {
+        sides: ['after a restore from a snapshot', 'without one'],
+        advice:
+          'Likely cause: state outside the snapshot, such as a WeakMap beside the state, or a constant object that the state holds and that is changed or compared with ===. Keep everything in state(), and compare ids.',
+      }),
+  },
+  {
+    // It takes every exception that is left.
+    id: 'MACHINE.exception',
+    definition: 'No function of the machine throws.',
+    onThrow(given) {
+      const { thrown, operation, deadlineOf, canReject } = given;
+      const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : shown(thrown);
+      const finding = blamed(given, `threw ${what}${placeText(given)}`);
+      if (deadlineOf !== null) return { ...finding, advice: RETURN_A_TIME };
+      return canReject ? { ...finding, advice: inheritedKeyAdvice(operation) ?? REJECT } : finding;
+    },
+  },
+];
+
+const USE_A_MAP = 'Keep what is looked up by a name from an input in a Map.';
+const REJECT = "To turn an operation down, return reject('CODE') before changing the state.";
+const RETURN_A_TIME =
+  'at() runs after every change of the state, and must return a time or undefined for each.';
+
+const ROLL_OUT = {
+  command:
+    'Members run both versions during an upgrade, and replay old commands later. Keep this command as it was, and let migrate compute what it adds. Give the new behaviour a new command, and send that once every member is upgraded.',
+  query:
+    'Members run both versions during an upgrade, so callers would get either answer. Keep this query as it was, add one with a new name, and use that once every member is upgraded.',
+  timers:
+    'Members run both versions during an upgrade. Keep the timer as it was, until a new command sets a flag in the state; send that once every member is upgraded.',
+} as const;
+
+/**
+ * One repetition misses a handler that returns `(flag = !flag)`:
+ * 1. The reference takes the step, and gets true.
+ * 2. The member takes it, and gets false.
+ * 3. The reference repeats it, and gets true again, as if the member were wrong.
+ * 4. The second repetition gets false.
+ */
+const TOGGLE_REPETITIONS = 2;
+
+function notRepeatable(trial: Repeatable, repetitions: number): MachineFinding | null {
+  for (let done = 0; done < repetitions; done += 1) {
+    const difference = trial.repeat();
+    if (difference === null) continue;
+    return differs(trial.operation(), difference, {
+      sides: ['at first', 'when it is repeated in the same state'],
+      advice:
+        'Likely cause: module state, a variable outside of the state, which members do not share and no snapshot holds. Move it into state().',
+    });
+  }
+  return null;
+}
+
+function sharedInitialState({ isShared, isEarlier, difference }: Start): MachineFinding | null {
+  const operation = 'state()';
+  const advice =
+    'Likely cause: module state. state() must create everything anew, and not return an object that was created outside of it.';
+  if (isShared) return { problem: 'state() returned the same object twice.', advice, operation };
+  if (isEarlier || difference === null) return null;
+  return differs(operation, difference, { sides: ['at first', 'later'], advice });
+}
+
+function differsBetweenHosts(trial: Repeatable): MachineFinding | null {
+  if (!trial.usesHost) return null;
+  const [usual, ...others] = HOSTS;
+  for (const host of others) {
+    const difference = trial.repeat(host);
+    if (difference === null) continue;
+    // Then it is module state, which shows when a member runs the same.
+    if (notRepeatable(trial, TOGGLE_REPETITIONS) !== null) return null;
+    return differs(trial.operation(), difference, {
+      sides: [`on a host with ${usual.name}`, `on one with ${host.name}`],
+      advice:
+        'Members may differ in time zone and locale. Use getUTCDay() and its kin, accept only dates with a zone (z.iso.datetime()), and compare texts with <.',
+    });
+  }
+  return null;
+}
+
+function mayChange({ trial, rejection }: Taken): boolean {
+  return trial.kind !== 'query' && rejection === undefined;
+}
+
+/** So many results must look like a new state before a machine is taken for a reducer. */
+const RETURNED_STATES = 5;
+/** By run: such results so far. Null once a step has changed the state in place. */
+const returnedStates = new WeakMap<object, number | null>();
+
+/** A reducer breaks no other rule: its state stays the initial one. */
+function isReducer(step: Taken): boolean {
+  const { run, state } = step;
+  if (!step.isInitial) returnedStates.set(run, null);
+  const earlier = returnedStates.get(run);
+  if (earlier === null) return false;
+
+  const result = step.result();
+  if (!hasSameKeys(state, result) || isSame(state, result)) return false;
+  const count = (earlier ?? 0) + 1;
+  returnedStates.set(run, count);
+  return count >= RETURNED_STATES;
+}
+
+function hasSameKeys(state: object, result: unknown): boolean {
+  if (typeof result !== 'object' || result === null) return false;
+  const [keys, others] = [state, result].map((one) => Object.keys(one).sort().join());
+  return keys !== '' && keys === others;
+}
+
+function inheritedKeyAdvice(operation: string): string | undefined {
+  const key = INHERITED.find((one) => operation.includes(`"${one}"`));
+  return key && `Likely cause: every object, even {}, inherits the key "${key}". ${USE_A_MAP}`;
+}
+
+/** The finding that an operation, or the `at` that ran after it, did this. */
+function blamed({ operation, deadlineOf, location }: Thrown, did: string): MachineFinding {
+  const problem =
+    deadlineOf === null
+      ? `${operation} ${did}.`
+      : `at() of the timer ${deadlineOf} ${did}, after ${operation}.`;
+  return location === null ? { problem, operation } : { problem, operation, location };
+}
+
+/** The finding that two outcomes of an operation differ. `sides` tells where each was seen. */
+function differs(
+  operation: string,
+  difference: Difference,
+  words: { readonly preface?: string; readonly sides: [string, string]; readonly advice: string },
+): MachineFinding {
+  const { path, expected, actual } = difference;
+  const { preface = '', sides, advice } = words;
+  const subject = path === RESULT ? `${operation} returned` : `After ${operation}, ${path} is`;
+  const problem = `${preface}${subject} ${expected} ${sides[0]}, and ${actual} ${sides[1]}.`;
+  return { problem, advice, operation, ...difference };
+}
+
+function changeText({ path, expected, actual }: Difference): string {
+  return `${path} from ${expected} to ${actual}`;
+}
+
+function placeText({ location }: Thrown): string {
+  return location === null ? '' : ` at ${location}`;
+}

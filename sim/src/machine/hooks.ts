@@ -1,0 +1,118 @@
+/**
+ * When the checks of a definition are called, and what they get. The reference, which runs the
+ * definition, is in packages/seedraft/src/testbed/machine. What takes time is a method, so a check
+ * that finds nothing costs nearly nothing.
+ */
+import type { Host } from '../time/host.ts';
+import type { Difference } from '../values/compare.ts';
+import type { MachineFinding } from '../violations/machine.ts';
+
+/** The argument of each hook, in the order in which a step meets them. */
+export interface HookArguments {
+  /** A member has created its machine. */
+  onStart: Start;
+  /** The reference is about to take a step. This is its latest one of the same operation. */
+  beforeStep: Trial;
+  /** The reference is in its initial state, or has run an accepted command or a timer. */
+  onState: State;
+  /** The reference has taken a step. */
+  afterStep: Taken;
+  /** A member has taken the same step, and got another answer or state. */
+  onMismatch: Mismatch;
+  /** The user's code has thrown, in the reference or in a member. */
+  onThrow: Thrown;
+}
+
+export type Hooks = {
+  readonly [Hook in keyof HookArguments]?: (given: HookArguments[Hook]) => MachineFinding | null;
+};
+
+export interface MachineCheck extends Hooks {
+  /** Ids never change. */
+  readonly id: `MACHINE.${string}`;
+  /** One sentence, shown with every violation and in the manual. */
+  readonly definition: string;
+}
+
+export type StepKind = 'command' | 'query' | 'timers';
+
+/** The path of a difference between two answers. Other paths begin with `state`. */
+export const RESULT = 'the result';
+
+/** Something that the reference has run, and can run again from the same state. */
+export interface Repeatable {
+  /** What ran last: `book({"seat":3})`, `the timer expire` or `state()`. */
+  operation(): string;
+  /** Whether it used the time zone or the locale. */
+  readonly usesHost: boolean;
+  /** Runs it again, and returns how the outcome differs from the first. */
+  repeat(host?: Host): Difference | null;
+}
+
+export interface Start extends Repeatable {
+  /** How the new state differs from the first that `state()` returned. */
+  readonly difference: Difference | null;
+  /** The new state is the very object that the reference holds. */
+  readonly isShared: boolean;
+  /** The new state is that of the earlier version, after `migrate`. */
+  readonly isEarlier: boolean;
+}
+
+/** A step that the reference has taken from a snapshot of a member. */
+export interface Trial extends Repeatable {
+  readonly kind: StepKind;
+  /** Calls `state()` once more. */
+  restart(): Start;
+}
+
+export interface State {
+  operation(): string;
+  readonly state: object;
+  /** The names of the user's invariants. */
+  readonly invariants: readonly string[];
+  /** Returns what an invariant returns for this state. */
+  evaluate(invariant: string): unknown;
+}
+
+export interface Taken {
+  readonly trial: Trial;
+  /** The same for all steps of a run: a key for what a check remembers. */
+  readonly run: object;
+  /** The command or query, even if a timer ran after it. */
+  operation(): string;
+  /** The code, if it was rejected. */
+  readonly rejection: string | undefined;
+  result(): unknown;
+  readonly state: object;
+  /** Both before and after the step, the state is the initial one. */
+  readonly isInitial: boolean;
+  /** The state differs from the one that the member's last step left. */
+  readonly isChanged: boolean;
+  /** What this step has changed. */
+  change(): Difference | null;
+}
+
+export interface Mismatch {
+  readonly trial: Trial;
+  /** The reference's outcome is the expected one. */
+  readonly difference: Difference;
+  /** The member runs the earlier version. */
+  readonly isEarlier: boolean;
+  /** The reference began with the same entries as this member, but in another order. */
+  readonly isReordered: boolean;
+}
+
+export interface Thrown {
+  readonly thrown: unknown;
+  readonly operation: string;
+  /** The timer whose `at` threw after the operation, if the operation itself did not. */
+  readonly deadlineOf: string | null;
+  /** It came from a command or a query, which could have returned a rejection. */
+  readonly canReject: boolean;
+  /** The place in the user's code: `machine.ts:7:3`. */
+  readonly location: string | null;
+  /** The path of a value, if it is seedraft's error that this cannot be stored. */
+  readonly unstorable: string | null;
+  /** It is seedraft's error that a snapshot cannot be opened. */
+  readonly isUnreadable: boolean;
+}

@@ -1,0 +1,125 @@
+/**
+ * Runs operations one after another on a single state machine, without a cluster: for
+ * `runCommands`, and for the search before the first seed of `fuzz`. A definition gets the checks
+ * that it gets in a cluster. A class is not wrapped, so that a test sees what it throws.
+ */
+import type { Operation } from 'seedraft/check';
+import { decodeOrThrow, tryEncode } from 'seedraft/codec';
+import type { ApplyContext, StateMachine } from 'seedraft/replica';
+import { hasSameBytes } from '../properties/equality.ts';
+import { withoutAmbient } from '../time/ambient.ts';
+import { encodedOr } from '../values/copy.ts';
+import { shown } from '../values/show.ts';
+import { MachineFailure } from '../violations/machine.ts';
+import {
+  type UserClient,
+  type UserDraw,
+  type UserOperation,
+  type UserSystem,
+  withTimeOf,
+} from './system.ts';
+
+declare function structuredClone<T>(value: T): T;
+
+/**
+ * The next operation of the client that `draw` names, whose `id` is also its index. `restore`
+ * passes the state through a snapshot; `upgrade` does so too, and ends the use of the earlier
+ * version.
+ */
+export type SoloStep = { readonly time: number; readonly draw: UserDraw } | 'restore' | 'upgrade';
+
+interface Options {
+  /** Begins with the earlier version of the machine, if the config names one. */
+  readonly startsEarlier?: boolean;
+  /** Called before the machine runs. */
+  onOperation?(f: string, input: unknown): void;
+  onRestore?(): void;
+}
+
+/** Returns the operations, for the model. Throws MachineFailure, or what a class throws. */
+export function runAlone(
+  user: UserSystem,
+  steps: Iterable<SoloStep>,
+  options: Options,
+): Operation[] {
+  if (user.forRun === undefined) return play(user, steps, options);
+  return withoutAmbient(() => play(user, steps, options), true);
+}
+
+function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Operation[] {
+  let isUpgraded = options.startsEarlier !== true;
+  const checked = user.forRun?.(() => isUpgraded);
+  const { machine: current, workload } = checked ?? user;
+  const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();
+
+  const clients = new Map<number, UserClient>();
+  const history: Operation[] = [];
+  let machine = create();
+  for (const step of steps) {
+    if (typeof step === 'string') {
+      options.onRestore?.();
+      isUpgraded ||= step === 'upgrade';
+      machine = throughSnapshot(machine, create);
+      continue;
+    }
+
+    const { time, draw } = step;
+    const { id: index, client: process } = draw;
+    const client = clients.get(process) ?? workload(process);
+    clients.set(process, client);
+    const operation = client.next(draw);
+    if (operation.isChecked === false) continue;
+
+    const { f } = operation;
+    const input =
+      operation.input === undefined ? (operation.query ?? operation.command) : operation.input;
+    options.onOperation?.(f, input);
+    machine.onTime?.(time, index);
+    const output = execute(machine, operation, { index, time, sessionId: 1 + process });
+
+    const recorded = withTimeOf(user)?.(input, time) ?? input;
+    const invoked = 2 * (index - 1);
+    history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
+    client.learn?.({ f, input }, output);
+  }
+  return history;
+}
+
+function execute(machine: StateMachine, operation: UserOperation, context: ApplyContext): unknown {
+  const { f, command, query } = operation;
+  const broken = brokenBy(f);
+  const what = `the ${command === undefined ? 'query' : 'command'} of ${f}`;
+  const bytes = encodedOr(what, command ?? query, broken);
+
+  // As in a cluster, the machine gets a decoded copy, so it cannot change the history.
+  const given = decodeOrThrow(bytes);
+  const answer =
+    command === undefined ? machine.query(given, context) : machine.apply(given, context);
+  const after = tryEncode(given);
+  if (!after.ok || !hasSameBytes(after.bytes, bytes)) {
+    const left = after.ok ? shown(given) : `something that cannot be encoded (${after.reason})`;
+    throw broken(
+      `the machine changed ${what}: it was given ${shown(decodeOrThrow(bytes))}, and left ${left}. Copy it before changing it.`,
+    );
+  }
+
+  // A client receives undefined as null.
+  encodedOr(`the answer to ${f}`, answer ?? null, broken);
+  return operation.output === undefined ? (answer ?? null) : operation.output(answer);
+}
+
+function throughSnapshot(machine: StateMachine, create: () => StateMachine): StateMachine {
+  const chunks: unknown[] = [];
+  const all = machine.snapshot();
+  // A machine may use one object for every chunk.
+  for (let next = all.next(); !next.done; next = all.next())
+    chunks.push(structuredClone(next.value));
+  for (const chunk of chunks) encodedOr('a chunk of the snapshot', chunk, brokenBy('snapshot()'));
+  const restored = create();
+  restored.restore(chunks);
+  return restored;
+}
+
+function brokenBy(operation: string): (problem: string) => MachineFailure {
+  return (problem) => new MachineFailure(0, 'S22.contract', { problem, operation });
+}
