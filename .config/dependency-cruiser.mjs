@@ -76,7 +76,7 @@ const LAYERS = {
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
   'sim/src': `time values violations plan disk properties engine machine faults workloads clients
     raft steps protocol scenario explore run shrink recording`,
-  'sim/src/recording': 'format explanation diagnosis recorder',
+  'sim/src/recording': 'format subject diagnosis explanation recorder',
 };
 
 const layerRules = Object.entries(LAYERS).flatMap(([parent, names]) => {

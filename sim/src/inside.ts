@@ -65,6 +65,8 @@ export { FaultLog } from './recording/recorder/fault-log.ts';
 export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
+export { withSubject } from './recording/subject/about.ts';
+export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { Run } from './run/run.ts';
 export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export { AmbientAccess, withoutAmbient } from './time/ambient.ts';

@@ -4,7 +4,6 @@
  */
 import { Violation } from 'seedraft/sim';
 import { expect } from 'vitest';
-import { aboutViolation } from '../../../sim/src/recording/explanation/about.ts';
 
 /** Runs `act`, and expects a violation of `id` (a rule or a sub-id) whose message has `words`. */
 export function expectViolation(id: string, words: string, act: () => void): void {
@@ -22,10 +21,14 @@ export function expectViolation(id: string, words: string, act: () => void): voi
   if (['S22', 'S23', 'S25'].includes(rule)) expect(check).not.toBeNull();
 
   // A member, term or index that was written into the message without `ref` is missing here.
-  const { members, terms, indexes } = aboutViolation({ sentence: summary }, [], false);
+  const numbers = (pattern: RegExp): number[] =>
+    (summary.match(pattern) ?? []).map(Number).filter((number) => number > 0);
+  const members = numbers(/(?<=\bn)\d+\b/g).map((number) => `n${number}`);
+  const terms = numbers(/(?<=\bterm |\d@)\d+\b/g);
+  const indexes = numbers(/(?<=\b(index|entry) )\d+\b|\b\d+(?=@\d)/g);
   expect(subject, message).toMatchObject({
-    members: expect.arrayContaining([...members]),
-    terms: expect.arrayContaining([...terms]),
-    indexes: expect.arrayContaining([...indexes]),
+    members: expect.arrayContaining(members),
+    terms: expect.arrayContaining(terms),
+    indexes: expect.arrayContaining(indexes),
   });
 }

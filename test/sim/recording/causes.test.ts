@@ -2,7 +2,7 @@
 import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { PLAIN_TERMS } from '../../../sim/src/recording/diagnosis/terms.ts';
+import { PLAIN_INSPECTOR } from '../../../sim/src/recording/diagnosis/inspector.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { recordingOf } from './mistakes.ts';
 
@@ -41,6 +41,62 @@ test('at() of a timer is blamed, with the command that made the row long ago', (
   expect(states[0].rows.filter(({ isChanged }) => !isChanged)).toHaveLength(4);
 });
 
+/** The commands of the steps, for one client that sends `script` and fills the gaps with `add`. */
+function commandsBehind(machine, script) {
+  const workload = () => ({ next: ({ id }) => script[id] ?? { f: 'add', input: id } });
+  const scenario = { workload: { clients: 1, rate: 100, for: '2s' }, liveness: false };
+  const { steps } = recordingOf({ machine, workload }, scenario).header.diagnosis;
+  return steps.map(({ why }) => /`(.*?)`/.exec(why)[1]);
+}
+
+test('an item that has moved in its list is followed back to the command that made it', () => {
+  const queue = defineMachine({
+    state: () => ({ jobs: [] }),
+    commands: {
+      add: { input: z.int(), run: ({ jobs }, id) => jobs.push({ id, tries: 0 }) },
+      drop: { input: z.int(), run: ({ jobs }) => void jobs.shift() },
+      retry: {
+        input: z.int(),
+        run({ jobs }, id) {
+          jobs.find((job) => job.id === id).tries += 1;
+          throw new Error('no handler');
+        },
+      },
+    },
+  });
+  const script = { 10: { f: 'drop', input: 0 }, 30: { f: 'retry', input: 5 } };
+  expect(commandsBehind(queue, script)).toEqual(['add(5)', 'retry(5)']);
+});
+
+test('a command that throws before it changes anything is explained by the row that it names', () => {
+  const accounts = defineMachine({
+    state: () => ({ owners: new Map() }),
+    commands: {
+      add: { input: z.int(), run: ({ owners }, id) => owners.set(id, { name: 'ann' }).size },
+      close: { input: z.int(), run: ({ owners }, id) => owners.set(id, null).size },
+      greet: { input: z.int(), run: ({ owners }, id) => owners.get(id).name },
+    },
+  });
+  const script = { 10: { f: 'close', input: 5 }, 30: { f: 'greet', input: 5 } };
+  expect(commandsBehind(accounts, script)).toEqual(['add(5)', 'close(5)', 'greet(5)']);
+});
+
+test('a long result that is wrong is explained by the part that differs', () => {
+  const receiptWith = (cents) => () => ({
+    customer: 'somebody with a long name',
+    cents,
+    paid: true,
+  });
+  const state = () => ({});
+  const machine = defineMachine({
+    state,
+    commands: { pay: { input: z.int(), run: receiptWith(9) } },
+  });
+  const { details } = recordingOf({ machine, model: { state, commands: { pay: receiptWith(10) } } })
+    .header.diagnosis;
+  expect(details).toContain('`result.cents` is 9, and should be 10.');
+});
+
 test('a list of pairs is a list', () => {
   const [before, after] = [0, 1].map((tries) => ({
     queue: [
@@ -59,7 +115,7 @@ test("pairs in the snapshot of a class are entries if they are a public Map's", 
       stock: new Map([['a b', n]]),
       snapshot: () => [{ stock: [['a b', n]], queue: [['a b', n]] }].values(),
     };
-    return PLAIN_TERMS.held(machine).get('');
+    return PLAIN_INSPECTOR.dump(machine).get('');
   });
   const paths = differencesOf(before, after).map(({ path }) => pathText('', path));
   expect(paths).toEqual(['stock["a b"]', 'queue[0][1]']);

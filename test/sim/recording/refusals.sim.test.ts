@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { parseScenario } from 'seedraft';
 import { planOptionsOf, readScenario, record, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
-import { repeatedRefusal } from '../../../sim/src/recording/explanation/refusals.ts';
+import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
 import { echo } from '../counter-protocol.ts';

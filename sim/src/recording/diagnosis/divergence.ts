@@ -1,63 +1,57 @@
 /** Explains two members that computed different things from the same log. */
-import { differencesOf, type Part, pathText, stepOf } from '../../values/compare.ts';
-import type { Diagnosis } from '../format/recording.ts';
-import { faultsOf, keysOf, operationSteps, placesOf } from './circumstances.ts';
-import type { Evidence, Findings } from './evidence.ts';
+import { differencesOf, type Part, pathText, stepOf, valueAt } from '../../values/compare.ts';
+import type { Evidence, Findings, Step } from './evidence.ts';
+import type { Inspector, StateDump } from './inspector.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
-import { code, comparisonOf, entryText, type Held, type Terms, valueText } from './terms.ts';
-import { lastChange, stepsOf, trailOf } from './trail.ts';
+import { keysOf, operationSteps } from './operations.ts';
+import { beforeAndAfter, historyOf, lastTransition } from './state-history.ts';
+import { storageFaults } from './storage-faults.ts';
+import { code, comparisonOf, entryText, valueText } from './text.ts';
 
 const LOSSY =
   'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
 const IMPURE =
-  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, or a variable outside of the machine; or `query()` changes the state.';
+  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, the time zone, or a variable outside of the machine; or `query()` changes the state.';
 
 /** The maximum of differences that are spelled out. */
 const SHOWN = 2;
 
 export function divergence(evidence: Evidence, disagreement: Disagreement): Findings {
-  const { terms, system } = evidence;
+  const { inspector, system, recording } = evidence;
   const { index, sides } = disagreement;
   const [first, second] = sides;
-  const trails = sides.map((side) => (side.held ? [] : trailOf(evidence, { ...side, index })));
-  const [one, other] = sides.map((side, at) => side.held ?? trails[at]!.at(-1)?.held ?? new Map());
+  const ends = sides.map(({ member, event }) => ({ member, event, index }));
+  const lasts = sides.map(({ dump }, at) => (dump ? null : lastTransition(evidence, ends[at]!)));
+  const [one, other] = sides.map(({ dump }, at) => dump ?? lasts[at]?.after ?? new Map());
   const { root, parts } = firstDifferences(one!, other!);
+  const path = parts[0]?.path.slice(0, 1) ?? [];
 
   const [headline, when] = summaryOf(evidence, disagreement);
   const labels = labelsOf(sides);
-  const isRestored = sides.some(({ restored }) => restored > 0);
-  const likely = isRestored ? LOSSY : IMPURE;
-  const members = [second.member, first.member];
-  const details = [
-    ...differencesText(root, parts, labels, terms).map((text) => `${when}, ${text}`),
-    ...(system === 'store' ? [...placesOf(evidence, members), ...faultsOf(evidence, members)] : []),
-    ...(system === 'class' ? [likely] : []),
-  ];
-
+  const details = differencesText(root, parts, labels, inspector).map((text) => `${when}, ${text}`);
+  const title = `Both states at index ${index}`;
+  const both = comparisonOf({ title, labels }, root, [one!.get(root), other!.get(root)], inspector);
   // The member that restored is the suspect, even if it got there first.
   const suspect = first.restored > 0 && second.restored === 0 ? 0 : 1;
-  const trail = trails[suspect]!;
-  const path = parts[0]?.path.slice(0, 1) ?? [];
-  const title = `Both states at index ${index}`;
-  const states = [one!.get(root), other!.get(root)] as const;
-  return {
+  const found = {
     headline,
     details,
-    ...(system === 'class' && { kind: likely }),
     subject: path.length === 0 ? null : pathText(root, path),
-    steps:
-      system === 'store'
-        ? writesTo(evidence, pathText('', path))
-        : stepsOf(trail, root, path, terms),
-    isComplete: system !== 'store',
-    states: [
-      ...(parts.length === 0 ? [] : [comparisonOf({ title, labels }, root, states, terms)]),
-      ...lastChange(trail, trail.at(-1)?.what ?? '', terms),
-    ],
+    states: [...(parts.length === 0 ? [] : [both]), ...beforeAndAfter(lasts[suspect]!, inspector)],
   };
+  if (system === 'store') {
+    const faults = storageFaults(recording, [second.member, first.member]);
+    const steps = writesTo(evidence, pathText('', path));
+    return { ...found, details: [...details, ...faults], steps };
+  }
+
+  const steps = historyOf(evidence, ends[suspect]!, root, [(state) => valueAt(state, path)]);
+  const likelyCause = sides.some(({ restored }) => restored > 0) ? LOSSY : IMPURE;
+  const guess = system === 'class' && { likelyCause, kind: likelyCause };
+  return { ...found, ...guess, steps, isComplete: true };
 }
 
-function writesTo(evidence: Evidence, name: string): Diagnosis['steps'] {
+function writesTo(evidence: Evidence, name: string): readonly Step[] {
   const isNamed = (key: unknown): boolean => pathText('', [stepOf(String(key))]) === name;
   const writes = evidence.recording.operations.filter(
     (one) => !one.readOnly && keysOf(one).some(isNamed),
@@ -67,15 +61,15 @@ function writesTo(evidence: Evidence, name: string): Diagnosis['steps'] {
 
 /** Returns the headline, and the words with which the differences are introduced. */
 function summaryOf(
-  { terms, machines }: Evidence,
+  { inspector, machines }: Evidence,
   { index, request, sides }: Disagreement,
 ): [headline: string, when: string] {
   const [first, second] = sides;
   const entry = machines.entries.get(index);
-  const what = request ?? (entry === undefined ? `entry ${index}` : entryText(entry, terms));
+  const what = request ?? (entry === undefined ? `entry ${index}` : entryText(entry, inspector));
   if (!haveSameAnswer(first, second)) {
     const [here, there] = [describeSide(first, second), describeSide(second, first)];
-    const [one, other] = sides.map(({ answer }) => terms.answer(answer!.value));
+    const [one, other] = sides.map(({ answer }) => inspector.answer(answer!.value));
     return [`${what} returned ${one} ${here}, but ${other} ${there}`, 'After it'];
   }
 
@@ -105,7 +99,10 @@ function labelsOf([first, second]: Disagreement['sides']): readonly [string, str
 }
 
 /** Compares the first of the copies that differs. */
-function firstDifferences(one: Held, other: Held): { root: string; parts: readonly Part[] } {
+function firstDifferences(
+  one: StateDump,
+  other: StateDump,
+): { root: string; parts: readonly Part[] } {
   for (const [root, state] of one) {
     const parts = other.has(root) ? differencesOf(state, other.get(root)) : [];
     if (parts.length > 0) return { root, parts };
@@ -117,10 +114,10 @@ function differencesText(
   root: string,
   parts: readonly Part[],
   [here, there]: readonly [string, string],
-  terms: Terms,
+  inspector: Inspector,
 ): string[] {
   const texts = parts.slice(0, SHOWN).map(({ path, values: [one, other] }) => {
-    const values = `${valueText(one, terms)} ${here} and ${valueText(other, terms)} ${there}`;
+    const values = `${valueText(one, inspector)} ${here} and ${valueText(other, inspector)} ${there}`;
     return `${code(pathText(root, path))} is ${values}`;
   });
   const more = parts.length > SHOWN ? `; ${parts.length - SHOWN} more parts differ` : '';

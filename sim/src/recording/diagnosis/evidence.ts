@@ -1,9 +1,11 @@
+import type { StateMachine } from 'seedraft/replica';
 import type { RunResult } from '../../engine/result.ts';
 import type { Observer } from '../../plan/observer.ts';
 import type { ChoiceLog } from '../../time/choices.ts';
 import type { Diagnosis, Recording } from '../format/recording.ts';
+import type { Inspector } from './inspector.ts';
 import type { MachineLog } from './machine-log.ts';
-import type { Terms } from './terms.ts';
+import type { ProtocolLog } from './protocol-log.ts';
 
 export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => readonly Observer[];
 
@@ -11,13 +13,21 @@ export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => 
 export interface Evidence {
   readonly result: RunResult;
   readonly recording: Recording;
-  readonly terms: Terms;
-  /** Who wrote the machine or the protocol. */
+  /** The built-in key-value store, or what the user wrote. Programs count as a protocol. */
   readonly system: 'store' | 'class' | 'definition' | 'protocol';
+  readonly inspector: Inspector;
+  /** Creates another instance of a user's class. Null for other systems. */
+  readonly create: (() => StateMachine) | null;
   readonly machines: MachineLog;
+  readonly protocol: ProtocolLog;
   /** Runs the plan once more with these observers. */
   again(watch: Watch): void;
 }
 
-/** The fields of a diagnosis that differ from those of a plain violation. */
-export type Findings = Partial<Diagnosis>;
+export type Step = Diagnosis['steps'][number];
+
+/** What a diagnosis adds to the rule's own message. */
+export interface Findings extends Partial<Diagnosis> {
+  /** A guess, which becomes the last of the details. */
+  readonly likelyCause?: string;
+}

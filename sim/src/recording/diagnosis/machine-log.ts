@@ -5,9 +5,8 @@
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import { isEqual } from '../../properties/equality.ts';
-import type { SimMember } from '../../raft/member.ts';
 import type { EventNumber } from '../format/recording.ts';
-import type { Held } from './terms.ts';
+import type { StateDump } from './inspector.ts';
 
 /** A member that has reached an index. */
 export interface Side {
@@ -20,7 +19,7 @@ export interface Side {
   /** The last index of the snapshot that it restored since its boot, or 0. */
   readonly restored: Index;
   /** Its state, if that is known without another run. */
-  readonly held?: Held;
+  readonly dump?: StateDump;
 }
 
 export interface Disagreement {
@@ -39,10 +38,6 @@ export class MachineLog implements Observer {
   readonly executed = new Map<string, Index>();
   /** The entries that were duplicates, or of an expired session. */
   readonly skipped = new Set<Index>();
-  /** The members that keep their state on disk. */
-  readonly onDisk = new Set<string>();
-  /** By member: its latest crash during a write to its state on disk. */
-  readonly interrupted = new Map<string, { readonly event: EventNumber; readonly step: string }>();
   readonly #moment: { readonly event: EventNumber };
   readonly #restored = new Map<string, Index>();
 
@@ -50,15 +45,8 @@ export class MachineLog implements Observer {
     this.#moment = moment;
   }
 
-  onBoot(member: MemberView): void {
-    const { name, rows } = member as SimMember;
+  onBoot({ name }: MemberView): void {
     this.#restored.delete(name);
-    if (rows?.isUsed) this.onDisk.add(name);
-    else this.onDisk.delete(name);
-  }
-
-  onCrash({ name, rowStep }: MemberView): void {
-    if (rowStep) this.interrupted.set(name, { event: this.#moment.event, step: rowStep });
   }
 
   onSession(_: MemberView, session: number, sequence: number, kind: string, index: Index): void {

@@ -4,17 +4,17 @@ import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replic
 import { withoutAmbient } from '../../time/ambient.ts';
 import { isSame } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
-import type { Evidence } from './evidence.ts';
-import { code, entryText, PLAIN_TERMS } from './terms.ts';
+import type { Evidence, Findings } from './evidence.ts';
+import { PLAIN_INSPECTOR } from './inspector.ts';
+import { code, entryText } from './text.ts';
 
 /** Each costs two snapshots. */
 const MAX_ENTRIES = 500;
 
-/** Returns the likely cause if two new machines differ after the same entries, or else null. */
-export function moduleState(
-  { machines: { entries }, recording, terms }: Evidence,
-  create: () => StateMachine,
-): string | null {
+/** Finds nothing unless two new instances differ after the same entries. */
+export function moduleState({ machines, recording, inspector, create }: Evidence): Findings {
+  if (create === null) return {};
+  const { entries } = machines;
   const query = recording.operations.findLast(({ readOnly }) => readOnly)?.input;
   const differing = (): string | null => {
     const sides = [create(), create()].map((machine) => ({
@@ -25,23 +25,22 @@ export function moduleState(
       const entry = entries.get(index)!;
       const [one, other] = sides.map(({ machine, state }) => [
         copyOf(state.apply(entry, 0, false)),
-        PLAIN_TERMS.held(machine).get(''),
+        PLAIN_INSPECTOR.dump(machine).get(''),
         answerTo(query, machine),
       ]);
-      if (!isSame(one, other)) return entryText(entry, terms);
+      if (!isSame(one, other)) return entryText(entry, inspector);
     }
     return null;
   };
 
   try {
     const entry = withoutAmbient(differing, true);
-    return (
-      entry &&
-      `Likely cause: module state, a variable outside of the machine, which members do not share and no snapshot holds. Two new machines that applied the same commands differed after ${entry}. Make it a field, and add it to ${code('snapshot()')}.`
-    );
+    if (entry === null) return {};
+    const likelyCause = `Likely cause: module state, a variable outside of the machine, which members do not share and no snapshot holds. Two new machines that applied the same commands differed after ${entry}. Make it a field, and add it to ${code('snapshot()')}.`;
+    return { kind: 'module state', likelyCause };
   } catch {
     // The machine throws, which is the failure or hides it.
-    return null;
+    return {};
   }
 }
 

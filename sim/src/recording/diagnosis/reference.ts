@@ -10,8 +10,9 @@ import type { SimMember } from '../../raft/member.ts';
 import { callText } from '../../values/show.ts';
 import type { RecordedOperation } from '../format/recording.ts';
 import type { Watch } from './evidence.ts';
+import { PLAIN_INSPECTOR } from './inspector.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
-import { code, PLAIN_TERMS } from './terms.ts';
+import { code } from './text.ts';
 
 type Asked = Pick<RecordedOperation, 'f' | 'index' | 'input' | 'member' | 'readOnly'>;
 
@@ -62,7 +63,7 @@ class ReferenceLog implements Observer {
       const name = 'a machine that applied every entry';
       this.#right = { member: name, event: -1, digest, restored: 0, ...answer };
       if (index === this.#asked.index)
-        this.#right = { ...this.#right, held: PLAIN_TERMS.held(this.#machine) };
+        this.#right = { ...this.#right, dump: PLAIN_INSPECTOR.dump(this.#machine) };
     }
     this.#reached(member, index, digest, value);
   }

@@ -4,11 +4,16 @@ import { differencesOf, pathText } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
 import { clipped } from '../../values/show.ts';
 import type { ImpossibleHistory } from '../../violations/impossible.ts';
-import type { HistoryBar, RecordedOperation } from '../format/recording.ts';
-import { eventOf, fateOf, indexesOf, onSameKey, operationSteps } from './circumstances.ts';
+import type {
+  EventNumber,
+  HistoryBar,
+  RecordedOperation,
+  StateComparison,
+} from '../format/recording.ts';
 import type { Evidence, Findings } from './evidence.ts';
-import { code, operationText, valueText } from './terms.ts';
-import { lastChange, trailOf } from './trail.ts';
+import { eventOf, indexesOf, onSameKey, operationSteps, outcomeText } from './operations.ts';
+import { beforeAndAfter, lastTransition } from './state-history.ts';
+import { code, operationText, valueText } from './text.ts';
 
 const MAX_EXPECTED = 3;
 const MAX_BARS = 12;
@@ -42,7 +47,7 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
     ...found,
     headline: headlineOf(evidence, failing, impossible),
     details: [
-      ...suspects.map((one) => `${fateOf(evidence, one)}.`),
+      ...suspects.map((one) => `${outcomeText(evidence, one)}.`),
       ...differenceOf(evidence, failing.output, impossible.expected),
       ...statesOf(impossible),
     ],
@@ -53,16 +58,16 @@ export function wrongAnswer(evidence: Evidence, impossible: ImpossibleHistory): 
 }
 
 function headlineOf(
-  { terms }: Evidence,
+  { inspector }: Evidence,
   failing: RecordedOperation,
   { expected }: ImpossibleHistory,
 ): string {
   const outcome =
-    failing.outcome === 'ok' ? `returned ${terms.result(failing.output)}` : 'took effect';
-  const call = `${operationText(failing, terms)} ${outcome}`;
+    failing.outcome === 'ok' ? `returned ${inspector.result(failing.output)}` : 'took effect';
+  const call = `${operationText(failing, inspector)} ${outcome}`;
   if (expected.length === 0) return `${call}, which the model does not allow`;
   const more = expected.length > MAX_EXPECTED ? ', or others' : '';
-  const results = expected.slice(0, MAX_EXPECTED).map((one) => terms.result(one));
+  const results = expected.slice(0, MAX_EXPECTED).map((one) => inspector.result(one));
   return `${call}; the model expects ${results.join(' or ')}${more}`;
 }
 
@@ -86,14 +91,14 @@ function suspectsOf(evidence: Evidence, failing: RecordedOperation): RecordedOpe
 }
 
 function differenceOf(
-  { terms }: Evidence,
+  { inspector }: Evidence,
   actual: unknown,
   expected: readonly unknown[],
 ): string[] {
-  if (expected.length !== 1 || terms.result(actual).length <= LONG_RESULT) return [];
+  if (expected.length !== 1 || inspector.result(actual).length <= LONG_RESULT) return [];
   const [first] = differencesOf(copyOf(actual), copyOf(expected[0]));
   if (first === undefined || first.path.length === 0) return [];
-  const [one, other] = first.values.map((value) => valueText(value, terms));
+  const [one, other] = first.values.map((value) => valueText(value, inspector));
   return [`${code(pathText('result', first.path))} is ${one}, and should be ${other}.`];
 }
 
@@ -104,17 +109,20 @@ function statesOf({ states, partition }: ImpossibleHistory): string[] {
 }
 
 /** The state of the machine that computed the answer, before and after it. */
-function changeBy(evidence: Evidence, failing: RecordedOperation, event: number) {
-  const { recording, terms } = evidence;
+function changeBy(
+  evidence: Evidence,
+  failing: RecordedOperation,
+  event: EventNumber,
+): StateComparison[] {
+  const { recording, inspector, machines } = evidence;
   const { index, readOnly } = failing;
-  const member = evidence.machines.first.get(index)?.member;
-  const reached = evidence.machines.first.get(index)?.event;
-  if (member === undefined || reached === undefined) return [];
+  const first = machines.first.get(index);
+  const last = first && lastTransition(evidence, { ...first, index });
+  if (!last) return [];
 
-  const trail = trailOf(evidence, { member, event: reached, index });
-  const stages = readOnly ? [...trail, ...trail.slice(-1)] : trail;
-  const server = readOnly ? recording.events[event]?.where : member;
-  return lastChange(stages, `${server} runs ${operationText(failing, terms)}`, terms);
+  const server = readOnly ? recording.events[event]?.where : first.member;
+  const what = `${server} runs ${operationText(failing, inspector)}`;
+  return beforeAndAfter({ ...last, what, before: readOnly ? last.after : last.before }, inspector);
 }
 
 function barOf(
@@ -122,11 +130,11 @@ function barOf(
   operation: RecordedOperation,
   failing: RecordedOperation,
 ): HistoryBar {
-  const { terms } = evidence;
+  const { inspector } = evidence;
   const { client, invoked, returned, f, input, output, outcome } = operation;
   const result =
-    outcome === 'ok' ? terms.result(output) : outcome === 'fail' ? 'failed' : 'unknown';
-  const text = `${terms.call(f, input)} → ${result}`;
+    outcome === 'ok' ? inspector.result(output) : outcome === 'fail' ? 'failed' : 'unknown';
+  const text = `${inspector.call(f, input)} → ${result}`;
   const isFailing = operation === failing;
   return { client, invoked, returned, text, event: eventOf(evidence, operation), isFailing };
 }

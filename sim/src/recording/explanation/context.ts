@@ -3,22 +3,22 @@
  * part. They need not be in the causal past: a fault acts through messages that do not arrive.
  */
 
+import { seconds } from '../../properties/rule.ts';
 import type { EventNumber, FaultBar, RecordedEvent, Recording } from '../format/recording.ts';
-import { seconds } from './raft-reasons.ts';
-import type { Weighed } from './relevant-past.ts';
+import { major, minor, normal, type Reason } from './reason.ts';
 
 /** Returns the context of `steps`, which are the relevant events including the violation. */
 export function contextOf(
   recording: Recording,
   steps: readonly EventNumber[],
-): ReadonlyMap<EventNumber, Weighed> {
+): ReadonlyMap<EventNumber, Reason> {
   const { header, events, faults } = recording;
   const end = header.violation ?? Infinity;
   const mattered = new Set(steps);
   const before = events.filter(({ number }) => mattered.has(number) && number < end);
   const since = before.reduce((least, { number }) => Math.min(least, number), end);
   const involved = new Set([...header.about.members, ...before.map(({ where }) => where)]);
-  const found = new Map<EventNumber, Weighed>();
+  const found = new Map<EventNumber, Reason>();
   for (const event of events) {
     if (event.number > end) break;
     if (event.number < since) continue;
@@ -34,14 +34,13 @@ export function contextOf(
     const isDamage = DAMAGE.has(bar.name);
     if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
     if (bar.isPending) continue;
-    const weight = isDamage && touches(bar, new Set(header.about.members)) ? 6 : 3;
-    if (isDamage || !found.has(bar.event))
-      found.set(bar.event, { why: describeFault(bar), weight });
+    if (isDamage) found.set(bar.event, major(describeFault(bar)));
+    else if (!found.has(bar.event)) found.set(bar.event, minor(describeFault(bar)));
   }
   return found;
 }
 
-function lifecycleReason(event: RecordedEvent, involved: ReadonlySet<string>): Weighed | null {
+function lifecycleReason(event: RecordedEvent, involved: ReadonlySet<string>): Reason | null {
   const whys: string[] = [];
   for (const action of event.did) {
     const { member, type } = action;
@@ -57,7 +56,7 @@ function lifecycleReason(event: RecordedEvent, involved: ReadonlySet<string>): W
       whys.push(`${member} becomes leader of term ${action.term}`);
     }
   }
-  return whys.length === 0 ? null : { why: whys.join('; '), weight: 4 };
+  return whys.length === 0 ? null : normal(whys.join('; '));
 }
 
 /** Whether a fault concerns these members. Faults of the whole network or of clients name none. */
@@ -93,5 +92,5 @@ const DAMAGE: ReadonlySet<string> = new Set([
 ]);
 
 function describeFault({ name, sentence: message, to }: FaultBar): string {
-  return to === null ? `${name}: ${message}` : `${name}: ${message}, until t=${seconds(to)} s`;
+  return to === null ? `${name}: ${message}` : `${name}: ${message}, until t=${seconds(to)}`;
 }

@@ -12,22 +12,22 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import type { Weighed } from './relevant-past.ts';
+import type { Reason } from './reason.ts';
 
 export abstract class EventReasons {
   /** By event: the message that it received. */
-  protected readonly taken: ReadonlyMap<EventNumber, RecordedMessage>;
+  protected readonly received: ReadonlyMap<EventNumber, RecordedMessage>;
   /** The full description of each operation that was mentioned, by id. */
   readonly #described = new Map<number, string>();
 
   constructor({ messages }: Recording) {
-    this.taken = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
+    this.received = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
   }
 
   /**
    * Returns why an event is relevant, or null if it is not. Call it for events in ascending order.
    */
-  abstract of(event: RecordedEvent): Weighed | null;
+  abstract of(event: RecordedEvent): Reason | null;
 
   /** Describes an operation in full the first time, and by its number from then on. */
   protected named({ id, f, input, mode, readOnly }: RecordedOperation): string {
@@ -55,7 +55,7 @@ export abstract class EventReasons {
     const { client, outcome, output, index } = operation;
     if (type === 'invoke') return `${client} begins ${this.named(operation)}`;
     if (type !== 'complete') return null;
-    const answer = this.taken.get(event);
+    const answer = this.received.get(event);
     const from = answer === undefined ? '' : ` from ${answer.from}`;
     const place = index > 0 ? `, at index ${index}` : '';
     const end = outcome === 'ok' ? `${shown(output, 60)}${place}` : OUTCOMES[outcome];
@@ -70,11 +70,3 @@ const OUTCOMES = {
   info: 'its outcome is unknown',
   open: 'nothing yet',
 } as const;
-
-/** Merges the reasons for one event. Returns null if there are none. */
-export function combined(found: readonly (Weighed | null)[]): Weighed | null {
-  const all = found.filter((one) => one !== null);
-  if (all.length === 0) return null;
-  const whys = new Set(all.map(({ why }) => why));
-  return { why: [...whys].join('; '), weight: Math.max(...all.map(({ weight }) => weight)) };
-}

@@ -4,187 +4,155 @@
  * unknown, every event with an action counts, later ones more.
  */
 
+import { seconds } from '../../properties/rule.ts';
 import type {
   Action,
   EventNumber,
   RecordedEvent,
   RecordedMessage,
+  RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { combined, EventReasons } from './event-reasons.ts';
-import type { Subject } from './protocol-subject.ts';
-import { seconds } from './raft-reasons.ts';
-import type { Weighed } from './relevant-past.ts';
+import { failingOperations, relevantOperations } from '../subject/operations.ts';
+import { EventReasons } from './event-reasons.ts';
+import { combined, decisive, major, minor, normal, type Reason, Weight } from './reason.ts';
+
+/** A type with this many messages is sent periodically, not for single operations. */
+const PERIODIC = 30;
 
 export class ProtocolReasons extends EventReasons {
-  readonly #subject: Subject;
-  readonly #isKnown: boolean;
+  /** Where the subject reached members. These events need not be in the violation's causal past. */
+  readonly arrivals: readonly EventNumber[];
+  readonly #identifiers: ReadonlySet<string>;
+  readonly #operations: ReadonlyMap<number, RecordedOperation>;
+  readonly #isSubjectKnown: boolean;
   readonly #sent = new Map<EventNumber, RecordedMessage[]>();
   /** Events with relevant writes. */
   readonly #wrote = new Set<EventNumber>();
-  /** The types and receivers of messages that were lost earlier. */
-  readonly #missed = new Set<string>();
-  /** Types of periodic messages that carry the named values. */
-  readonly #carriers: ReadonlySet<string>;
-  /** The first event that brought a member one of the named values. */
-  readonly #firstSeen: EventNumber;
-  readonly #origins: ReadonlySet<number>;
+  /** The types of periodic messages that spread the subject's values. */
+  readonly #gossip: ReadonlySet<string>;
+  /** The first event that brought a member one of these values. */
+  readonly #firstNews: EventNumber;
 
-  constructor(recording: Recording, subject: Subject) {
+  constructor(recording: Recording) {
     super(recording);
-    const { header, messages, events } = recording;
-    this.#subject = subject;
-    this.#origins = new Set(header.about.operations);
+    const { header, messages } = recording;
+    this.#identifiers = new Set(header.identifiers);
     for (const message of messages) {
-      const sent = this.#sent.get(message.sentBy) ?? [];
-      sent.push(message);
-      this.#sent.set(message.sentBy, sent);
+      this.#sent.set(message.sentBy, [...(this.#sent.get(message.sentBy) ?? []), message]);
     }
 
-    const brought = messages.filter(({ facts }) => facts.brings !== undefined);
-    this.#firstSeen = Math.min(...brought.map(({ deliveredAt }) => deliveredAt ?? Infinity));
-    const isPeriodic = (type: string): boolean =>
-      messages.filter((message) => message.type === type).length >= PERIODIC_COUNT;
-    this.#carriers = new Set([...new Set(brought.map(({ type }) => type))].filter(isPeriodic));
-    const isAbout = events.some(({ number }) => this.#isAbout(this.taken.get(number)) > 0);
-    this.#isKnown = isAbout || brought.length > 0;
-  }
-
-  of(event: RecordedEvent): Weighed | null {
-    const change = event.did.find(({ type }) => type === 'change');
-    const repeated = change === undefined ? this.#repeated(event.number) : null;
-    if (repeated !== null) return repeated;
-    const found = [
-      this.#ofTaken(event.number),
-      this.#ofDurable(event),
-      ...this.#ofOperations(event),
+    // An operation also counts if its request made a member send a message about the subject.
+    const identified = messages.filter((message) => this.#hasIdentifier(message));
+    const causes = new Set(
+      identified.map(({ sentBy }) => this.received.get(sentBy)?.facts.operation),
+    );
+    const operations = [
+      ...relevantOperations(recording),
+      ...failingOperations(recording),
+      ...recording.operations.filter(({ id }) => causes.has(id)),
     ];
-    const sent = this.#ofSent(event.number);
-    const isRelevant = sent !== null || found.some((one) => one !== null);
-    if (!isRelevant) return null;
+    this.#operations = new Map(operations.map((one) => [one.id, one]));
+    this.#isSubjectKnown = operations.length > 0 || identified.length > 0;
 
-    const changed = change === undefined ? null : { why: change.line, weight: 0 };
-    const { why, weight } = combined([...found, ...this.#ofWrites(event), sent, changed])!;
-    const messages = [this.taken.get(event.number), ...(this.#sent.get(event.number) ?? [])];
-    return {
-      why,
-      weight: weight + (changed === null ? 0 : 0.5),
-      content: messages.map(payloadOf).join(),
-    };
+    const news = messages.filter(({ facts }) => facts.brings !== undefined);
+    const isPeriodic = (type: string): boolean =>
+      messages.filter((message) => message.type === type).length >= PERIODIC;
+    this.#gossip = new Set([...new Set(news.map(({ type }) => type))].filter(isPeriodic));
+    this.#firstNews = Math.min(...news.map(({ deliveredAt }) => deliveredAt!));
+    const toMembers = identified.filter(({ to }) => header.about.members.includes(to));
+    this.arrivals = [...news, ...toMembers].flatMap(({ deliveredAt }) => deliveredAt ?? []);
   }
 
-  /** Folds a periodic message that neither brings one of the named values nor changes a state. */
-  #repeated(event: EventNumber): Weighed | null {
-    const message = this.taken.get(event);
-    if (message === undefined || !this.#carriers.has(message.type)) return null;
-    if (event < this.#firstSeen) return null;
-    const { from, to, type, facts } = message;
-    if (facts.brings !== undefined) return null;
-    return { why: `${to} receives ${type} from ${from} again`, weight: 1, kind: type };
+  of(event: RecordedEvent): Reason | null {
+    const { number, did } = event;
+    const received = this.received.get(number);
+    const change = did.find(({ type }) => type === 'change');
+    if (received !== undefined && change === undefined && this.#isOldGossip(received)) {
+      const { from, to, type } = received;
+      return { ...minor(`${to} receives ${type} from ${from} again`), kind: type };
+    }
+
+    const before = [
+      received === undefined ? null : this.#ofReceived(received),
+      this.#ofDurable(event),
+      ...did.map((action) => this.#ofOperation(action, number)),
+    ];
+    const sent = this.#ofSent(number);
+    if (sent === null && before.every((one) => one === null)) return null;
+
+    const changed = change === undefined ? null : minor(change.line);
+    const content = [received, ...(this.#sent.get(number) ?? [])].map(payloadOf).join();
+    return { ...combined([...before, ...this.#ofWrites(event), sent, changed])!, content };
   }
 
-  /** Returns 2 if a message is about the subject, 1 if it is related to it, and 0 otherwise. */
-  #isAbout(message: RecordedMessage | undefined): number {
-    if (message === undefined) return 0;
-    const { operation, marks = [] } = message.facts;
-    if (operation !== undefined) return this.#subject.operations.has(operation) ? 2 : 0;
-    return this.#subject.weigh(marks);
+  #hasIdentifier({ facts: { marks: fields = [] } }: RecordedMessage): boolean {
+    return fields.some((field) => this.#identifiers.has(field));
   }
 
-  #ofTaken(event: EventNumber): Weighed | null {
-    const message = this.taken.get(event);
-    const about = this.#isAbout(message);
-    const brings = message?.facts.brings;
-    if (message === undefined || (about === 0 && this.#isKnown && !brings)) return null;
+  #isOldGossip(message: RecordedMessage): boolean {
+    const { type, facts, deliveredAt } = message;
+    if (!this.#gossip.has(type) || deliveredAt! < this.#firstNews) return false;
+    return facts.brings === undefined && !this.#hasIdentifier(message);
+  }
 
+  #ofReceived(message: RecordedMessage): Reason | null {
     const { from, to, type, detail, facts } = message;
-    if (brings !== undefined) {
-      return {
-        why: `${to} first hears of ${brings.join(', ')}, by ${type} from ${from}`,
-        weight: 6,
-      };
+    if (facts.brings !== undefined) {
+      return major(`${to} first hears of ${facts.brings.join(', ')}, by ${type} from ${from}`);
     }
 
     // The client's operation describes the answer.
     if (type === 'ClientReply') return null;
-    const operation = this.#subject.operations.get(facts.operation ?? 0);
-    if (operation !== undefined)
-      return { why: `${to} receives ${this.named(operation)}`, weight: 4 };
-    const content = detail === '' ? '' : ` ${detail}`;
-    return { why: `${to} receives ${type}${content} from ${from}`, weight: 2 + about };
+    const operation = this.#operations.get(facts.operation ?? 0);
+    if (operation !== undefined) return normal(`${to} receives ${this.named(operation)}`);
+    if (this.#isSubjectKnown && !this.#hasIdentifier(message)) return null;
+    return normal(`${to} receives ${`${type} ${detail}`.trimEnd()} from ${from}`);
   }
 
-  #ofDurable({ kind, where, causes }: RecordedEvent): Weighed | null {
+  #ofDurable({ kind, where, causes }: RecordedEvent): Reason | null {
     if (kind !== 'Persisted' || !causes.some((cause) => this.#wrote.has(cause))) return null;
-    return { why: `what ${where} wrote is durable`, weight: 3 };
+    return minor(`what ${where} wrote is durable`);
   }
 
-  #ofOperations({ did, number }: RecordedEvent): Weighed[] {
-    return did.flatMap((action) => {
-      const why = this.#ofOperation(action, number);
-      if (why === null || !('operation' in action)) return [];
-      const id = action.operation ?? 0;
-      // These requests introduced the named values.
-      if (action.type === 'invoke' && this.#origins.has(id)) return [{ why, weight: 7 }];
-      return [{ why, weight: this.#subject.central.has(id) ? 5 : 3 }];
-    });
-  }
-
-  #ofOperation(action: Action, event: EventNumber): string | null {
-    const operation = this.#subject.operations.get(
-      'operation' in action ? (action.operation ?? 0) : 0,
-    );
+  #ofOperation(action: Action, event: EventNumber): Reason | null {
+    const operation = this.#operations.get('operation' in action ? (action.operation ?? 0) : 0);
     if (operation === undefined) return null;
-    return action.type === 'answer' ? action.line : this.ofClient(event, action, operation);
+    const why = action.type === 'answer' ? action.line : this.ofClient(event, action, operation);
+    if (why === null) return null;
+    // Later steps refer to the operation by its number.
+    return action.type === 'invoke' ? decisive(why) : major(why);
   }
 
-  #ofSent(event: EventNumber): Weighed | null {
-    const sent = (this.#sent.get(event) ?? []).filter(
-      (message) => message.facts.operation === undefined && this.#isAbout(message) > 0,
-    );
+  #ofSent(event: EventNumber): Reason | null {
+    const sent = (this.#sent.get(event) ?? []).filter((message) => this.#hasIdentifier(message));
     if (sent.length === 0) return null;
 
-    const lost = sent.filter((message) => message.lost !== null && message.deliveredAt === null);
-    const fresh = lost.filter(({ type, to }) => !this.#missed.has(`${type} ${to}`));
-    for (const { type, to } of lost) this.#missed.add(`${type} ${to}`);
-    const [first] = sent as [RecordedMessage];
-    const types = new Set(sent.map(({ type }) => type));
-    const parts = [...types].map((type) => {
+    const parts = [...new Set(sent.map(({ type }) => type))].map((type) => {
       const targets = sent.filter((message) => message.type === type && !message.isCopy);
       return `${type} to ${targets.map(targetOf).join(', ')}`;
     });
-
-    const about = Math.max(...sent.map((message) => this.#isAbout(message)));
-    const why = `${first.from} sends ${parts.join('; ')}`;
-    return { why, weight: 2 + about + (fresh.length > 0 ? 1 : 0) };
+    return normal(`${sent[0]!.from} sends ${parts.join('; ')}`);
   }
 
-  #ofWrites({ number, did }: RecordedEvent): Weighed[] {
+  #ofWrites({ number, did }: RecordedEvent): Reason[] {
     return did.flatMap((action) => {
       if (action.type !== 'write') return [];
       this.#wrote.add(number);
-      return [
-        {
-          why: `${action.line}${FATES[action.fate ?? 'open']}`,
-          weight: UNSAFE.has(action.fate) ? 6 : 4,
-        },
-      ];
+      const why = `${action.line}${WRITE_OUTCOMES[action.fate ?? 'pending']}`;
+      const isSafe = action.fate === 'durable' || action.fate === 'kept';
+      return { why, weight: isSafe ? Weight.normal : Weight.major };
     });
   }
 }
 
-/** A type with this many messages is sent periodically, not for single operations. */
-const PERIODIC_COUNT = 30;
-
-const FATES = {
+const WRITE_OUTCOMES = {
   durable: '',
   kept: ', which a crash kept though it was not durable yet',
   torn: ', of which a crash left a part',
   undone: ', which was lost when it went down',
-  open: ', not durable yet when the run ends',
+  pending: ', not durable yet when the run ends',
 } as const;
-
-const UNSAFE: ReadonlySet<string | null> = new Set(['torn', 'undone', null]);
 
 const LOSSES: Readonly<Record<string, string>> = {
   dropped: 'lost on the way',
@@ -200,7 +168,7 @@ function targetOf({ to, lost, deliveredAt, arrivesAt }: RecordedMessage): string
   if (lost !== null) return `${to} (${LOSSES[lost.reason] ?? lost.reason})`;
   return arrivesAt === null
     ? `${to} (never delivered)`
-    : `${to} (due at ${seconds(arrivesAt)} s, not delivered yet)`;
+    : `${to} (due at ${seconds(arrivesAt)}, not delivered yet)`;
 }
 
 /** Identifies the whole content of a message between members. */

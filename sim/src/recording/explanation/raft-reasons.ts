@@ -1,5 +1,6 @@
 /** Why an event in a Raft cluster is relevant to the violation. */
 import type { Index, Term } from 'seedraft/core';
+import { covers } from '../format/log-runs.ts';
 import type {
   Action,
   EventNumber,
@@ -9,27 +10,16 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { combined, EventReasons } from './event-reasons.ts';
-import { relevantOperations } from './named-operations.ts';
-import type { Weighed } from './relevant-past.ts';
-import { unansweredRequests } from './waiting.ts';
-
-/** Rules about the order in which state machines apply entries. */
-const OF_MACHINES: ReadonlySet<string> = new Set(['S5', 'S17', 'S18', 'S19', 'S20']);
-/** Rules about voters and quorums: every configuration is relevant. */
-const OF_CONFIGURATIONS: ReadonlySet<string> = new Set(['S14', 'S15', 'L4']);
-
-const OF_SNAPSHOTS: ReadonlySet<string> = new Set(['S9', 'S15', 'S19']);
-/** Rules about single votes. */
-const OF_VOTES: ReadonlySet<string> = new Set(['S1', 'S10', 'S12']);
-
-const SECOND_VOTE = 8;
+import { relevantOperations, unansweredRequests } from '../subject/operations.ts';
+import { EventReasons } from './event-reasons.ts';
+import { combined, decisive, major, minor, normal, type Reason, Weight } from './reason.ts';
 
 type ActionOf<T extends Action['type']> = Extract<Action, { type: T }>;
 
 export class RaftReasons extends EventReasons {
   readonly #isJudgedAtEnd: boolean;
-  readonly #rule: string;
+  /** True for a safety rule about no entry. Then every candidacy and vote in its terms counts. */
+  readonly #isAboutElection: boolean;
   readonly #members: ReadonlySet<string>;
   readonly #terms: ReadonlySet<Term>;
   readonly #indexes: readonly Index[];
@@ -54,7 +44,7 @@ export class RaftReasons extends EventReasons {
     const { header } = recording;
     const { about } = header;
     this.#isJudgedAtEnd = header.isJudgedAtEnd;
-    this.#rule = header.rule ?? '';
+    this.#isAboutElection = header.verdict === 'violation' && about.indexes.length === 0;
     this.#members = new Set(about.members);
     this.#indexes = [...about.indexes].sort((one, other) => one - other);
     for (const { number, did } of recording.events) {
@@ -79,13 +69,13 @@ export class RaftReasons extends EventReasons {
     );
   }
 
-  of(event: RecordedEvent): Weighed | null {
-    const message = this.taken.get(event.number);
+  of(event: RecordedEvent): Reason | null {
+    const message = this.received.get(event.number);
     return combined([
       message === undefined ? null : this.#ofMessage(message, event),
       ...event.did.map((action) => {
         const reason = this.#ofAction(event.number, action);
-        const isMinor = reason !== null && reason.weight < SECOND_VOTE;
+        const isMinor = reason !== null && reason.weight < Weight.decisive;
         return isMinor && isImplied(action, event) ? null : reason;
       }),
     ]);
@@ -93,7 +83,7 @@ export class RaftReasons extends EventReasons {
 
   // --- messages
 
-  #ofMessage(message: RecordedMessage, event: RecordedEvent): Weighed | null {
+  #ofMessage(message: RecordedMessage, event: RecordedEvent): Reason | null {
     const { from, to, type, facts } = message;
     switch (type) {
       case 'RequestVoteReply':
@@ -102,60 +92,54 @@ export class RaftReasons extends EventReasons {
         const entries = this.#relevant(facts.entries ?? []);
         const isWritten = event.did.some(({ type: action }) => action === 'persist');
         if (entries === '' || !isWritten || !this.#members.has(to)) return null;
-        return { why: `${from} sends ${entries} to ${to}`, weight: 4 };
+        return normal(`${from} sends ${entries} to ${to}`);
       }
       case 'AppendEntriesReply':
         return facts.success === true ? this.#acknowledges(from, to, facts.matchIndex ?? 0) : null;
       case 'InstallSnapshot':
-        if (!this.#members.has(to) || !this.#isOfSnapshots(facts.snapshotIndex ?? 0)) return null;
-        return { why: `${from} sends ${to} its snapshot up to ${facts.snapshotIndex}`, weight: 3 };
+        if (!this.#members.has(to)) return null;
+        return normal(`${from} sends ${to} its snapshot up to ${facts.snapshotIndex}`);
       case 'ClientRequest': {
         const operation = this.#operations.get(facts.operation ?? 0);
         if (operation === undefined) return null;
         const why = `${to} receives ${this.named(operation)}`;
-        if (!this.#unanswered.has(event.number)) return { why, weight: 4 };
-        return { why: `${why} and never answers it`, weight: 8 };
+        if (!this.#unanswered.has(event.number)) return normal(why);
+        return decisive(`${why} and never answers it`);
       }
       default:
         return null;
     }
   }
 
-  /** Does the snapshot cover a relevant entry, or is the rule about snapshots? */
-  #isOfSnapshots(upTo: Index): boolean {
-    return OF_SNAPSHOTS.has(this.#rule) || this.#indexes.some((index) => index <= upTo);
-  }
-
-  #granted(voter: string, candidate: string, term: Term): Weighed | null {
+  #granted(voter: string, candidate: string, term: Term): Reason | null {
     const key = `${candidate} ${term}`;
-    if (!this.#replacements(candidate, term) || this.#leading.has(key)) return null;
+    if (!this.#isRelevantCandidacy(candidate, term) || this.#leading.has(key)) return null;
     const voters = this.#voters.get(key) ?? new Set([candidate]);
     this.#voters.set(key, voters);
     if (voters.has(voter)) return null;
     voters.add(voter);
     const why = `the vote of ${voter} reaches ${candidate}: ${voters.size} votes in term ${term}, its own included`;
-    return { why, weight: 5 };
+    return major(why);
   }
 
-  /** Is the candidacy relevant? Lost elections are not, unless the rule is about votes. */
-  #replacements(candidate: string, term: Term): boolean {
-    const isOfVotes = OF_VOTES.has(this.#rule);
-    const counts = isOfVotes || this.#members.has(candidate);
+  /** A candidacy that was lost counts only if the subject has the election or the candidate. */
+  #isRelevantCandidacy(candidate: string, term: Term): boolean {
+    const counts = this.#isAboutElection || this.#members.has(candidate);
     return this.#terms.has(term) && (counts || this.#elected.has(`${candidate} ${term}`));
   }
 
   /** Each follower's first acknowledgement of an entry, until the entry is committed. */
-  #acknowledges(follower: string, leader: string, upTo: Index): Weighed | null {
+  #acknowledges(follower: string, leader: string, upTo: Index): Reason | null {
     const open = this.#indexes.filter((index) => index <= upTo && !this.#committed.has(index));
     const fresh = open.filter((index) => !this.#acknowledged.has(`${follower} ${index}`));
     if (fresh.length === 0) return null;
     for (const index of fresh) this.#acknowledged.add(`${follower} ${index}`);
-    return { why: `${follower} acknowledges entries up to ${upTo} to ${leader}`, weight: 4 };
+    return normal(`${follower} acknowledges entries up to ${upTo} to ${leader}`);
   }
 
   // --- actions
 
-  #ofAction(event: EventNumber, action: Action): Weighed | null {
+  #ofAction(event: EventNumber, action: Action): Reason | null {
     const member = action.member ?? '';
     switch (action.type) {
       case 'role':
@@ -164,46 +148,41 @@ export class RaftReasons extends EventReasons {
         return this.#ofVote(member, action);
       case 'term':
         if (!this.#terms.has(action.term) || !this.#members.has(member)) return null;
-        return { why: `${member} moves to term ${action.term}`, weight: 2 };
+        return minor(`${member} moves to term ${action.term}`);
       case 'persist':
         return this.#ofPersist(event, member, action);
       case 'commit':
         return this.#ofCommit(member, action.entries);
       case 'apply': {
         const entries = this.#relevant(action.entries);
-        const isRelevant = OF_MACHINES.has(this.#rule) && this.#members.has(member);
-        return entries === '' || !isRelevant
-          ? null
-          : { why: `${member} applies ${entries}`, weight: 5 };
+        if (entries === '' || !this.#members.has(member)) return null;
+        return normal(`${member} applies ${entries}`);
       }
       case 'restore':
-        if (!this.#members.has(member) || !this.#isOfSnapshots(action.index)) return null;
-        return { why: `${member} installs the snapshot up to ${action.index}`, weight: 4 };
-      case 'configuration': {
-        const isRelevant =
-          OF_CONFIGURATIONS.has(this.#rule) || this.#indexes.includes(action.index);
-        return isRelevant ? { why: action.line, weight: 5 } : null;
-      }
+        if (!this.#members.has(member)) return null;
+        return normal(`${member} installs the snapshot up to ${action.index}`);
+      case 'configuration':
+        return normal(action.line);
       default:
         return this.#ofOperation(event, member, action);
     }
   }
 
-  #ofRole(member: string, { role, term, reason }: ActionOf<'role'>): Weighed | null {
+  #ofRole(member: string, { role, term, reason }: ActionOf<'role'>): Reason | null {
     if (!this.#terms.has(term)) return null;
     if (role === 'leader') {
       this.#leading.add(`${member} ${term}`);
-      return { why: `${member} becomes leader of term ${term}`, weight: 7 };
+      return major(`${member} becomes leader of term ${term}`);
     }
     if (role === 'candidate') {
-      if (!this.#replacements(member, term)) return null;
-      return { why: `${member} campaigns in term ${term} (${reason})`, weight: 5 };
+      if (!this.#isRelevantCandidacy(member, term)) return null;
+      return major(`${member} campaigns in term ${term} (${reason})`);
     }
     if (role !== 'follower' || !this.#members.has(member)) return null;
-    return { why: `${member} is a follower in term ${term} (${reason})`, weight: 2 };
+    return minor(`${member} is a follower in term ${term} (${reason})`);
   }
 
-  #ofVote(member: string, { term, votedFor }: ActionOf<'vote'>): Weighed | null {
+  #ofVote(member: string, { term, votedFor }: ActionOf<'vote'>): Reason | null {
     if (!this.#terms.has(term)) return null;
     const key = `${member} ${term}`;
     const before = this.#votes.get(key);
@@ -213,13 +192,13 @@ export class RaftReasons extends EventReasons {
     if (before !== undefined && before !== votedFor) {
       const first = before === member ? 'itself' : before;
       const why = `${member} votes for ${whom} in term ${term}, a second time after its vote for ${first}`;
-      return { why, weight: SECOND_VOTE };
+      return decisive(why);
     }
-    const matters = OF_VOTES.has(this.#rule) || this.#members.has(member);
-    return matters ? { why: `${member} votes for ${whom} in term ${term}`, weight: 5 } : null;
+    const matters = this.#isAboutElection || this.#members.has(member);
+    return matters ? major(`${member} votes for ${whom} in term ${term}`) : null;
   }
 
-  #ofPersist(event: EventNumber, member: string, action: ActionOf<'persist'>): Weighed | null {
+  #ofPersist(event: EventNumber, member: string, action: ActionOf<'persist'>): Reason | null {
     if (!this.#members.has(member)) return null;
     const entries = this.#relevant(action.entries);
     const lowest = Math.min(...this.#indexes);
@@ -233,17 +212,14 @@ export class RaftReasons extends EventReasons {
       parts.push(`begins to write the snapshot up to ${action.snapshotIndex}`);
     }
 
-    if (parts.length === 0 && OF_VOTES.has(this.#rule) && this.#terms.has(action.term)) {
+    if (action.entries.length === 0 && this.#isAboutElection && this.#terms.has(action.term)) {
       parts.push(
         `begins to write its vote for ${action.votedFor ?? 'nobody'} in term ${action.term}`,
       );
     }
 
     if (parts.length === 0) return null;
-    return {
-      why: `${member} ${parts.join(' and ')}${this.#durability(event, member, action)}`,
-      weight: 5,
-    };
+    return major(`${member} ${parts.join(' and ')}${this.#durability(event, member, action)}`);
   }
 
   /** Says so if a crash undid the write, or if it was still pending at the end. */
@@ -256,28 +232,28 @@ export class RaftReasons extends EventReasons {
       : ', not durable yet when the rule is broken';
   }
 
-  #ofCommit(member: string, entries: readonly LogRun[]): Weighed | null {
+  #ofCommit(member: string, entries: readonly LogRun[]): Reason | null {
     const relevant = this.#relevant(entries);
     if (relevant === '') return null;
     const covered = this.#indexes.filter((index) => covers(entries, index));
     const isFirst = covered.some((index) => !this.#committed.has(index));
     for (const index of covered) this.#committed.add(index);
-    if (isFirst) return { why: `${member} is the first to commit ${relevant}`, weight: 6 };
+    if (isFirst) return major(`${member} is the first to commit ${relevant}`);
     return this.#members.has(member)
-      ? { why: `${member} learns that ${relevant} is committed`, weight: 3 }
+      ? normal(`${member} learns that ${relevant} is committed`)
       : null;
   }
 
-  #ofOperation(event: EventNumber, member: string, action: Action): Weighed | null {
+  #ofOperation(event: EventNumber, member: string, action: Action): Reason | null {
     const id = 'operation' in action ? action.operation : null;
     const operation = this.#operations.get(id ?? 0);
     if (operation === undefined) return null;
     if (action.type !== 'read') {
       const why = this.ofClient(event, action, operation);
-      return why === null ? null : { why, weight: 6 };
+      return why === null ? null : major(why);
     }
     const at = action.readIndex > 0 ? `at read index ${action.readIndex}` : 'from its own state';
-    return { why: `${member} serves ${this.named(operation)} ${at}`, weight: 6 };
+    return major(`${member} serves ${this.named(operation)} ${at}`);
   }
 
   /** The relevant entries among these, as `7@3, 8@3`; empty if there are none. */
@@ -301,12 +277,4 @@ function isImplied(action: Action, { did }: RecordedEvent): boolean {
   if (action.type === 'term') return campaigns || votes;
   if (action.type === 'role' && action.role === 'follower') return votes;
   return action.type === 'vote' && campaigns && action.votedFor === action.member;
-}
-
-export function covers(runs: readonly LogRun[], index: Index): boolean {
-  return runs.some(({ first, last }) => first <= index && index <= last);
-}
-
-export function seconds(micros: number): string {
-  return (micros / 1e6).toFixed(3);
 }

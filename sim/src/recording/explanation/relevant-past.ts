@@ -7,14 +7,15 @@
  * committed. So the search starts from the subject as well as from the violation.
  */
 
-import type { Diagnosis, EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
-import { causalPast, numbered } from './causal-past.ts';
+import { covers } from '../format/log-runs.ts';
+import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
+import { relevantOperations } from '../subject/operations.ts';
+import { causalPast } from './causal-past.ts';
 import { contextOf } from './context.ts';
 import type { EventReasons } from './event-reasons.ts';
-import { relevantOperations } from './named-operations.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
-import { subjectOf } from './protocol-subject.ts';
-import { covers, RaftReasons } from './raft-reasons.ts';
+import { RaftReasons } from './raft-reasons.ts';
+import { decisive, type Reason } from './reason.ts';
 
 export interface RelevantStep {
   readonly event: EventNumber;
@@ -31,84 +32,62 @@ export interface RelevantPast {
   readonly leftOut: number;
 }
 
-/** A reason with its weight, before it is attached to an event. */
-export interface Weighed extends Omit<RelevantStep, 'event'> {
-  /** Steps of one kind count as repetitions. Without a kind, steps with the same text do. */
-  readonly kind?: string;
-  /** What must be equal too in a repetition, beside the text. */
-  readonly content?: string;
-}
-
 /** This many steps of one kind are folded into one. */
 const REPEATED = 3;
 
 /** About as many steps as people will read. */
 const LIMIT = 40;
 
+const BROKEN = 'here the rule is broken';
+
 /** Returns at most `limit` relevant steps, or none for a run that broke no rule. */
 export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
   const { violation, diagnosis } = recording.header;
   if (violation === null) return { steps: [], leftOut: 0 };
-  const weighed = diagnosis?.isComplete
-    ? new Map<EventNumber, Weighed>()
-    : causesOf(recording, violation);
+  const { steps = [], event: failing = violation, isComplete = false } = diagnosis ?? {};
 
-  for (const [event, why] of diagnosedSteps(diagnosis)) {
-    const known = weighed.get(event);
-    const weight = event === diagnosis!.event ? Infinity : Math.max(DIAGNOSED, known?.weight ?? 0);
-    weighed.set(event, { why: known === undefined ? why : `${known.why}; ${why}`, weight });
+  const reasons = isComplete ? new Map<EventNumber, Reason>() : causesOf(recording, violation);
+  for (const { event, why } of steps) {
+    const known = reasons.get(event);
+    // A protocol's reasons have the changes of its states already.
+    const isNews = isComplete || recording.header.protocol === undefined;
+    const text = known === undefined ? why : isNews ? `${known.why}; ${why}` : known.why;
+    reasons.set(event, decisive(text));
   }
-  if (diagnosis?.isComplete && !weighed.has(diagnosis.event)) {
-    weighed.set(diagnosis.event, { why: BROKEN, weight: Infinity });
-  }
-  return heaviest(weighed, limit);
-}
 
-/** The weight of a step that the diagnosis names. */
-const DIAGNOSED = 7;
-const BROKEN = 'here the rule is broken';
-
-/** Joins the steps of one event. */
-function diagnosedSteps(diagnosis: Diagnosis | undefined): ReadonlyMap<EventNumber, string> {
-  const whys = new Map<EventNumber, string>();
-  for (const { event, why } of diagnosis?.steps ?? []) {
-    whys.set(event, whys.has(event) ? `${whys.get(event)}; ${why}` : why);
+  for (const event of isComplete ? [failing] : [failing, violation]) {
+    reasons.set(event, { why: reasons.get(event)?.why ?? BROKEN, weight: Infinity });
   }
-  return whys;
+  return heaviest(reasons, limit);
 }
 
 /** Follows the violation back through messages, writes and elections. */
-function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber, Weighed> {
-  const isRaft = recording.header.protocol === undefined;
-  const subject = isRaft ? null : subjectOf(recording);
-  const starts = [...startsOf(recording), ...(subject?.events ?? [])];
+function causesOf(recording: Recording, violation: EventNumber): Map<EventNumber, Reason> {
+  const { protocol, isJudgedAtEnd } = recording.header;
+  const ofProtocol = protocol === undefined ? null : new ProtocolReasons(recording);
+  const starts = [...startsOf(recording), ...(ofProtocol?.arrivals ?? [])];
   const past = new Set(causalPast(recording, ...starts));
   const events = recording.events.filter(({ number }) => past.has(number));
-  const reasons =
-    subject === null ? new RaftReasons(recording, events) : new ProtocolReasons(recording, subject);
-  const found = new Map<EventNumber, Weighed>();
+  const reasons = ofProtocol ?? new RaftReasons(recording, events);
+  const found = new Map<EventNumber, Reason>();
   for (const event of events) {
     const reason = reasons.of(event);
     if (reason !== null) found.set(event.number, reason);
   }
 
-  const final = found.get(violation);
+  const last = found.get(violation);
   found.delete(violation);
-  const weighed = folded(found, reasons);
-  const last = numbered(recording.events).get(violation);
-  if (last !== undefined) weighed.set(violation, lastStep(recording, last, final));
-  for (const [event, found] of contextOf(recording, [...weighed.keys()])) {
-    const known = weighed.get(event);
-    if (known === undefined) weighed.set(event, found);
-  }
-  return weighed;
+  const broken = last === undefined ? BROKEN : `${BROKEN}: ${last.why}`;
+  const end = isJudgedAtEnd ? 'the last event; the rule is checked after it' : broken;
+  const steps = folded(found, reasons).set(violation, decisive(end));
+  return new Map([...contextOf(recording, [...steps.keys()]), ...steps]);
 }
 
 /** Folds repetitions into their first step, which states their number. */
 function folded(
-  found: ReadonlyMap<EventNumber, Weighed>,
+  found: ReadonlyMap<EventNumber, Reason>,
   reasons: EventReasons,
-): Map<EventNumber, Weighed> {
+): Map<EventNumber, Reason> {
   const kinds = new Map<string, EventNumber[]>();
   for (const [event, { why, kind, content = '' }] of found) {
     // Only the first reason describes the operation in full.
@@ -125,16 +104,6 @@ function folded(
     result.set(first, { why: `${why} (${more})`, weight });
   }
   return result;
-}
-
-function lastStep(
-  { header }: Recording,
-  event: RecordedEvent,
-  known: Weighed | undefined,
-): Weighed {
-  const text = header.isJudgedAtEnd ? 'the last event; the rule is checked after it' : BROKEN;
-  const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
-  return { why: event.number === header.violation ? `${text}${also}` : text, weight: Infinity };
 }
 
 /** Returns the events at which the search starts: the violation, and those of its subject. */
@@ -168,8 +137,8 @@ function lastOfEach(events: readonly RecordedEvent[]): readonly EventNumber[] {
 }
 
 /** Keeps the `limit` most important steps, and of equal ones the latest. */
-function heaviest(weighed: ReadonlyMap<EventNumber, Weighed>, limit: number): RelevantPast {
-  const ordered = [...weighed].sort(
+function heaviest(reasons: ReadonlyMap<EventNumber, Reason>, limit: number): RelevantPast {
+  const ordered = [...reasons].sort(
     ([one, { weight: left }], [other, { weight: right }]) =>
       (left === right ? 0 : right - left) || other - one,
   );

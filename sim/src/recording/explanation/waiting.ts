@@ -3,13 +3,9 @@
  * their last start and never answered.
  */
 import { lastIn } from '../format/log-runs.ts';
-import type {
-  EventNumber,
-  MessageFacts,
-  RecordedOperation,
-  Recording,
-} from '../format/recording.ts';
+import type { EventNumber, Recording } from '../format/recording.ts';
 import { BEFORE_BOOT, stateAt } from '../format/state-at.ts';
+import { type Unanswered, unansweredRequests } from '../subject/operations.ts';
 
 export interface Waiting {
   /** A member or a client. */
@@ -17,13 +13,6 @@ export interface Waiting {
   readonly what: string;
   /** The event since which it waits, or null if `what` is its state at the end. */
   readonly event: EventNumber | null;
-}
-
-/** A request that was received and not answered. */
-interface Unanswered {
-  readonly member: string;
-  readonly operation: RecordedOperation;
-  readonly event: EventNumber;
 }
 
 /**
@@ -91,50 +80,4 @@ function whoWaitsInUserSystem({
     return { who: client, what, event: events[0] ?? null };
   });
   return [...standing, ...unanswered];
-}
-
-/**
- * Returns the requests that members of the core received since their last boot and never answered.
- */
-export function unansweredRequests({
-  header,
-  events,
-  messages,
-  operations,
-}: Recording): readonly Unanswered[] {
-  const core = new Set(header.liveness?.core);
-  const started = new Map<string, EventNumber>();
-  for (const { number, did } of events) {
-    for (const { type, member } of did) {
-      if (type === 'boot' && member !== null) started.set(member, number);
-    }
-  }
-
-  const unanswered = new Map<string, EventNumber[]>();
-  const of = (member: string, { operation, attempt }: MessageFacts): EventNumber[] => {
-    const key = `${member} ${operation} ${attempt}`;
-    const open = unanswered.get(key) ?? [];
-    unanswered.set(key, open);
-    return open;
-  };
-
-  for (const { type, to, facts, deliveredAt } of messages) {
-    if (type !== 'ClientRequest' || facts.operation === undefined || deliveredAt === null) continue;
-    if (deliveredAt > (started.get(to) ?? 0)) of(to, facts).push(deliveredAt);
-  }
-
-  for (const { type, from, facts, sentBy } of messages) {
-    if (type !== 'ClientReply' || facts.operation === undefined) continue;
-    if (sentBy > (started.get(from) ?? 0)) of(from, facts).shift();
-  }
-
-  const byId = new Map(operations.map((operation) => [operation.id, operation]));
-  const found: Unanswered[] = [];
-  for (const [key, open] of unanswered) {
-    const [member = '', id] = key.split(' ');
-    const operation = byId.get(Number(id));
-    if (operation === undefined || !core.has(member)) continue;
-    for (const event of open) found.push({ member, operation, event });
-  }
-  return found.sort((one, other) => one.event - other.event);
 }

@@ -49,3 +49,7 @@ function append(runs: LogRun[], run: LogRun): void {
     runs[runs.length - 1] = { ...last, last: run.last };
   } else runs.push(run);
 }
+
+export function covers(runs: readonly LogRun[], index: Index): boolean {
+  return runs.some(({ first, last }) => first <= index && index <= last);
+}

@@ -72,6 +72,8 @@ export interface RecordingHeader {
   /** True if the rule was checked after the last event: LIN, S21, or a liveness bound. */
   readonly isJudgedAtEnd: boolean;
   readonly about: About;
+  /** @internal Not for Raft: the fields, such as `tx=2`, of messages about the violation. */
+  readonly identifiers?: readonly string[];
   /** The liveness phase, or null if the run did not reach it. */
   readonly liveness: {
     readonly at: Micros;
@@ -218,7 +220,7 @@ export type Action = AnyAction &
     | { readonly type: 'note' }
   );
 
-/** The earlier name of `Action`. */
+/** @deprecated Use `Action`. */
 export type Deed = Action;
 
 /** Entries first..last, all of one term. */

@@ -34,13 +34,13 @@ export function recordEvents(
   choices: readonly Choice[],
   messages: Pick<MessageLog, 'take'>,
   actions: Pick<EventNotes, 'asked' | 'actions' | 'downed' | 'inputs'>,
-  nameOf = endpointName,
+  endpointLabel = endpointName,
 ): RecordedEvent[] {
   /** By endpoint: its latest event, and the events that took it down since. */
   const latest = new Map<Endpoint, readonly EventNumber[]>();
   return choices.map((choice, number) => {
     const { kind, time, a, b, ordinal } = choice;
-    const where = whereOf(choice, nameOf);
+    const where = whereOf(choice, endpointLabel);
     const message = CARRIED.has(kind) ? messages.take(a, b, ordinal, number, time) : null;
     const causes = new Set(latest.get(where));
     if (message !== null) causes.add(message.sentBy);
@@ -66,10 +66,10 @@ export function recordEvents(
   });
 }
 
-function whereOf({ kind, a, b }: Choice, nameOf = endpointName): Endpoint {
+function whereOf({ kind, a, b }: Choice, endpointLabel = endpointName): Endpoint {
   if (WORLD_KINDS.has(kind)) return WORLD;
   const endpoint = FIRST.has(kind) ? a : b;
-  return endpoint === 0 ? WORLD : nameOf(endpoint);
+  return endpoint === 0 ? WORLD : endpointLabel(endpoint);
 }
 
 function lineOf(message: RecordedMessage | null, input: string | undefined): string | undefined {

@@ -1,15 +1,10 @@
-/** The header of a recording: the run's verdict, and the subject of its violation. */
+/** The header of a recording: the run and its verdict. `withSubject` fills in `about`. */
 
 import type { RunResult } from '../../engine/result.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
-import { aboutViolation } from '../explanation/about.ts';
-import {
-  RECORDING_FORMAT,
-  type RecordedOperation,
-  type RecordingHeader,
-} from '../format/recording.ts';
+import { RECORDING_FORMAT, type RecordingHeader } from '../format/recording.ts';
 import type { EventNotes } from './event-notes.ts';
 
 interface WorldNames {
@@ -17,15 +12,10 @@ interface WorldNames {
   readonly protocol?: Pick<Protocol, 'name' | 'messages'>;
 }
 
-/** Returns true for systems that are not Raft, and so have no terms and indexes. */
-const isUserKind = (kind: Plan['workload']['kind']): boolean =>
-  kind === 'protocol' || kind === 'programs';
-
 /** `world` is null if the run ended before it had one. */
 export function headerOf(
   { members: planned, scenario, seed, workload, schedule }: Plan,
   result: RunResult,
-  operations: readonly RecordedOperation[],
   { isOver, liveness }: Pick<EventNotes, 'isOver' | 'liveness'>,
   world: WorldNames | null,
 ): RecordingHeader {
@@ -51,11 +41,7 @@ export function headerOf(
     isSchedule: schedule !== undefined,
     violation: isBroken ? events - 1 : null,
     isJudgedAtEnd: isBroken && (verdict === 'liveness' || isOver),
-    about: aboutViolation(
-      isBroken ? result : { sentence: null },
-      operations,
-      isUserKind(workload.kind),
-    ),
+    about: { members: [], terms: [], indexes: [], operations: [] },
     liveness,
     leftOut: null,
     ...(protocol !== undefined && { protocol: protocolHeader(protocol, result.definition) }),

@@ -8,8 +8,9 @@ import type { MemberMessage } from 'seedraft/replica';
 import { endpointName, type Flight, type Loss, typeNumber } from '../../engine/link.ts';
 import type { Mail, NetworkTrace } from '../../engine/network.ts';
 import type { Micros } from '../../time/clock.ts';
-import { valuesIn } from '../explanation/origins.ts';
+import { shown } from '../../values/show.ts';
 import type { EventNumber, RecordedMessage } from '../format/recording.ts';
+import { mentions } from '../subject/matcher.ts';
 
 /** The current position of a run. */
 export interface Moment {
@@ -34,15 +35,15 @@ export class MessageLog implements NetworkTrace, Mail {
   readonly rows: Row[] = [];
   readonly #moment: Moment;
   readonly #contents: Contents;
-  readonly #nameOf: (endpoint: number) => string;
+  readonly #endpointLabel: (endpoint: number) => string;
   readonly #byKey = new Map<string, Row>();
   /** The messages themselves, by the id of their row. */
   readonly #sent = new Map<number, unknown>();
 
-  constructor(moment: Moment, contents: Contents, nameOf = endpointName) {
+  constructor(moment: Moment, contents: Contents, endpointLabel = endpointName) {
     this.#moment = moment;
     this.#contents = contents;
-    this.#nameOf = nameOf;
+    this.#endpointLabel = endpointLabel;
   }
 
   onSend(flight: Flight, arrival: Micros): void {
@@ -70,7 +71,7 @@ export class MessageLog implements NetworkTrace, Mail {
   }
 
   /**
-   * Marks a message as delivered; a second delivery is that of a copy. Returns null if its sending
+   * Records a delivery; a second delivery is that of a copy. Returns null if its sending
    * was not seen, as for the clients of a schedule.
    */
   take(
@@ -93,19 +94,26 @@ export class MessageLog implements NetworkTrace, Mail {
     return copy;
   }
 
-  /** Marks the messages that bring one of these values to a member for the first time. */
-  markFirst(values: readonly string[]): void {
-    const known = new Map<string, Set<string>>();
-    const taken = this.rows.filter(({ deliveredAt }) => deliveredAt !== null);
-    for (const row of taken.sort((one, other) => one.deliveredAt! - other.deliveredAt!)) {
-      const firstSeen = known.get(row.to) ?? new Set();
-      known.set(row.to, firstSeen);
-      if (firstSeen.size === values.length) continue;
-      const held = valuesIn(this.#sent.get(row.id));
-      const brings = values.filter((value) => held.has(value) && !firstSeen.has(value));
-      for (const value of brings) firstSeen.add(value);
-      // Clients' messages are described by their operations.
+  /**
+   * Sets `brings` of the messages that bring one of these values to a member for the first time.
+   */
+  noteFirstDeliveries(values: readonly string[]): void {
+    if (values.length === 0) return;
+    const missing = new Map<string, readonly string[]>();
+    const delivered = this.rows.filter(({ deliveredAt }) => deliveredAt !== null);
+    for (const row of delivered.sort((one, other) => one.deliveredAt! - other.deliveredAt!)) {
+      const unknown = missing.get(row.to) ?? values;
+      if (unknown.length === 0) continue;
+
+      // A request also has numbers of the simulator's, so only its operation is looked at.
       const isOfClient = row.facts.operation !== undefined;
+      const message = this.#sent.get(row.id) as { input?: unknown };
+      const text = shown(isOfClient ? message.input : message, Infinity);
+      const brings = unknown.filter((value) => mentions(text, value));
+      missing.set(
+        row.to,
+        unknown.filter((value) => !brings.includes(value)),
+      );
       if (brings.length > 0 && !isOfClient) row.facts = { ...row.facts, brings };
     }
   }
@@ -128,8 +136,8 @@ export class MessageLog implements NetworkTrace, Mail {
   ): Row {
     const row: Row = {
       id: this.rows.length,
-      from: this.#nameOf(sent.from),
-      to: this.#nameOf(sent.to),
+      from: this.#endpointLabel(sent.from),
+      to: this.#endpointLabel(sent.to),
       type: this.#contents.types[sent.type]!,
       ordinal: sent.ordinal,
       isCopy: sent.isCopy,

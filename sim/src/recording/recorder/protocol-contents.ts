@@ -4,18 +4,22 @@ import { wireOf } from '../../protocol/contract.ts';
 import type { Answered, Submission } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
 import { shown } from '../../values/show.ts';
-import { contentOf, marksOf } from '../format/shown.ts';
+import { fieldsIn } from '../subject/matcher.ts';
 import type { Contents } from './message-log.ts';
+
+/** Reports hold every message, and one may carry a whole state. */
+const MAX_FIELDS = 16;
 
 export function protocolContents(protocol: Protocol): Contents {
   return {
     types: wireOf(protocol).types,
     member: (message) => {
-      const marks = marksOf(message);
-      const detail = contentOf(message as object);
+      const { type: _, ...content } = message as Readonly<Record<string, unknown>>;
+      const fields = fieldsIn(content, 'message').slice(0, MAX_FIELDS);
+      const detail = Object.keys(content).length === 0 ? '' : shown(content, 200);
       const isWhole = !/…|\d bytes"/.test(detail);
       const checksum = isWhole ? null : { checksum: crc32c(encode(message)) };
-      return { detail, facts: { ...(marks.length > 0 && { marks }), ...checksum } };
+      return { detail, facts: { ...(fields.length > 0 && { marks: fields }), ...checksum } };
     },
     client: (message) => {
       const sent = message as Submission | Answered;

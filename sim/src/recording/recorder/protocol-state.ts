@@ -4,7 +4,6 @@ import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
 import { shown } from '../../values/show.ts';
 import type { MemberState, Texts } from '../format/recording.ts';
-import { fieldsOf } from '../format/shown.ts';
 import { userPatch } from '../format/user-state.ts';
 import type { Change } from './state-log.ts';
 
@@ -23,18 +22,31 @@ export function changeOf(
     if (role !== known.role) set.role = role;
   }
   const records = isDisk ? recordsOf(disk.records) : (known.own?.records ?? {});
-  const own = userPatch(known.own, { fields: fieldsOf(state), records });
+  const own = userPatch(known.own, { fields: fieldTexts(state), records });
   return own === null ? set : { ...set, own };
+}
+
+/** Formats a member's state by field. */
+function fieldTexts(state: unknown): Texts {
+  const isFielded =
+    typeof state === 'object' &&
+    state !== null &&
+    !(state instanceof Map) &&
+    !(state instanceof Set) &&
+    !Array.isArray(state);
+  const fields = isFielded ? Object.entries(state) : [['state', state] as const];
+  const written = fields.filter(([, value]) => value !== undefined);
+  return Object.fromEntries(written.map(([field, value]) => [field, shown(value)]));
 }
 
 /** Caches formatted records, most of which never change. */
 const texts = new WeakMap<object, string>();
 
 function recordsOf(records: ReadonlyMap<string, unknown>): Texts {
-  return Object.fromEntries([...records].map(([key, value]) => [key, textOf(value)]));
+  return Object.fromEntries([...records].map(([key, value]) => [key, recordText(value)]));
 }
 
-function textOf(value: unknown): string {
+function recordText(value: unknown): string {
   if (typeof value !== 'object' || value === null) return shown(value);
   const text = texts.get(value) ?? shown(value);
   texts.set(value, text);

@@ -15,11 +15,11 @@ import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import type { Evidence } from '../diagnosis/evidence.ts';
+import { definitionInspector, PLAIN_INSPECTOR, storeInspector } from '../diagnosis/inspector.ts';
 import { MachineLog } from '../diagnosis/machine-log.ts';
 import { ProtocolLog } from '../diagnosis/protocol-log.ts';
-import { PLAIN_TERMS, termsOfDefinition, termsOfStore } from '../diagnosis/terms.ts';
-import { repeatedRefusal } from '../explanation/refusals.ts';
 import type { Recording } from '../format/recording.ts';
+import { withSubject } from '../subject/about.ts';
 import { EventNotes } from './event-notes.ts';
 import { recordEvents } from './events.ts';
 import { FaultLog } from './fault-log.ts';
@@ -60,10 +60,7 @@ export function record(
     record: { ...asked, choices: true },
     earlyObservers: (world) => recorder.watch(world as AnyWorld),
   });
-  const recording = recorder.recording(result);
-  const cause = result.verdict === 'liveness' ? repeatedRefusal(recording) : null;
-  const header = { ...recording.header, ...(cause !== null && { cause }) };
-  return diagnosed({ result, recording: { ...recording, header } }, plan, options, recorder);
+  return diagnosed({ result, recording: recorder.recording(result) }, plan, options, recorder);
 }
 
 /** Adds the diagnosis if a rule was broken. It may run the plan again. */
@@ -75,34 +72,36 @@ function diagnosed(
 ): Recorded {
   if (recording.header.violation === null) return { result, recording };
 
-  const own = plan.workload.kind === 'own' ? (options.own as UserSystem) : null;
   const evidence: Evidence = {
-    ...systemOf(plan, own, machines),
+    ...systemOf(plan, options, machines),
     result,
     recording,
     machines,
+    protocol,
     again: (watch) =>
       run(plan, { ...options, record: {}, earlyObservers: (world) => watch(world as AnyWorld) }),
   };
-  const create = evidence.system === 'class' ? own!.machine : null;
-  const diagnosis = diagnose(evidence, { create, protocol });
-
-  const { headline, details } = diagnosis;
-  const isNews = headline !== (result.summary ?? result.sentence);
-  const cause = [`${headline}.`, ...details].join(' ');
-  const header = { ...recording.header, diagnosis, ...(isNews && { cause }) };
+  const header = { ...recording.header, ...diagnose(evidence) };
   return { result, recording: { ...recording, header } };
 }
 
 function systemOf(
   { workload: { kind } }: Plan,
-  own: UserSystem | null,
+  { own }: RunOptions,
   { entries }: MachineLog,
-): Pick<Evidence, 'system' | 'terms'> {
-  if (own?.view !== undefined) return { system: 'definition', terms: termsOfDefinition(own.view) };
-  if (own !== null) return { system: 'class', terms: PLAIN_TERMS };
-  if (kind === 'protocol' || kind === 'programs') return { system: 'protocol', terms: PLAIN_TERMS };
-  return { system: 'store', terms: termsOfStore(() => [...entries.values()]) };
+): Pick<Evidence, 'system' | 'inspector' | 'create'> {
+  if (kind === 'protocol' || kind === 'programs') {
+    return { system: 'protocol', inspector: PLAIN_INSPECTOR, create: null };
+  }
+  if (kind !== 'own') {
+    const inspector = storeInspector(() => [...entries.values()]);
+    return { system: 'store', inspector, create: null };
+  }
+
+  const { view, machine } = own as UserSystem;
+  return view === undefined
+    ? { system: 'class', inspector: PLAIN_INSPECTOR, create: machine }
+    : { system: 'definition', inspector: definitionInspector(view), create: null };
 }
 
 class RunRecorder implements Moment {
@@ -147,15 +146,10 @@ class RunRecorder implements Moment {
     const events = recordEvents(choices, this.#messages, this.#notes);
     const messages = this.#messages.rows;
     const operations = this.#notes.operations(messages);
-    const header = headerOf(this.#plan, result, operations, this.#notes, this.#world);
-    if (header.about.values !== undefined) this.#messages.markFirst(header.about.values);
-    return {
-      header,
-      events,
-      messages,
-      states: this.#states.changes,
-      faults: this.#faults.bars,
-      operations,
-    };
+    const header = headerOf(this.#plan, result, this.#notes, this.#world);
+    const [states, faults] = [this.#states.changes, this.#faults.bars];
+    const recording = withSubject({ header, events, messages, states, faults, operations }, result);
+    this.#messages.noteFirstDeliveries(recording.header.about.values ?? []);
+    return recording;
   }
 }

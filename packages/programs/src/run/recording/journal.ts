@@ -27,14 +27,14 @@ export interface Entry extends Instant {
     | 'expose'
     | 'start'
     | 'operation';
-  readonly machine: string;
+  readonly host: string;
   readonly line: string;
   /** For a loss: the last change of the file. */
   readonly cause?: Entry;
 }
 
 export interface Message {
-  readonly connection: Conversation;
+  readonly connection: LoggedConnection;
   readonly from: string;
   readonly to: string;
   readonly type: string;
@@ -63,7 +63,7 @@ interface Direction {
   closing: Message | null;
 }
 
-export interface Conversation {
+export interface LoggedConnection {
   /** From 1, in the order of connecting. */
   readonly number: number;
   readonly client: string;
@@ -76,7 +76,7 @@ export interface Conversation {
   isBroken: boolean;
 }
 
-interface Tracked extends Conversation {
+interface TrackedConnection extends LoggedConnection {
   readonly directions: readonly [fromClient: Direction, fromServer: Direction];
   decoder: Decoder | null;
   /** Takes the place of the decoder on a connection to a database. */
@@ -85,7 +85,7 @@ interface Tracked extends Conversation {
   connecting: Message | null;
 }
 
-interface Machine {
+interface HostState {
   readonly name: string;
   readonly isAlive: boolean;
 }
@@ -101,23 +101,23 @@ export class Journal {
   /** In the order of sending, with a `connect`, `close` or `reset` for each such call. */
   readonly messages: Message[] = [];
   readonly #moment: Moment;
-  readonly #nameOf: (id: number) => string;
-  readonly #connections = new Map<number, Tracked>();
-  /** By machine and path: the last change, and whether data was written since the last sync. */
+  readonly #hostName: (id: number) => string;
+  readonly #connections = new Map<number, TrackedConnection>();
+  /** By host and path: the last change, and whether data was written since the last sync. */
   readonly #files = new Map<string, { readonly entry: Entry; isUnsynced: boolean }>();
   #order = 0;
 
-  constructor(moment: Moment, nameOf: (id: number) => string) {
+  constructor(moment: Moment, hostName: (id: number) => string) {
     this.#moment = moment;
-    this.#nameOf = nameOf;
+    this.#hostName = hostName;
   }
 
-  get connections(): readonly Conversation[] {
+  get connections(): readonly LoggedConnection[] {
     return [...this.#connections.values()];
   }
 
-  add(kind: Entry['kind'], machine: string, line: string, cause?: Entry): Entry {
-    const entry = { ...this.#now(), kind, machine, line, ...(cause && { cause }) };
+  add(kind: Entry['kind'], host: string, line: string, cause?: Entry): Entry {
+    const entry = { ...this.#now(), kind, host, line, ...(cause && { cause }) };
     this.entries.push(entry);
     return entry;
   }
@@ -129,15 +129,15 @@ export class Journal {
 
   // --- connections
 
-  onTcp(machine: Machine, { id, peer, port }: Connection, activity: TcpActivity): void {
+  onTcp(host: HostState, { id, peer, port }: Connection, activity: TcpActivity): void {
     const side = id % 2;
-    if (activity.type === 'dialed') this.#dialed(id, machine.name, this.#nameOf(peer), port);
+    if (activity.type === 'dialed') this.#dialed(id, host.name, this.#hostName(peer), port);
     const connection = this.#connections.get(id - side)!;
     const [outgoing, incoming] = [connection.directions[side]!, connection.directions[1 - side]!];
-    const { name } = machine;
+    const { name } = host;
     const which = `connection ${connection.number}`;
     const note = (line: string): void =>
-      void connection.entries.push(this.add(machine.isAlive ? 'close' : 'cleanup', name, line));
+      void connection.entries.push(this.add(host.isAlive ? 'close' : 'cleanup', name, line));
 
     switch (activity.type) {
       case 'dialed':
@@ -157,7 +157,7 @@ export class Journal {
       case 'closed':
       case 'reset': {
         const type = activity.type === 'closed' ? 'close' : 'reset';
-        const who = machine.isAlive ? name : `the kernel of ${name}`;
+        const who = host.isAlive ? name : `the kernel of ${name}`;
         // An end that only follows the other's close is no news.
         if (incoming.closing?.read == null)
           note(`${who} ${type}s ${which}${this.#idle(connection, name)}`);
@@ -186,7 +186,7 @@ export class Journal {
     const number = this.#connections.size + 1;
     const direction = (): Direction => ({ written: 0, read: 0, unread: [], closing: null });
     const line = `${client} opens connection ${number} to ${server}:${port}`;
-    const connection: Tracked = {
+    const connection: TrackedConnection = {
       number,
       client,
       server,
@@ -204,7 +204,7 @@ export class Journal {
     this.#connections.set(id, connection);
   }
 
-  #wrote(connection: Tracked, side: number, bytes: Buffer): void {
+  #wrote(connection: TrackedConnection, side: number, bytes: Buffer): void {
     const direction = connection.directions[side]!;
     direction.written += bytes.length;
     if (bytes.length === 0) return;
@@ -236,7 +236,7 @@ export class Journal {
     direction.unread.push({ message, end: direction.written });
   }
 
-  #statements(connection: Tracked, bytes: Buffer): Message[] {
+  #statements(connection: TrackedConnection, bytes: Buffer): Message[] {
     return connection.session!.request(bytes).map((statement) => {
       const [verb = ''] = /^\w*/.exec(statement.text)!;
       const detail = statement.text.slice(verb.length).trimStart();
@@ -247,7 +247,7 @@ export class Journal {
     });
   }
 
-  #answers(connection: Tracked, bytes: Buffer): Message[] {
+  #answers(connection: TrackedConnection, bytes: Buffer): Message[] {
     return connection.session!.reply(bytes).map(({ statement, text, isError }) => {
       const message = this.#send(connection, 1, isError ? 'error' : 'result', text);
       message.isError = isError;
@@ -261,7 +261,7 @@ export class Journal {
     });
   }
 
-  #woken({ unanswered: [waiting] }: Tracked, { messages }: Tracked): void {
+  #woken({ unanswered: [waiting] }: TrackedConnection, { messages }: TrackedConnection): void {
     const waker = messages.findLast(
       ({ statement, read }) => statement !== undefined && read !== null,
     );
@@ -269,7 +269,7 @@ export class Journal {
     if (waiting?.read && waker && waiting.type !== 'COMMIT') waiting.waitedFor = waker;
   }
 
-  #send(connection: Conversation, side: number, type: string, detail: string): Message {
+  #send(connection: LoggedConnection, side: number, type: string, detail: string): Message {
     const { client, server } = connection;
     const [from, to] = side === 0 ? [client, server] : [server, client];
     const message = { connection, from, to, type, detail, sent: this.#now(), read: null };
@@ -282,7 +282,7 @@ export class Journal {
   }
 
   /** A connection is idle after an answer. Requests on their way are unknown to its server. */
-  #idle({ messages, server }: Conversation, closer: string): string {
+  #idle({ messages, server }: LoggedConnection, closer: string): string {
     const last = messages.findLast(({ from, read }) => from === closer || read !== null);
     if (last?.from !== server) return '';
     const silence = this.#moment.now - last.sent.time;
@@ -291,29 +291,29 @@ export class Journal {
 
   // --- files
 
-  onFile(machine: string, activity: FileActivity): void {
+  onFile(host: string, activity: FileActivity): void {
     const { type, path } = activity;
-    const known = this.#files.get(`${machine} ${path}`);
+    const known = this.#files.get(`${host} ${path}`);
     if (activity.type === 'lost') {
       const parts = [
         ...(known?.isUnsynced !== false ? ['the file'] : []),
         ...(activity.after === null || known?.isUnsynced === false ? ['its folder'] : []),
       ];
       const why = `${parts.join(' and ')} ${parts.length > 1 ? 'were' : 'was'} not synced`;
-      this.add('loss', machine, `${machine} ${lossText(activity)}: ${why}`, known?.entry);
+      this.add('loss', host, `${host} ${lossText(activity)}: ${why}`, known?.entry);
       return;
     }
 
-    const entry = this.add('file', machine, `${machine} ${fileText(activity)}`);
+    const entry = this.add('file', host, `${host} ${fileText(activity)}`);
     if (type === 'synced') {
       if (known !== undefined) known.isUnsynced = false;
       return;
     }
     const isUnsynced = type === 'wrote' || type === 'truncated' || known?.isUnsynced === true;
-    this.#files.delete(`${machine} ${path}`);
+    this.#files.delete(`${host} ${path}`);
     if (type === 'removed') return;
     const now = activity.type === 'renamed' ? activity.to : path;
-    this.#files.set(`${machine} ${now}`, { entry, isUnsynced });
+    this.#files.set(`${host} ${now}`, { entry, isUnsynced });
   }
 }
 

@@ -25,12 +25,12 @@ export interface PayloadProtocol {
 /** Only the start of a large write is read. */
 const MAX_BYTES = 4096;
 
-const textOf = (bytes: Buffer): string => bytes.toString('latin1', 0, MAX_BYTES);
+const leadingText = (bytes: Buffer): string => bytes.toString('latin1', 0, MAX_BYTES);
 const printable = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim();
 
 /** Text as it is, and of other data the size and the longer strings in it. */
 export function plainData(bytes: Buffer): Payload {
-  const text = textOf(bytes);
+  const text = leadingText(bytes);
   const isText = !/[^\t\n\r\x20-\xff]/.test(text);
   const strings = text.match(/[\x20-\x7e]{6,}/g) ?? [];
   const detail = isText ? printable(text) : [`of ${bytes.length} bytes`, ...strings].join(' ');
@@ -43,12 +43,12 @@ const RESPONSE = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
 const CHUNK_SIZES = /(^|\r\n)[0-9a-f]+\r\n/g;
 
 const HTTP: PayloadProtocol = {
-  recognises: (bytes) => REQUEST.test(textOf(bytes)),
+  recognises: (bytes) => REQUEST.test(leadingText(bytes)),
   decoder() {
     let isWebSocket = false;
     return (bytes, isFromClient) => {
       if (isWebSocket) return webSocketFrame(bytes);
-      const text = textOf(bytes);
+      const text = leadingText(bytes);
       const [, type, rest] = (isFromClient ? REQUEST : RESPONSE).exec(text) ?? [];
       const start = type === undefined ? 0 : text.indexOf('\r\n\r\n') + 4;
       const body = start === 3 ? '' : printable(text.slice(start).replace(CHUNK_SIZES, ''));
@@ -86,16 +86,17 @@ const FRAMES: Readonly<Record<number, string>> = {
 
 /** Headers stay compressed, so streams are known by their number only. */
 const HTTP2: PayloadProtocol = {
-  recognises: (bytes) => textOf(bytes).startsWith(PREFACE),
+  recognises: (bytes) => leadingText(bytes).startsWith(PREFACE),
   decoder: () => (bytes) => {
-    const hasPreface = textOf(bytes).startsWith(PREFACE);
+    const hasPreface = leadingText(bytes).startsWith(PREFACE);
     const frames = hasPreface ? ['preface'] : [];
     let at = hasPreface ? PREFACE.length : 0;
     while (at + FRAME_HEADER <= bytes.length) {
       const end = at + FRAME_HEADER + bytes.readUIntBE(at, 3);
       const name = FRAMES[bytes[at + 3]!];
       const stream = bytes.readUInt32BE(at + 5);
-      const data = name === 'DATA' ? printable(textOf(bytes.subarray(at + FRAME_HEADER, end))) : '';
+      const data =
+        name === 'DATA' ? printable(leadingText(bytes.subarray(at + FRAME_HEADER, end))) : '';
       if (name !== undefined) frames.push(`${name} of stream ${stream} ${data}`.trimEnd());
       at = end;
     }
@@ -107,6 +108,6 @@ export const PROTOCOLS: readonly PayloadProtocol[] = [HTTP2, HTTP];
 
 /** Recognises the first write of a database's client, whose protocol pairs requests and answers. */
 export function sessionFor(bytes: Buffer): Session | null {
-  if (/^\*\d+\r\n\$/.test(textOf(bytes))) return new RedisSession();
+  if (/^\*\d+\r\n\$/.test(leadingText(bytes))) return new RedisSession();
   return PostgresSession.recognises(bytes) ? new PostgresSession() : null;
 }

@@ -1,6 +1,6 @@
 /**
  * Records a run of programs for explanations and reports, in the format used for protocols.
- * Machines are the members, and what their programs write to connections are the messages. Segments
+ * Hosts are the members, and what their programs write to connections are the messages. Segments
  * occur only as the inputs of events.
  */
 import { stripVTControlCharacters } from 'node:util';
@@ -9,6 +9,8 @@ import { decodeChoices, type Plan } from 'seedraft/sim';
 import {
   EventNotes,
   FaultLog,
+  fieldsIn,
+  fieldValue,
   headerOf,
   type Invocation,
   MessageLog,
@@ -17,19 +19,19 @@ import {
   StateLog,
   shown,
   userPatch,
+  withSubject,
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
 import type { Host } from '../host.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
-import { mentionedIn, namedOperations, valuesOf } from './named-operations.ts';
-import { preview, Story } from './story.ts';
+import { preview, RequestTrace } from './request-trace.ts';
 import { Transactions } from './transactions.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** The number of printed lines shown in a machine's state. */
+/** The number of printed lines shown in a host's state. */
 const LINES = 8;
 
 class ProgramNotes extends EventNotes {
@@ -48,8 +50,8 @@ class ProgramNotes extends EventNotes {
     this.onComplete(operation);
   }
 
-  note({ event, machine, line }: Pick<Entry, 'event' | 'machine' | 'line'>): void {
-    this.at(event).push({ type: 'note', member: machine, line });
+  note({ event, host, line }: Entry): void {
+    this.at(event).push({ type: 'note', member: host, line });
   }
 
   print({ name }: Host, line: string): void {
@@ -87,7 +89,7 @@ function invocationOf(
 export class ProgramRecorder {
   readonly #plan: Plan;
   readonly #system: ProgramsSystem;
-  readonly #nameOf: (endpoint: number) => string;
+  readonly #hostName: (endpoint: number) => string;
   readonly #notes: ProgramNotes;
   readonly #states: StateLog;
   readonly #faults: FaultLog;
@@ -101,7 +103,7 @@ export class ProgramRecorder {
     const { world } = system;
     this.#plan = plan;
     this.#system = system;
-    this.#nameOf = (id) => world.members[id - 1]?.name ?? 'an unknown address';
+    this.#hostName = (id) => world.members[id - 1]?.name ?? 'an unknown address';
 
     const moment = {
       get event() {
@@ -114,11 +116,11 @@ export class ProgramRecorder {
     this.#notes = new ProgramNotes(moment);
     this.#states = new StateLog(moment);
     this.#faults = new FaultLog(moment, false);
-    this.#journal = new Journal(moment, this.#nameOf);
+    this.#journal = new Journal(moment, this.#hostName);
 
     const content = (segment: unknown) => ({ detail: segmentText(segment as Segment), facts: {} });
     const contents = { types: ['Segment'], member: content, client: content };
-    this.#segments = new MessageLog(moment, contents, this.#nameOf);
+    this.#segments = new MessageLog(moment, contents, this.#hostName);
   }
 
   observers(): readonly Observer[] {
@@ -167,15 +169,15 @@ export class ProgramRecorder {
         if (outcome !== 'ok') notes.note(entry);
         this.#operations.get(id)![1] = entry;
       },
-      onExpose: (machine, name, value) => {
-        journal.add('expose', machine, `${machine} exposes ${name}: ${latestOf(value)}`);
-        this.#show(machine);
+      onExpose: (host, name, value) => {
+        journal.add('expose', host, `${host} exposes ${name}: ${latestOf(value)}`);
+        this.#show(host);
       },
     };
     return [notes, this.#faults];
   }
 
-  /** Records a machine's exposed values and its latest printed lines. */
+  /** Records a host's exposed values and its latest printed lines. */
   #show(name: string): void {
     const exposed = Object.entries(this.#system.seen.exposed[name] ?? {});
     const fields = Object.fromEntries([
@@ -203,14 +205,14 @@ export class ProgramRecorder {
     }
 
     const choices = decodeChoices(result.choices ?? new Int32Array(0));
-    const events = recordEvents(choices, this.#segments, notes, this.#nameOf).map((event) => {
+    const events = recordEvents(choices, this.#segments, notes, this.#hostName).map((event) => {
       const message = taken.get(event.number);
       return message === undefined ? event : { ...event, what: messageLine(message) };
     });
     const operations = notes.operations([]);
     const { members } = this.#system.world;
     const protocol = { name: 'programs', messages: [...new Set(messages.map(({ type }) => type))] };
-    const header = headerOf(this.#plan, result, operations, notes, { members, protocol });
+    const header = headerOf(this.#plan, result, notes, { members, protocol });
 
     const recording = {
       header: { ...header, clients: 0 },
@@ -220,7 +222,9 @@ export class ProgramRecorder {
       faults: this.#faults.bars,
       operations,
     };
-    return header.violation === null ? recording : this.#diagnosed(recording, result, transactions);
+    return header.violation === null
+      ? recording
+      : this.#traced(withSubject(recording, result), result, transactions);
   }
 
   #messages(transactions: Transactions): RecordedMessage[] {
@@ -247,41 +251,50 @@ export class ProgramRecorder {
     });
   }
 
-  #diagnosed(recording: Recording, { subject }: RunResult, transactions: Transactions): Recording {
+  /** Adds the trace of the subject's requests as the diagnosis, which `record` completes. */
+  #traced(recording: Recording, { subject }: RunResult, transactions: Transactions): Recording {
     const { header, operations, faults } = recording;
-    const story = new Story(this.#journal, transactions);
-    const all = this.#system.seen.operations;
-    const named = namedOperations(header, subject !== undefined, all, operations);
-    for (const { id, input } of named) {
+    const { about, identifiers = [], isJudgedAtEnd, violation } = header;
+    const trace = new RequestTrace(this.#journal, transactions);
+
+    // A user's rule for the end looks at the result of the last operation.
+    const last = operations.findLast(({ outcome }) => outcome !== 'open');
+    const followed = operations
+      .filter(
+        (one) => about.operations.includes(one.id) || (one === last && isJudgedAtEnd && !subject),
+      )
+      .slice(-MAX_OPERATIONS);
+    for (const { id, input } of followed) {
       const [began, ended] = this.#operations.get(id)!;
-      story.addOperation({ began, ended, values: valuesOf(input) });
-      for (const value of mentionedIn(header.sentence!, input)) story.addMentions(value);
+      const fields = fieldsIn(input, 'input');
+      trace.addOperation({ began, ended, values: fields.map(fieldValue) });
+      const values = fields.filter((field) => identifiers.includes(field)).map(fieldValue);
+      for (const value of values) if (!SMALL_NUMBER.test(value)) trace.addValue(value);
     }
 
-    // Without an operation, the rule is about a machine that it names, or that exposed a value.
+    // A user's rule is also checked when a host exposes a value.
     const exposed = this.#journal.entries.findLast(({ kind }) => kind === 'expose');
-    const isExposed =
-      exposed !== undefined && (named.length === 0 || exposed.event === header.violation);
-    const machines = subject?.members ?? (isExposed ? [exposed.machine] : []);
-    for (const machine of machines) story.addMachine(machine);
+    const isExposed = exposed && !subject && (followed.length === 0 || exposed.event === violation);
+    for (const host of [...about.members, ...(isExposed ? [exposed.host] : [])])
+      trace.addHost(host);
 
     const diagnosis = {
-      ...story.told(faults, header),
+      ...trace.explain(faults, header),
       headline: header.sentence!,
       kind: header.rule!,
-      event: header.violation!,
+      event: violation!,
       subject: null,
       isComplete: true,
       states: [],
       history: [],
     };
-    const about = {
-      ...header.about,
-      operations: subject ? header.about.operations : named.map(({ id }) => id),
-    };
-    return { ...recording, header: { ...header, about, diagnosis } };
+    return { ...recording, header: { ...header, diagnosis } };
   }
 }
+
+const MAX_OPERATIONS = 6;
+/** Any statement may have these by chance. */
+const SMALL_NUMBER = /^\d{1,2}$/;
 
 /** Entries that no other action of an event tells. */
 const NOTED: ReadonlySet<Entry['kind']> = new Set(['dial', 'close', 'cleanup', 'file', 'loss']);

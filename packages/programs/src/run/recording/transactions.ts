@@ -1,13 +1,13 @@
-/** Tells what databases did: which transaction read what, waited for whom, and committed when. */
+/** What databases did: which transaction read what, waited for whom, and committed when. */
+import { wordsOf } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
-import type { Conversation, Instant, Message } from './journal.ts';
-import { wordsOf } from './named-operations.ts';
+import type { Instant, LoggedConnection, Message } from './journal.ts';
 
 /** A transaction block, or a statement outside of one. */
 export interface Transaction {
   /** Blocks are numbered from 1, in the order in which they were sent. Otherwise 0. */
   readonly number: number;
-  readonly connection: Conversation;
+  readonly connection: LoggedConnection;
   readonly statements: Message[];
 }
 
@@ -23,15 +23,15 @@ const MAX_RELATED = 2;
 const KEYWORDS =
   /^(select|insert|update|delete|into|values|from|where|set|and|or|not|null|true|false|as|on|by|order|limit|for|returning|\d{1,2})$/;
 
-const textOf = ({ statement }: Message): string => shortened(statement!.text, MAX_STATEMENT);
+const statementText = ({ statement }: Message): string => shortened(statement!.text, MAX_STATEMENT);
 const isCommit = ({ statement, answer }: Message): boolean =>
   statement!.commits && answer !== undefined && !answer.isError && answer.detail !== 'ROLLBACK';
 const endOf = ({ statements }: Transaction): number =>
   statements.at(-1)!.answer?.sent.order ?? Infinity;
 
 function namesIn({ statements }: Transaction): readonly string[] {
-  const words = statements.flatMap(({ detail }) => wordsOf(detail.toLowerCase()).trim().split(' '));
-  return words.filter((word) => word !== '' && !KEYWORDS.test(word));
+  const words = statements.flatMap(({ detail }) => wordsOf(detail.toLowerCase()));
+  return words.filter((word) => !KEYWORDS.test(word));
 }
 
 export class Transactions {
@@ -116,7 +116,7 @@ export class Transactions {
 
   #stepsOfStatement(statement: Message, transaction: Transaction): readonly Step[] {
     const { from, to, sent, read, answer } = statement;
-    const [text, name] = [textOf(statement), nameOf(transaction)];
+    const [text, name] = [statementText(statement), transactionName(transaction)];
     if (read === null)
       return [{ ...sent, line: `${from} sends ${text} in ${name}, which ${to} never reads` }];
 
@@ -135,7 +135,10 @@ export class Transactions {
 
     const millis = ((answer.sent.time - read.time) / 1000).toFixed(1);
     return [
-      { ...read, line: `${subject}: ${text} waits${blocker ? ` for ${nameOf(blocker)}` : ''}` },
+      {
+        ...read,
+        line: `${subject}: ${text} waits${blocker ? ` for ${transactionName(blocker)}` : ''}`,
+      },
       // Within its event it comes last, after the COMMIT that has ended the wait.
       {
         ...answer.sent,
@@ -153,7 +156,7 @@ function hasWaited({ read, answer }: Message): boolean {
   return read !== null && answer !== undefined && answer.sent.time > read.time;
 }
 
-function nameOf({ number, connection }: Transaction): string {
+function transactionName({ number, connection }: Transaction): string {
   return number > 0
     ? `transaction ${number}`
     : `connection ${connection.number} of ${connection.client}`;

@@ -1,18 +1,18 @@
 /**
- * Selects what explains a violation: the operations that the rule names, their requests from
- * machine to machine, the connections and files that failed them, and the faults of these machines.
+ * Traces a violation among programs: the operations that the rule names, their requests from
+ * host to host, the connections and files that failed them, and the faults of these hosts.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
 import type { Diagnosis, FaultBar, RecordingHeader } from 'seedraft/sim';
+import { mentions } from '#simulator';
 import {
-  type Conversation,
   type Entry,
   type Instant,
   type Journal,
+  type LoggedConnection,
   type Message,
   seconds,
 } from './journal.ts';
-import { wordsOf } from './named-operations.ts';
 import type { Step, Transaction, Transactions } from './transactions.ts';
 
 export interface FollowedOperation {
@@ -22,13 +22,13 @@ export interface FollowedOperation {
   readonly values: readonly string[];
 }
 
-/** A time in which a machine works on an operation. */
-interface Work {
-  readonly machine: string;
+/** A time in which a host works on an operation. */
+interface Span {
+  readonly host: string;
   readonly from: Instant;
   readonly to: Instant | undefined;
   readonly values: readonly string[];
-  /** The number of machines that have passed the request on. */
+  /** The number of hosts that have passed the request on. */
   readonly depth: number;
 }
 
@@ -48,19 +48,19 @@ export function preview(text: string): string {
 
 const contentOf = ({ type, detail }: Message): string => preview(`${type} ${detail}`.trimEnd());
 const isRequest = ({ from, connection }: Message): boolean => from === connection.client;
-const isDuring = ({ order }: Instant, { from, to }: Work): boolean =>
+const isDuring = ({ order }: Instant, { from, to }: Span): boolean =>
   order > from.order && order < (to?.order ?? Infinity);
 
-export class Story {
+export class RequestTrace {
   readonly #journal: Journal;
   readonly #entries = new Set<Entry>();
   readonly #messages = new Set<Message>();
-  readonly #machines = new Set<string>();
-  /** What became of requests, and why for the first of each. */
-  readonly #fates = new Map<string, string>();
+  readonly #hosts = new Set<string>();
+  /** By request that got no answer: a sentence that says so, and why for its first attempt. */
+  readonly #unanswered = new Map<string, string>();
 
   readonly #transactions: Transactions;
-  readonly #told = new Set<Transaction>();
+  readonly #followed = new Set<Transaction>();
 
   constructor(journal: Journal, transactions: Transactions) {
     this.#journal = journal;
@@ -69,29 +69,27 @@ export class Story {
 
   addOperation({ began, ended, values }: FollowedOperation): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
-    this.#follow({ machine: began.machine, from: began, to: ended, values, depth: 0 });
+    this.#follow({ host: began.host, from: began, to: ended, values, depth: 0 });
   }
 
   /** A value that was stored in a database leads to others who worked on it, such as on a job. */
-  addMentions(value: string): void {
-    const mentions = this.#journal.messages.filter(
-      ({ detail, read }) => read !== null && wordsOf(detail).includes(value),
+  addValue(value: string): void {
+    const found = this.#journal.messages.filter(
+      ({ detail, read }) => read !== null && mentions(detail, value),
     );
-    if (!mentions.some((message) => this.#transactions.of(message) !== undefined)) return;
-    const ends = [...mentions.slice(0, MAX_REQUESTS), ...mentions.slice(-MAX_REQUESTS)];
+    if (!found.some((message) => this.#transactions.of(message) !== undefined)) return;
+    const ends = [...found.slice(0, MAX_REQUESTS), ...found.slice(-MAX_REQUESTS)];
     for (const message of ends) this.#addMessage(message);
   }
 
-  /** Adds the last things that a machine did, for a rule that is about it. */
-  addMachine(machine: string): void {
-    this.#machines.add(machine);
-    const own = this.#journal.entries.filter((entry) => entry.machine === machine);
+  /** Adds the last things that a host did, for a rule that is about it. */
+  addHost(host: string): void {
+    this.#hosts.add(host);
+    const own = this.#journal.entries.filter((entry) => entry.host === host);
     for (const kind of ['expose', 'print', 'file', 'close']) {
       this.#add(own.filter((entry) => entry.kind === kind).slice(1 - MAX_ENTRIES));
     }
-    const taken = this.#journal.messages.findLast(
-      ({ to, read }) => to === machine && read !== null,
-    );
+    const taken = this.#journal.messages.findLast(({ to, read }) => to === host && read !== null);
     if (taken !== undefined) this.#addMessage(taken);
   }
 
@@ -102,33 +100,31 @@ export class Story {
   #addMessage(message: Message): void {
     const transaction = this.#transactions.of(message);
     if (transaction === undefined) this.#messages.add(message);
-    else this.#told.add(transaction);
-    this.#machines.add(message.from).add(message.to);
+    else this.#followed.add(transaction);
+    this.#hosts.add(message.from).add(message.to);
   }
 
-  #follow(work: Work): void {
-    const { machine, depth } = work;
-    this.#machines.add(machine);
-    const own = this.#journal.entries.filter(
-      (one) => one.machine === machine && isDuring(one, work),
-    );
+  #follow(span: Span): void {
+    const { host, depth } = span;
+    this.#hosts.add(host);
+    const own = this.#journal.entries.filter((one) => one.host === host && isDuring(one, span));
     this.#add(own.filter(({ kind }) => kind === 'file').slice(0, 2 * MAX_ENTRIES));
     this.#add(own.filter(({ kind }) => kind === 'print').slice(0, MAX_ENTRIES));
     if (depth === MAX_DEPTH) return;
 
-    const dialed = this.#journal.connections.filter(({ client }) => client === machine);
-    const requests = requestsOf(dialed, work);
-    for (const request of requests) this.#followRequest(request, work);
+    const dialed = this.#journal.connections.filter(({ client }) => client === host);
+    const requests = requestsOf(dialed, span);
+    for (const request of requests) this.#followRequest(request, span);
 
     const unused = dialed.filter(
-      (one) => one.messages.length === 0 && isDuring(one.entries[0]!, work),
+      (one) => one.messages.length === 0 && isDuring(one.entries[0]!, span),
     );
     for (const connection of unused.slice(0, 2)) this.#addConnection(connection);
-    if (requests.length === 0 && unused.length === 0) this.#addEarlier(dialed, work.to);
+    if (requests.length === 0 && unused.length === 0) this.#addEarlier(dialed, span.to);
   }
 
-  /** A machine asked nobody, which may be because of what became of its connections. */
-  #addEarlier(dialed: readonly Conversation[], until: Instant | undefined): void {
+  /** A host asked nobody, which may be because of what became of its connections. */
+  #addEarlier(dialed: readonly LoggedConnection[], until: Instant | undefined): void {
     const isBefore = ({ order }: Instant): boolean => order < (until?.order ?? Infinity);
     const earlier = dialed.filter(({ entries }) => isBefore(entries[0]!));
     const broken = earlier.filter(({ isBroken }) => isBroken);
@@ -141,38 +137,41 @@ export class Story {
     }
   }
 
-  #followRequest(request: Message, work: Work): void {
+  #followRequest(request: Message, span: Span): void {
     if (this.#messages.has(request)) return;
     const { connection, from, to, read } = request;
     const answer = answerTo(request);
     this.#addMessage(request);
     if (answer !== undefined) this.#addMessage(answer);
     if (read !== null && request.statement === undefined) {
-      const depth = work.depth + 1;
-      this.#follow({ machine: to, from: read, to: answer?.sent, values: work.values, depth });
+      const depth = span.depth + 1;
+      this.#follow({ host: to, from: read, to: answer?.sent, values: span.values, depth });
     }
     // A statement's own reply may have come, and that of its COMMIT not.
     const last = this.#transactions.of(request)?.statements.at(-1) ?? request;
-    if (last !== request) this.#followRequest(last, work);
+    if (last !== request) this.#followRequest(last, span);
     // Between servers, data of an unknown protocol may need no answer.
-    if (answer?.read || (work.depth > 0 && request.type === 'data')) return;
+    if (answer?.read || (span.depth > 0 && request.type === 'data')) return;
 
     this.#addConnection(connection);
     const [, end] = connection.entries;
     const why = end === undefined ? '' : `: at ${seconds(end.time)} ${end.line}`;
-    const fate = read === null ? `${to} never reads` : `${from} gets no answer to`;
-    const what = `${fate} ${contentOf(request)}`;
-    if (!this.#fates.has(what)) this.#fates.set(what, `${what}${why}.`);
+    const outcome = read === null ? `${to} never reads` : `${from} gets no answer to`;
+    const what = `${outcome} ${contentOf(request)}`;
+    if (!this.#unanswered.has(what)) this.#unanswered.set(what, `${what}${why}.`);
   }
 
-  #addConnection({ entries, server }: Conversation): void {
+  #addConnection({ entries, server }: LoggedConnection): void {
     this.#add(entries);
-    this.#machines.add(server);
+    this.#hosts.add(server);
   }
 
-  /** Adds the faults and restarts of the machines that took part, and returns the result. */
-  told(faults: readonly FaultBar[], header: RecordingHeader): Pick<Diagnosis, 'steps' | 'details'> {
-    const own = this.#journal.entries.filter(({ machine }) => this.#machines.has(machine));
+  /** Adds the faults and restarts of the hosts that took part, and returns the result. */
+  explain(
+    faults: readonly FaultBar[],
+    header: RecordingHeader,
+  ): Pick<Diagnosis, 'steps' | 'details'> {
+    const own = this.#journal.entries.filter(({ host }) => this.#hosts.has(host));
     const lostFiles = own.filter(({ kind }) => kind === 'loss');
     const touched = lostFiles.filter(
       ({ cause }) => cause !== undefined && this.#entries.has(cause),
@@ -181,25 +180,25 @@ export class Story {
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
     this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
 
-    const transactions = this.#transactions.withRelated(this.#told);
+    const transactions = this.#transactions.withRelated(this.#followed);
     const steps = [
       ...this.#entries,
       ...[...this.#messages].map(stepOf),
       ...transactions.flatMap((one) => this.#transactions.stepsOf(one)),
     ];
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)), header);
-    const told = [...bars.map(stepOfFault), ...steps]
+    const sorted = [...bars.map(stepOfFault), ...steps]
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
     // A file that none of the operations wrote may have nothing to do with the violation.
     const lost = touched.map(({ time, line }) => `At ${seconds(time)} ${line}.`);
     return {
-      steps: told,
-      details: [...lost.slice(-2), ...this.#fates.values()].slice(0, MAX_DETAILS),
+      steps: sorted,
+      details: [...lost.slice(-2), ...this.#unanswered.values()].slice(0, MAX_DETAILS),
     };
   }
 
-  /** Prefers the faults that last into the story, and then the latest. */
+  /** Prefers the faults that last into the trace, and then the latest. */
   #faultsOf(
     faults: readonly FaultBar[],
     since: number,
@@ -209,7 +208,7 @@ export class Story {
       if (isPending || NO_FAULTS.has(name) || event > violation!) return false;
       // A failed lookup leaves no connection that would lead to its target.
       const isGeneral = members.length === 0 || name.startsWith('dns-');
-      return isGeneral || members.some((member) => this.#machines.has(member));
+      return isGeneral || members.some((member) => this.#hosts.has(member));
     });
     const isOver = ({ to }: FaultBar): boolean => to !== null && to < since;
     return [...touching.filter(isOver), ...touching.filter((bar) => !isOver(bar))].slice(
@@ -221,20 +220,18 @@ export class Story {
 /** Reported like faults. Starts have entries of their own. */
 const NO_FAULTS: ReadonlySet<string> = new Set(['start', 'healed']);
 
-/** The requests that a machine made for an operation. */
-function requestsOf(dialed: readonly Conversation[], work: Work): Message[] {
+/** The requests that a host made for an operation. */
+function requestsOf(dialed: readonly LoggedConnection[], span: Span): Message[] {
   const all = dialed
     .flatMap(({ messages }) => messages)
-    .filter((message) => isRequest(message) && isDuring(message.sent, work))
+    .filter((message) => isRequest(message) && isDuring(message.sent, span))
     .sort((one, other) => one.sent.order - other.sent.order);
-  const marked = all.filter(({ detail }) =>
-    work.values.some((one) => wordsOf(detail).includes(one)),
-  );
-  if (marked.length > 0) return marked.slice(0, MAX_REQUESTS);
-  if (work.depth === 0) return all.slice(-MAX_REQUESTS);
+  const matching = all.filter(({ detail }) => span.values.some((one) => mentions(detail, one)));
+  if (matching.length > 0) return matching.slice(0, MAX_REQUESTS);
+  if (span.depth === 0) return all.slice(-MAX_REQUESTS);
 
   // A server works for many at once, so only what follows directly from the request counts.
-  const times = [work.from.time];
+  const times = [span.from.time];
   const chain: Message[] = [];
   for (const request of all) {
     const { messages, entries } = request.connection;

@@ -38,13 +38,12 @@ function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
 }
 
 /**
- * Explains a refusal. A voter has the newer log, follows a leader, or has voted for another
- * candidate. A follower lacks the entry before the new ones, or has another one there.
+ * Explains a refusal: a voter has the newer log, or a follower lacks the entry before the new ones.
  */
 function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const { from, to, type, facts, sentBy } = refusal;
   if (facts.granted !== false && type !== 'AppendEntriesReply') return '';
-  const { log, leader, votedFor } = stateAt(recording, sentBy).get(from) ?? BEFORE_BOOT;
+  const { log } = stateAt(recording, sentBy).get(from) ?? BEFORE_BOOT;
   const asked = lastAsked(recording, refusal);
   const own = lastIn(log);
   if (type === 'AppendEntriesReply') {
@@ -53,11 +52,9 @@ function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   }
 
   const { lastIndex = 0, lastTerm = 0 } = asked ?? {};
-  if (asked !== null && (own.term - lastTerm || own.index - lastIndex) > 0) {
-    return `, since its own log ends at ${own.index}@${own.term} and that of ${to} at ${lastIndex}@${lastTerm}`;
-  }
-  if (leader !== null) return `, since it follows ${leader}`;
-  return votedFor === null || votedFor === to ? '' : `, since it had voted for ${votedFor}`;
+  const isAhead = asked !== null && (own.term - lastTerm || own.index - lastIndex) > 0;
+  if (!isAhead) return '';
+  return `, since its own log ends at ${own.index}@${own.term} and that of ${to} at ${lastIndex}@${lastTerm}`;
 }
 
 /** Returns the facts of the latest request that this refusal may answer. */

@@ -1,55 +1,11 @@
-/**
- * The faults and operations around a failure of the store: what touched its members and its key.
- */
+/** Where the operations of clients took effect, and what their clients learned. */
 import type { Index } from 'seedraft/core';
 import type { Diagnosis, EventNumber, RecordedOperation } from '../format/recording.ts';
 import type { Evidence } from './evidence.ts';
-import { commandsOf, operationText } from './terms.ts';
+import { commandsOf } from './inspector.ts';
+import { operationText } from './text.ts';
 
-/** Faults after which a member may hold something else than it wrote. */
-const OF_STORAGE = /crash|disk-error|fsync|rot$|-write$|-read$|copy|store|amnesia|^recovery$/;
-const MAX_FAULTS = 2;
 const MAX_OPERATIONS = 8;
-
-/** Tells of the latest faults of these members' storage, and of the writes that they cut off. */
-export function faultsOf({ recording }: Evidence, members: readonly string[]): string[] {
-  const isCrash = (name: string): number => Number(name.includes('crash') || name === 'recovery');
-  const faults = recording.faults
-    .filter(({ name, isPending }) => !isPending && OF_STORAGE.test(name))
-    .filter((fault) => fault.members.some((name) => members.includes(name)))
-    .sort((one, other) => isCrash(one.name) - isCrash(other.name) || other.event - one.event)
-    .slice(0, MAX_FAULTS)
-    .sort((one, other) => one.event - other.event)
-    .map(({ sentence, event }) => `${sentence} (event #${event})`);
-
-  if (faults.length === 0) return [];
-  const lost = members.slice(0, 1).flatMap((name) => lostWrite(recording.events, name));
-  return [`Before that: ${[...faults, ...lost].join('; ')}.`];
-}
-
-/** Tells which of these members keep their state on disk, and whether a crash hit a write to it. */
-export function placesOf({ machines }: Evidence, members: readonly string[]): string[] {
-  const places = [...new Set(members)]
-    .filter((name) => machines.onDisk.has(name))
-    .map((name) => {
-      const cut = machines.interrupted.get(name);
-      const crash = cut ? `, and crashed in a write to it (${cut.step}, event #${cut.event})` : '';
-      return `${name} keeps its state on disk${crash}`;
-    });
-  return places.length === 0 ? [] : [`${places.join('; ')}.`];
-}
-
-/** Describes the member's latest write of entries that never became durable before it went down. */
-function lostWrite(events: Evidence['recording']['events'], member: string): string[] {
-  const own = events.flatMap(({ did }) => did.filter((action) => action.member === member));
-  const crash = own.findLastIndex(({ type }) => type === 'down');
-  const write = own.slice(0, Math.max(0, crash)).findLast(({ type }) => type === 'persist');
-  if (write?.type !== 'persist' || write.durableAt !== null || write.entries.length === 0)
-    return [];
-  const [first, last] = [write.entries[0]!.first, write.entries.at(-1)!.last];
-  const entries = first === last ? `entry ${first}` : `entries ${first} to ${last}`;
-  return [`${member} went down while it wrote ${entries}`];
-}
 
 /** The keys of an operation of the store. */
 export function keysOf({ input }: RecordedOperation): readonly unknown[] {
@@ -97,26 +53,26 @@ export function eventOf(evidence: Evidence, operation: RecordedOperation): Event
   return evidence.machines.first.get(index)?.event ?? served?.number ?? operation.events.at(-1)!;
 }
 
-const TOLD = {
+const WITHOUT_RESULT = {
   fail: 'its client was told that it had failed',
   info: 'its client never learned the outcome',
   open: 'its client is still waiting',
 } as const;
 
 /** Describes what became of an operation, in the log and for its client. */
-export function fateOf(evidence: Evidence, operation: RecordedOperation): string {
+export function outcomeText(evidence: Evidence, operation: RecordedOperation): string {
   const { client, outcome, output, readOnly, index } = operation;
-  const call = `${operationText(operation, evidence.terms)} of ${client}`;
+  const call = `${operationText(operation, evidence.inspector)} of ${client}`;
   const indexes = indexesOf(evidence, operation);
   const times = indexes.length > 1 ? ` ${indexes.length} times,` : '';
   const effect = `took effect${times} at index ${indexes.join(' and ')}`;
   if (outcome !== 'ok') {
     return indexes.length === 0
-      ? `${call}: ${TOLD[outcome]}`
-      : `${call} ${effect}, and ${TOLD[outcome]}`;
+      ? `${call}: ${WITHOUT_RESULT[outcome]}`
+      : `${call} ${effect}, and ${WITHOUT_RESULT[outcome]}`;
   }
 
-  const returned = `returned ${evidence.terms.result(output)}`;
+  const returned = `returned ${evidence.inspector.result(output)}`;
   if (indexes.length > 0) return `${call} ${effect}, and ${returned}`;
   return `${call} ${returned}${readOnly && index > 0 ? `, from the state at index ${index}` : ''}`;
 }
@@ -129,5 +85,5 @@ export function operationSteps(
   return operations
     .filter(({ readOnly, outcome }) => !readOnly || outcome === 'ok' || outcome === 'open')
     .slice(-MAX_OPERATIONS)
-    .map((one) => ({ event: eventOf(evidence, one), why: fateOf(evidence, one) }));
+    .map((one) => ({ event: eventOf(evidence, one), why: outcomeText(evidence, one) }));
 }

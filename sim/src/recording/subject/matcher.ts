@@ -1,0 +1,74 @@
+/**
+ * Finds the values of a run in the message of a user's rule. Texts are compared word by word, so
+ * `v6` is not found in `v61`, nor `1-2` in `1-23`.
+ */
+
+/** A number or a string with the name of its field: `tx=2`, `who=guest 1`. */
+export type Field = string;
+
+const WORD = /[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu;
+const MAX_DEPTH = 4;
+const MAX_FIELD_LENGTH = 100;
+
+export function wordsOf(text: string): string[] {
+  return text.match(WORD) ?? [];
+}
+
+const spaced = (text: string): string => ` ${wordsOf(text).join(' ')} `;
+
+/** Whether the text has the words of the phrase, one after the other. */
+export function mentions(text: string, phrase: string): boolean {
+  return wordsOf(phrase).length > 0 && spaced(text).includes(spaced(phrase));
+}
+
+/** The numbers that follow a word: 12 in `operation 12`. */
+export function numbersAfter(text: string, label: string): number[] {
+  const numbers = wordsOf(text).filter((word, at, all) => all[at - 1] === label && isNumber(word));
+  return [...new Set(numbers.map(Number))];
+}
+
+/** The fields of a value, at any depth. Items of a collection have its name. */
+export function fieldsIn(value: unknown, name: string, depth = 0): Field[] {
+  if (typeof value === 'number' || typeof value === 'string') {
+    const field = `${name}=${value}`;
+    return field.length > MAX_FIELD_LENGTH ? [] : [field];
+  }
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return [];
+  if (depth === MAX_DEPTH) return [];
+
+  const isCollection = Array.isArray(value) || value instanceof Set || value instanceof Map;
+  const parts = isCollection
+    ? [...value].map((item): [string, unknown] => [name, item])
+    : Object.entries(value);
+  return [...new Set(parts.flatMap(([key, part]) => fieldsIn(part, key, depth + 1)))];
+}
+
+export const fieldValue = (field: Field): string => field.slice(field.indexOf('=') + 1);
+
+/**
+ * The fields whose values the sentence mentions.
+ *
+ * A number is ambiguous: in `n3 has version 210`, it is not the 210 that a client wrote. So it
+ * counts if the sentence names its field too, or if the field is one of `failing`, those of the
+ * step that broke the rule. Other numbers count only if nothing else is mentioned.
+ */
+export function mentionedFields(
+  sentence: string,
+  fields: readonly Field[],
+  failing: readonly Field[],
+): Field[] {
+  const found = [...new Set(fields)].filter((field) => mentions(sentence, fieldValue(field)));
+  const certain = found.filter(
+    (field) => !isNumber(fieldValue(field)) || mentions(sentence, field) || failing.includes(field),
+  );
+  return certain.length > 0 ? certain : found;
+}
+
+/** The candidates that have the most of what a sentence mentions. None if all have nothing. */
+export function bestMatches<T>(candidates: readonly T[], count: (candidate: T) => number): T[] {
+  const counts = candidates.map(count);
+  const most = counts.reduce((one, other) => Math.max(one, other), 1);
+  return candidates.filter((_, at) => counts[at] === most);
+}
+
+export const isNumber = (value: string): boolean => /^-?\d+$/.test(value);
