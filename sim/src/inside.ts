@@ -74,7 +74,7 @@ export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
 export { type Difference, firstDifferingPart } from './values/compare.ts';
-export { copyOf, isRecord, sorted } from './values/copy.ts';
+export { isRecord, sorted } from './values/copy.ts';
 export { shown } from './values/show.ts';
 export { MachineFailure } from './violations/machine.ts';
 export { join, msg, ref } from './violations/text.ts';

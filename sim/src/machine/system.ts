@@ -124,10 +124,8 @@ export interface MachineView {
   request(request: unknown): string;
   /** Like `result`, for what the state machine returned. */
   answer(answer: unknown): string;
-  /** A copy of the state of a member's machine. */
+  /** The state of a member's machine. It must not be changed. */
   state(machine: StateMachine): unknown;
-  /** Any part of a state, on one line. */
-  show(value: unknown): string;
 }
 
 /** Adds the cluster time to the input of an operation, for a history. */

@@ -4,10 +4,10 @@ import type { Diagnosis, RecordingHeader } from '../format/recording.ts';
 import { clusterFailure } from './cluster-failure.ts';
 import { divergence } from './divergence.ts';
 import type { Evidence, Findings } from './evidence.ts';
+import { comparedWithReplay } from './lost-state.ts';
 import { machineFailure } from './machine-failure.ts';
 import { moduleState } from './module-state.ts';
 import { protocolFailure } from './protocol-failure.ts';
-import { comparedWithReference } from './reference.ts';
 import { repeatedRefusal } from './refusals.ts';
 import { wrongAnswer } from './wrong-answer.ts';
 
@@ -69,7 +69,7 @@ function illegalHistory(evidence: Evidence, impossible: ImpossibleHistory): Find
   const { operations, header } = recording;
   const wrong = wrongAnswer(evidence, impossible);
   const named = operations.filter(({ id }) => header.about.operations.includes(id));
-  const disagreement = create && comparedWithReference(named, create, again);
+  const disagreement = create && comparedWithReplay(named, create, again);
   if (disagreement === null) return wrong;
 
   const { headline, details = [], steps = [], ...lost } = divergence(evidence, disagreement);

@@ -1,7 +1,7 @@
 /** Explains two members that computed different things from the same log. */
 import { differencesOf, type Part, pathText, stepOf, valueAt } from '../../values/compare.ts';
 import type { Evidence, Findings, Step } from './evidence.ts';
-import type { Inspector, StateDump } from './inspector.ts';
+import type { StateDump } from './inspector.ts';
 import { type Disagreement, haveSameAnswer, type Side } from './machine-log.ts';
 import { keysOf, operationSteps } from './operations.ts';
 import { beforeAndAfter, historyOf, lastTransition } from './state-history.ts';
@@ -17,7 +17,7 @@ const IMPURE =
 const SHOWN = 2;
 
 export function divergence(evidence: Evidence, disagreement: Disagreement): Findings {
-  const { inspector, system, recording } = evidence;
+  const { system, recording } = evidence;
   const { index, sides } = disagreement;
   const [first, second] = sides;
   const ends = sides.map(({ member, event }) => ({ member, event, index }));
@@ -28,16 +28,16 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
 
   const [headline, when] = summaryOf(evidence, disagreement);
   const labels = labelsOf(sides);
-  const details = differencesText(root, parts, labels, inspector).map((text) => `${when}, ${text}`);
+  const details = differencesText(root, parts, labels).map((text) => `${when}, ${text}`);
   const title = `Both states at index ${index}`;
-  const both = comparisonOf({ title, labels }, root, [one!.get(root), other!.get(root)], inspector);
+  const both = comparisonOf({ title, labels }, root, [one!.get(root), other!.get(root)]);
   // The member that restored is the suspect, even if it got there first.
   const suspect = first.restored > 0 && second.restored === 0 ? 0 : 1;
   const found = {
     headline,
     details,
     subject: path.length === 0 ? null : pathText(root, path),
-    states: [...(parts.length === 0 ? [] : [both]), ...beforeAndAfter(lasts[suspect]!, inspector)],
+    states: [...(parts.length === 0 ? [] : [both]), ...beforeAndAfter(lasts[suspect]!)],
   };
   if (system === 'store') {
     const faults = storageFaults(recording, [second.member, first.member]);
@@ -114,10 +114,9 @@ function differencesText(
   root: string,
   parts: readonly Part[],
   [here, there]: readonly [string, string],
-  inspector: Inspector,
 ): string[] {
   const texts = parts.slice(0, SHOWN).map(({ path, values: [one, other] }) => {
-    const values = `${valueText(one, inspector)} ${here} and ${valueText(other, inspector)} ${there}`;
+    const values = `${valueText(one)} ${here} and ${valueText(other)} ${there}`;
     return `${code(pathText(root, path))} is ${values}`;
   });
   const more = parts.length > SHOWN ? `; ${parts.length - SHOWN} more parts differ` : '';

@@ -2,7 +2,7 @@
 import type { Entry } from 'seedraft/core';
 import { BATCH, COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
 import { machineBehind } from '../../machine/checked-class.ts';
-import type { MachineView } from '../../machine/system.ts';
+import { type MachineView, snapshotOf } from '../../machine/system.ts';
 import { markEntries } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
 import { callText, shown } from '../../values/show.ts';
@@ -26,10 +26,9 @@ export const PLAIN_INSPECTOR: Inspector = {
   result: (output) => shown(output, MAX_VALUE_LENGTH),
   request: (command) => `apply(${shown(command, MAX_VALUE_LENGTH)})`,
   answer: (answer) => shown(answer, MAX_VALUE_LENGTH),
-  show: shown,
   dump(machine) {
     const dump = dumpOf([
-      ['', () => snapshotOf(machine)],
+      ['', () => snapshotValueOf(machine)],
       // Public fields show what a snapshot leaves out.
       ['this', () => machineBehind(machine)],
     ]);
@@ -80,10 +79,8 @@ function dumpOf(sources: readonly (readonly [root: string, read: () => unknown])
   return dump;
 }
 
-function snapshotOf(machine: StateMachine): unknown {
-  const chunks = machine.snapshot();
-  const all: unknown[] = [];
-  for (let chunk = chunks.next(); !chunk.done; chunk = chunks.next()) all.push(chunk.value);
+function snapshotValueOf(machine: StateMachine): unknown {
+  const all = snapshotOf(machine);
   const isEntry = Array.isArray(all[0]) && typeof all[0][0] === 'string';
   return all.length === 1 && !isEntry ? all[0] : all;
 }

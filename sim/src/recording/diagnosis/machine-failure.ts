@@ -12,7 +12,7 @@ import { code, keyIn } from './text.ts';
 const MAX_ROWS = 3;
 
 export function machineFailure(evidence: Evidence, finding: MachineFinding): Findings {
-  const { inspector, recording, result } = evidence;
+  const { recording, result } = evidence;
   const { problem, state, advice, operation, invariant, location } = finding;
   const { about, violation } = recording.header;
   const [member = ''] = about.members;
@@ -35,7 +35,7 @@ export function machineFailure(evidence: Evidence, finding: MachineFinding): Fin
     kind: `${result.check} ${invariant ?? location ?? ''}`,
     steps: last ? historyOf(evidence, end, root, parts) : [{ event: end.event, why: end.failed }],
     isComplete: true,
-    states: beforeAndAfter(last, inspector),
+    states: beforeAndAfter(last),
   };
 }
 

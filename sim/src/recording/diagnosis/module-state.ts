@@ -1,6 +1,6 @@
 /** Finds out whether the instances of a class share a variable, by running two side by side. */
-import { EMPTY_CONFIGURATION } from 'seedraft/core';
-import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+import type { StateMachine } from 'seedraft/replica';
+import { Replay } from '../../machine/replay.ts';
 import { withoutAmbient } from '../../time/ambient.ts';
 import { isSame } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
@@ -17,16 +17,13 @@ export function moduleState({ machines, recording, inspector, create }: Evidence
   const { entries } = machines;
   const query = recording.operations.findLast(({ readOnly }) => readOnly)?.input;
   const differing = (): string | null => {
-    const sides = [create(), create()].map((machine) => ({
-      machine,
-      state: new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined),
-    }));
+    const replays = [new Replay(create()), new Replay(create())];
     for (let index = 1; index <= MAX_ENTRIES && entries.has(index); index += 1) {
       const entry = entries.get(index)!;
-      const [one, other] = sides.map(({ machine, state }) => [
-        copyOf(state.apply(entry, 0, false)),
-        PLAIN_INSPECTOR.dump(machine).get(''),
-        answerTo(query, machine),
+      const [one, other] = replays.map((replay) => [
+        copyOf(replay.apply(entry)),
+        PLAIN_INSPECTOR.dump(replay.machine).get(''),
+        answerTo(query, replay.machine),
       ]);
       if (!isSame(one, other)) return entryText(entry, inspector);
     }

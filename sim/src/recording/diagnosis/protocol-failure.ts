@@ -14,8 +14,6 @@ import { changesText, code, comparisonOf, keyIn, valueText } from './text.ts';
 const STEPS_PER_MEMBER = 5;
 const MAX_DETAILS = 3;
 
-const show = (value: unknown): string => valueText(value, PLAIN_INSPECTOR);
-
 export function protocolFailure({ protocol: log, recording, result }: Evidence): Findings {
   const { about, violation, isJudgedAtEnd } = recording.header;
   const { members } = about;
@@ -68,7 +66,7 @@ function mentionedChange(
         (one) => one !== `.${step.member}` && mentions(sentence!, keyIn(one)),
       );
       if (keys.length === 0 || !isSame(value, valueAt(log.stateOf(step.member), path))) return [];
-      const count = keys.length + Number(mentions(sentence!, show(value)));
+      const count = keys.length + Number(mentions(sentence!, valueText(value)));
       return [{ step, path: path.slice(0, path.indexOf(keys.at(-1)!) + 1), count }];
     }),
   );
@@ -88,7 +86,7 @@ function ignoredMessage(log: ProtocolLog, member: string, path: Path): Step[] {
       .map((start) => [...start, ...path])
       .find((one) => valueAt(message, one) !== undefined);
     if (place === undefined || isSame(valueAt(message, place), kept)) continue;
-    const content = `${code(pathText('', place))} ${show(valueAt(message, place))}`;
+    const content = `${code(pathText('', place))} ${valueText(valueAt(message, place))}`;
     return [{ event: step.event, why: `${inputText(step)} with ${content}, and keeps its own` }];
   }
   return [];
@@ -98,20 +96,20 @@ function ignoredMessage(log: ProtocolLog, member: string, path: Path): Step[] {
 function valuesAt(log: ProtocolLog, members: readonly string[], path: Path): string[] {
   const values = members.map((member) => valueAt(log.stateOf(member), path));
   if (values.every((value) => value === undefined)) return [];
-  const texts = values.map((value, at) => `${show(value)} on ${members[at]}`);
+  const texts = values.map((value, at) => `${valueText(value)} on ${members[at]}`);
   return [`${code(pathText('', path))} is ${texts.join(' and ')}.`];
 }
 
 function aroundLastStep(log: ProtocolLog, step: ProtocolStep): StateComparison {
   const about = { title: inputText(step), labels: ['before', 'after'] } as const;
-  return comparisonOf(about, '', log.states.get(step.member)!, PLAIN_INSPECTOR);
+  return comparisonOf(about, '', log.states.get(step.member)!);
 }
 
 /** Of an earlier step, only the changes are known. */
 function changesOf(step: ProtocolStep): StateComparison {
   const rows = step.changes.map(({ path, values: [before, after] }) => ({
     path: pathText('', path),
-    values: [show(before), show(after)] as const,
+    values: [valueText(before), valueText(after)] as const,
     isChanged: true,
   }));
   return { title: inputText(step), labels: ['before', 'after'], rows, leftOut: 0 };
@@ -120,7 +118,7 @@ function changesOf(step: ProtocolStep): StateComparison {
 function finalStates(log: ProtocolLog, [one, other]: readonly string[]): StateComparison[] {
   if (one === undefined || other === undefined) return [];
   const about = { title: 'Both states at the end', labels: [`on ${one}`, `on ${other}`] } as const;
-  return [comparisonOf(about, '', [log.stateOf(one), log.stateOf(other)], PLAIN_INSPECTOR)];
+  return [comparisonOf(about, '', [log.stateOf(one), log.stateOf(other)])];
 }
 
 /** Whether one of the paths continues the other. */
@@ -134,7 +132,7 @@ function stepOf(step: ProtocolStep, path: Path): Step {
   const changes = step.changes.filter((change) => overlaps(change.path, path));
   return {
     event: step.event,
-    why: `${inputText(step)}: ${changesText('', changes, PLAIN_INSPECTOR)}`,
+    why: `${inputText(step)}: ${changesText('', changes)}`,
   };
 }
 

@@ -3,7 +3,6 @@ import type { ProtocolInput } from '../../protocol/protocol.ts';
 import { differencesOf, type Part } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
 import type { EventNumber } from '../format/recording.ts';
-import { PLAIN_INSPECTOR } from './inspector.ts';
 import { changesText } from './text.ts';
 
 export interface ProtocolStep {
@@ -27,7 +26,7 @@ export class ProtocolLog {
     const changes = differencesOf(before, after);
     this.states.set(member, [before, after]);
     this.steps.push({ event, member, input, changes: changes.slice(0, MAX_CHANGES) });
-    return changes.length === 0 ? null : changesText('', changes, PLAIN_INSPECTOR);
+    return changes.length === 0 ? null : changesText('', changes);
   }
 
   stateOf(member: string): unknown {

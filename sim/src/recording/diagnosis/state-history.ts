@@ -7,7 +7,7 @@ import type { MemberView, Observer } from '../../plan/observer.ts';
 import { differencesOf, isSame } from '../../values/compare.ts';
 import type { EventNumber, StateComparison } from '../format/recording.ts';
 import type { Evidence, Step } from './evidence.ts';
-import type { Inspector, StateDump } from './inspector.ts';
+import type { StateDump } from './inspector.ts';
 import { changesText, comparisonOf, entryText } from './text.ts';
 
 /** A machine applies an entry, or restores a snapshot. */
@@ -65,7 +65,7 @@ export function historyOf(
   return [...new Set([...changes.flat(), latest.restore, latest.any])]
     .filter((transition) => transition !== undefined)
     .sort((one, other) => one.event - other.event || one.index - other.index)
-    .map((transition) => stepOf(transition, root, evidence.inspector));
+    .map((transition) => stepOf(transition, root));
 }
 
 function noteChange(changes: Transition[], next: Transition, root: string, select: Selector): void {
@@ -80,23 +80,20 @@ function noteChange(changes: Transition[], next: Transition, root: string, selec
 }
 
 /** The states before and after a transition. None if they could not be read. */
-export function beforeAndAfter(
-  transition: Transition | null,
-  inspector: Inspector,
-): StateComparison[] {
+export function beforeAndAfter(transition: Transition | null): StateComparison[] {
   if (transition === null) return [];
   const { what: title, before, after } = transition;
   const root = [...after.keys()].find((one) => before.has(one));
   if (root === undefined) return [];
   const states = [before.get(root), after.get(root)] as const;
-  return [comparisonOf({ title, labels: ['before', 'after'] }, root, states, inspector)];
+  return [comparisonOf({ title, labels: ['before', 'after'] }, root, states)];
 }
 
-function stepOf(transition: Transition, root: string, inspector: Inspector): Step {
+function stepOf(transition: Transition, root: string): Step {
   const { event, what, isRestore, before, after } = transition;
   const changes = isRestore ? [] : differencesOf(before.get(root), after.get(root));
   if (changes.length === 0) return { event, why: what };
-  return { event, why: `${what}: ${changesText(root, changes, inspector)}` };
+  return { event, why: `${what}: ${changesText(root, changes)}` };
 }
 
 function forEachTransition(

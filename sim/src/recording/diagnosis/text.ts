@@ -1,7 +1,7 @@
 /** Formats operations, values and changes for a diagnosis. */
 import type { Entry } from 'seedraft/core';
 import { compare, type Part, pathText } from '../../values/compare.ts';
-import { clipped } from '../../values/show.ts';
+import { shown } from '../../values/show.ts';
 import type { RecordedOperation, StateComparison } from '../format/recording.ts';
 import { commandsOf, type Inspector, MAX_VALUE_LENGTH } from './inspector.ts';
 
@@ -24,14 +24,14 @@ export function operationText({ f, input }: RecordedOperation, inspector: Inspec
   return code(inspector.call(f, input));
 }
 
-export function valueText(value: unknown, { show }: Inspector, limit = MAX_VALUE_LENGTH): string {
-  return value === undefined ? 'nothing' : clipped(show(value), limit);
+export function valueText(value: unknown, limit = MAX_VALUE_LENGTH): string {
+  return value === undefined ? 'nothing' : shown(value, limit);
 }
 
 /** Formats the first changes as `seq 6 → 7`. */
-export function changesText(root: string, parts: readonly Part[], inspector: Inspector): string {
+export function changesText(root: string, parts: readonly Part[]): string {
   const texts = parts.slice(0, MAX_CHANGES).map(({ path, values: [before, after] }) => {
-    return `${code(pathText(root, path))} ${valueText(before, inspector)} → ${valueText(after, inspector)}`;
+    return `${code(pathText(root, path))} ${valueText(before)} → ${valueText(after)}`;
   });
   const more = parts.length - texts.length;
   return texts.join(', ') + (more > 0 ? `, and ${more} more` : '');
@@ -42,7 +42,6 @@ export function comparisonOf(
   about: Pick<StateComparison, 'title' | 'labels'>,
   root: string,
   states: Part['values'],
-  inspector: Inspector,
 ): StateComparison {
   const parts = compare(...states);
   const changed = parts.flatMap(({ isChanged }, at) => (isChanged ? [at] : [])).slice(0, MAX_ROWS);
@@ -57,10 +56,7 @@ export function comparisonOf(
     .filter((part) => kept.has(part))
     .map(({ path, values: [one, other], isChanged }) => ({
       path: pathText(root, path),
-      values: [
-        valueText(one, inspector, MAX_ROW_LENGTH),
-        valueText(other, inspector, MAX_ROW_LENGTH),
-      ] as const,
+      values: [valueText(one, MAX_ROW_LENGTH), valueText(other, MAX_ROW_LENGTH)] as const,
       isChanged,
     }));
   return { ...about, rows, leftOut: parts.length - rows.length };

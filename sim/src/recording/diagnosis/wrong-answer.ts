@@ -98,7 +98,7 @@ function differenceOf(
   if (expected.length !== 1 || inspector.result(actual).length <= LONG_RESULT) return [];
   const [first] = differencesOf(copyOf(actual), copyOf(expected[0]));
   if (first === undefined || first.path.length === 0) return [];
-  const [one, other] = first.values.map((value) => valueText(value, inspector));
+  const [one, other] = first.values.map((value) => valueText(value));
   return [`${code(pathText('result', first.path))} is ${one}, and should be ${other}.`];
 }
 
@@ -122,7 +122,7 @@ function changeBy(
 
   const server = readOnly ? recording.events[event]?.where : first.member;
   const what = `${server} runs ${operationText(failing, inspector)}`;
-  return beforeAndAfter({ ...last, what, before: readOnly ? last.after : last.before }, inspector);
+  return beforeAndAfter({ ...last, what, before: readOnly ? last.after : last.before });
 }
 
 function barOf(

@@ -13,7 +13,7 @@ import {
   toJson,
 } from '#machine';
 import type { MachineView } from '#simulator';
-import { copyOf, isRecord, shown } from '#simulator';
+import { isRecord, shown } from '#simulator';
 
 export function operationNamed(spec: Spec, f: string): Operation | undefined {
   return spec.commands.get(f) ?? spec.queries.get(f);
@@ -65,7 +65,6 @@ export function viewOf(spec: Spec): MachineView {
       const isAnswer = Array.isArray(answer) && answer[0] instanceof Uint8Array;
       return isAnswer ? showReturned(decodeAnswer(answer)) : shown(answer);
     },
-    state: (machine) => copyOf((machine as typeof machine & { readonly state: object }).state),
-    show: shown,
+    state: (machine) => (machine as typeof machine & { readonly state: object }).state,
   };
 }

@@ -1,10 +1,7 @@
-/**
- * Compares what members answered with a reference: a machine that applies every entry once, in
- * order, and never restores a snapshot. If all members have lost the same state, only this shows
- * it.
- */
-import { EMPTY_CONFIGURATION, type Entry, type Index, type SnapshotMetadata } from 'seedraft/core';
-import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+/** Compares what members answered with a replay of the log, which finds state that a class lost. */
+import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
+import type { StateMachine } from 'seedraft/replica';
+import { Replay } from '../../machine/replay.ts';
 import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
 import type { SimMember } from '../../raft/member.ts';
 import { callText } from '../../values/show.ts';
@@ -17,36 +14,34 @@ import { code } from './text.ts';
 type Asked = Pick<RecordedOperation, 'f' | 'index' | 'input' | 'member' | 'readOnly'>;
 
 /**
- * Returns the first of these operations that the reference answers differently, or null. `again`
+ * Returns the first of these operations that a replay answers differently, or null. `again`
  * runs the plan once more.
  */
-export function comparedWithReference(
+export function comparedWithReplay(
   operations: readonly Asked[],
   create: () => StateMachine,
   again: (watch: Watch) => void,
 ): Disagreement | null {
   const asked = operations.filter(({ index }) => index > 0).sort((a, b) => a.index - b.index);
-  let logs: readonly ReferenceLog[] = [];
+  let comparisons: readonly AnswerComparison[] = [];
   again(({ choices }) => {
-    logs = asked.map((one) => new ReferenceLog(one, create(), () => choices.events - 1));
-    return logs;
+    comparisons = asked.map((one) => new AnswerComparison(one, create(), () => choices.events - 1));
+    return comparisons;
   });
-  return logs.find(({ disagreement }) => disagreement !== null)?.disagreement ?? null;
+  return comparisons.find(({ disagreement }) => disagreement !== null)?.disagreement ?? null;
 }
 
-class ReferenceLog implements Observer {
+class AnswerComparison implements Observer {
   disagreement: Disagreement | null = null;
   readonly #asked: Asked;
-  readonly #machine: StateMachine;
-  readonly #state: ReplicatedState;
+  readonly #replay: Replay;
   readonly #event: () => number;
   readonly #restored = new Map<string, Index>();
   #right: Side | null = null;
 
   constructor(asked: Asked, machine: StateMachine, event: () => number) {
     this.#asked = asked;
-    this.#machine = machine;
-    this.#state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);
+    this.#replay = new Replay(machine);
     this.#event = event;
   }
 
@@ -56,14 +51,13 @@ class ReferenceLog implements Observer {
 
   onApply(member: MemberView, entry: Entry, value: unknown, digest: Digest): void {
     const { index } = entry;
-    if (index === this.#state.index + 1 && index <= this.#asked.index) {
-      const outcome = this.#state.apply(entry, 0, false)!;
-      const given = outcome.refused === null ? outcome.value : outcome;
-      const answer = this.#answer(this.#machine, given);
+    if (index === this.#replay.index + 1 && index <= this.#asked.index) {
+      const { machine } = this.#replay;
+      const answer = this.#answer(machine, this.#replay.apply(entry));
       const name = 'a machine that applied every entry';
       this.#right = { member: name, event: -1, digest, restored: 0, ...answer };
       if (index === this.#asked.index)
-        this.#right = { ...this.#right, dump: PLAIN_INSPECTOR.dump(this.#machine) };
+        this.#right = { ...this.#right, dump: PLAIN_INSPECTOR.dump(machine) };
     }
     this.#reached(member, index, digest, value);
   }
