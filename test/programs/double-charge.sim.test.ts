@@ -36,7 +36,7 @@ test.runIf(isSoak)('a double charge is found, shrunk to one fault, and explained
     '--for',
     '1h',
   ]);
-  expect(small.text).toMatch(/3 machines, \d clients?, 1 fault/);
+  expect(small.text).toMatch(/3 hosts, \d clients?, 1 fault/);
   const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
   const { paragraph, steps } = JSON.parse(
     (await folder.seedraft(['explain', shrunk, '--json'])).text,

@@ -77,7 +77,7 @@ describe('a bank whose client retries a charge', async () => {
     const limits = ['--runs', '16', '--for', '1h'];
     const small = await folder.seedraft(['shrink', 'runs/hang-seed-2', ...limits]);
     const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-    expect(small.text).toMatch(/1 machine, \d clients?, 1 fault/);
+    expect(small.text).toMatch(/1 host, \d clients?, 1 fault/);
     writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
     const kept = path.join(shrunk, 'config.mjs');
     const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);

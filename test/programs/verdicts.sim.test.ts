@@ -3,7 +3,7 @@
  * the rule names, down to the file that was not synced.
  */
 import { relevantPast } from 'seedraft/sim';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { caveatLines } from '../../packages/seedraft/src/testbed/reporters/outcomes.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';
@@ -48,6 +48,27 @@ test('a lost file is explained by its requests, its writes, and what was not syn
   expect(steps.filter((step) => /note-\d/.test(step) && !step.includes(note!))).toEqual([]);
   expect(recording.header.diagnosis!.details[0]).toContain(`loses /data/${note}`);
   expect(recording.messages.map(({ type }) => type)).not.toContain('ack');
+});
+
+describe('requests that carry no value of their operation', () => {
+  const traceOf = async (workload) => {
+    const { play } = await recorderOf('tickets/seedraft.config.ts');
+    const { recording } = play({ workload });
+    const steps = relevantPast(recording).steps.map(({ why }) => why);
+    return { rule: recording.header.rule, trace: steps.join('\n') };
+  };
+
+  test('are followed by their times, to both writes of a lost update', async () => {
+    const { rule, trace } = await traceOf({ for: '3s', clients: 2, rate: 20 });
+    expect(rule).toBe('tickets differ');
+    expect(trace).toMatch(/store-1 receives data set (\d+) .*store-1 receives data set \1 /s);
+  });
+
+  test('are missing, which is explained by the connection that was closed earlier', async () => {
+    const { rule, trace } = await traceOf({ for: '9s', clients: 1, rate: 1 });
+    expect(rule).toBe('ANSWERED');
+    expect(trace).toMatch(/store-1 closes connection 2, idle for 1\.0\d\d s/);
+  });
 });
 
 test('a limit that a program catches is reported, and makes a violation inconclusive', async () => {

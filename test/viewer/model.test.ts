@@ -7,10 +7,10 @@ import { describe, expect, test } from 'vitest';
 import { barColumns } from '../../packages/viewer/src/model/faults.ts';
 import { layoutOf, nextAmong, rowFrom } from '../../packages/viewer/src/model/layout.ts';
 import { lastIndex, logGrid } from '../../packages/viewer/src/model/log-grid.ts';
+import { milestonesOf } from '../../packages/viewer/src/model/milestones.ts';
 import { placedOperations } from '../../packages/viewer/src/model/operations.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
 import { StateTimeline } from '../../packages/viewer/src/model/state-timeline.ts';
-import { storyOf } from '../../packages/viewer/src/model/story.ts';
 
 const read = readScenario({
   name: 'drawn',
@@ -112,14 +112,14 @@ describe('messages', () => {
 
   test('are all drawn from the event that sent them to the one that received them', () => {
     expect(all.length).toBe(recording.messages.length);
-    for (const { message, from, to, fate } of all) {
+    for (const { message, from, to, delivery } of all) {
       expect(model.events[layout.rows[from]!]!.number).toBe(message.sentBy);
-      if (fate !== 'delivered') continue;
+      if (delivery !== 'delivered') continue;
       expect(model.events[layout.rows[to]!]!.number).toBe(message.deliveredAt);
       expect(to).toBeGreaterThan(from);
     }
     const lost = recording.messages.filter((one) => one.lost !== null && one.deliveredAt === null);
-    expect(all.filter(({ fate }) => fate === 'lost').length).toBe(lost.length);
+    expect(all.filter(({ delivery }) => delivery === 'lost').length).toBe(lost.length);
     expect(lost.length).toBeGreaterThan(5);
   });
 
@@ -176,8 +176,8 @@ test('the grid of logs shows every entry with its term, and how far it is commit
   }
 });
 
-test('the story lists faults, leaders, and members that started and stopped', () => {
-  const lines = storyOf(model)
+test('the milestones are faults, leaders, and members that started and stopped', () => {
+  const lines = milestonesOf(model)
     .map(({ text }) => text)
     .join('\n');
   expect(lines).toMatch(/becomes leader in term 1/);

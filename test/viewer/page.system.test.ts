@@ -127,7 +127,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   });
 
-  test('the scrubber, a row and a step of the story move it too', async () => {
+  test('the scrubber, a row and a milestone move it too', async () => {
     await open(runs, '#raw/0');
     const scrubber = page.getByRole('slider', { name: 'Moment' });
     await scrubber.fill('7');

@@ -196,7 +196,7 @@ export class KvModel {
 
   #delete(command: Named<'delete' | 'deleteMany' | 'flush'>, { keyRef, cell }: Context): KvResult {
     if (command[0] === 'flush') {
-      const count = this.#in(keyRef).filter((c) => this.cells.delete(nameOf(c))).length;
+      const count = this.#in(keyRef).filter((c) => this.cells.delete(cellName(c))).length;
       if (count > 0) this.changes.push({ kind: 'flush', ...keyRef, item: null });
       return counted(count);
     }
@@ -224,7 +224,7 @@ export class KvModel {
   }
 
   #append([, , , tail]: Named<'append'>, context: Context): KvResult {
-    const head = context.cell === undefined ? undefined : textOf(context.cell.value);
+    const head = context.cell === undefined ? undefined : stringOrBytes(context.cell.value);
     if (head === null) return WRONG_TYPE;
     const value = joined(head, tail);
     this.#replace(context, 'value', value);
@@ -343,7 +343,7 @@ export class KvModel {
   }
 
   #at(keyRef: KeyRef): Cell | undefined {
-    return this.cells.get(nameOf(keyRef));
+    return this.cells.get(cellName(keyRef));
   }
 
   #in({ namespace }: KeyRef): Cell[] {
@@ -359,7 +359,7 @@ export class KvModel {
   #set(cell: Cell, kind: KvChangeKind): void {
     const { namespace, key } = cell;
     const old = this.#at(cell);
-    this.cells.set(nameOf(cell), cell);
+    this.cells.set(cellName(cell), cell);
     this.changes.push({ kind, namespace, key, item: item(cell), previous: old ? item(old) : null });
   }
 
@@ -367,7 +367,7 @@ export class KvModel {
   #remove({ namespace, key }: KeyRef, kind: KvChangeKind): boolean {
     const old = this.#at({ namespace, key });
     if (old === undefined) return false;
-    this.cells.delete(nameOf(old));
+    this.cells.delete(cellName(old));
     this.changes.push({ kind, namespace, key, item: null, previous: item(old) });
     return true;
   }
@@ -383,19 +383,19 @@ function cellAt(
   return { namespace, key, type, value, revision, expires };
 }
 
-function nameOf({ namespace, key }: KeyRef): string {
+function cellName({ namespace, key }: KeyRef): string {
   return `${namespace.length} ${namespace}${key}`;
 }
 
 function described({ type, revision, expires, value }: Cell, time: number): KvResult {
   const remaining = expires === null ? null : expires - time;
-  const text = textOf(value);
+  const text = stringOrBytes(value);
   const length = text === null ? null : bytesOf(text).length;
   return { status: 'described', type, revision, expires, remaining, length };
 }
 
 /** Returns a value as text or bytes, or null if it is not a string, bytes or a number. */
-function textOf(value: KvValue): string | Uint8Array | null {
+function stringOrBytes(value: KvValue): string | Uint8Array | null {
   if (typeof value === 'number') return `${value}`;
   return typeof value === 'string' || value instanceof Uint8Array ? value : null;
 }

@@ -69,11 +69,11 @@ describe('a recording of a protocol', () => {
     expect(coordinator(committing)).toMatchObject({
       status: 'up',
       role: 'leader',
-      own: { fields: { role: '"coordinator"', committed: '["2"]' }, records: {} },
+      own: { fields: { role: '"coordinator"', committed: 'Set {"2"}' }, records: {} },
     });
     expect(coordinator(crash.number)).toMatchObject({ status: 'down', own: { fields: {} } });
     const last = stateAt(recording, Infinity);
-    expect(last.get('n1')?.own?.fields).toMatchObject({ committed: '[]' });
+    expect(last.get('n1')?.own?.fields).toMatchObject({ committed: 'Set {}' });
     expect(last.get('n3')?.own?.records).toEqual({ 'seat 0': '"guest 2"' });
     expect(last.get('n2')?.own?.records).toEqual({
       'tx 2': '{"who":"guest 2","thing":"seat 0"}',
@@ -92,7 +92,7 @@ describe('a recording of a protocol', () => {
 });
 
 test('shows whether a write in flight at a crash was kept or lost', () => {
-  const fatesOf = (disk: 'kept' | 'dropped') => {
+  const outcomesOf = (disk: 'kept' | 'dropped') => {
     const crash = { target: 'n2', disk, when: 'persist-pending', restart: '10ms' } as const;
     const { events } = recorded(soundProtocol, {
       cluster: { voters: 3 },
@@ -101,10 +101,10 @@ test('shows whether a write in flight at a crash was kept or lost', () => {
       faults: [200, 600, 1000].map((at) => ({ at: `${at}ms`, crash })),
     });
     const actions = events.flatMap(({ did }) => did);
-    return new Set(actions.flatMap((deed) => (deed.type === 'write' ? [deed.fate] : [])));
+    return new Set(actions.flatMap((action) => (action.type === 'write' ? [action.fate] : [])));
   };
-  expect(fatesOf('kept')).toEqual(new Set(['durable', 'kept']));
-  expect(fatesOf('dropped')).toEqual(new Set(['durable', 'undone']));
+  expect(outcomesOf('kept')).toEqual(new Set(['durable', 'kept']));
+  expect(outcomesOf('dropped')).toEqual(new Set(['durable', 'undone']));
 });
 
 describe('the planted bug', () => {

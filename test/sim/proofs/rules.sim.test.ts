@@ -60,6 +60,7 @@ function expectCaught(id, proof, own, changes = {}) {
     const result = withBug(bugOf(id, proof).id, () => lab.play(own, scenario, seed, { rules }));
     outcomes.push(result.check ?? result.rule ?? result.reason ?? result.verdict);
     if (outcomes.at(-1) !== id) continue;
+    expect(result.subject, 'a built-in rule gives its subject as data').toBeDefined();
     const control = lab.play(own, scenario, seed, { rules, stopAt: result.events + 1 });
     expect(control.verdict, `without the bug: ${control.sentence}`).toBe('pass');
     return;

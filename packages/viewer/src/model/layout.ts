@@ -18,7 +18,7 @@ export interface PlacedArrow {
   readonly from: Row;
   readonly to: Row;
   /** `flying` means that it was still in flight when the recording ended. */
-  readonly fate: 'delivered' | 'lost' | 'flying';
+  readonly delivery: 'delivered' | 'lost' | 'flying';
   /** Part of the violation's causal past. */
   readonly isPast: boolean;
 }
@@ -99,14 +99,14 @@ function placed(
     const to = end === null ? undefined : exact.get(end);
     if (end === null || to === undefined) return null;
     const isPast = model.past.has(start) && model.past.has(end);
-    return { message, from, to, fate: 'delivered', isPast };
+    return { message, from, to, delivery: 'delivered', isPast };
   }
 
-  if (lost === null) return { message, from, to: from + 1, fate: 'flying', isPast: false };
+  if (lost === null) return { message, from, to: from + 1, delivery: 'flying', isPast: false };
   // A message lost on arrival reaches the row of that time. One lost when it was sent is a stub.
   const isArrival = lost.at > message.sentAt;
   const to = isArrival ? rowOf(model.positionAt(lost.at)) : from + 1;
-  return { message, from, to: Math.max(to, from + 1), fate: 'lost', isPast: false };
+  return { message, from, to: Math.max(to, from + 1), delivery: 'lost', isPast: false };
 }
 
 /** The first row at or after this position; the number of rows if there is none. */

@@ -27,18 +27,18 @@ const GAP = 6;
 const HEAD = 7;
 
 export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
-  const { message, from, to, fate, isPast } = arrow;
+  const { message, from, to, delivery, isPast } = arrow;
   const [sender, receiver] = endsOf(message);
   const start = { x: geometry.x(sender), y: middleOf(from) };
   const goal = { x: geometry.x(receiver), y: middleOf(to) };
-  const isStub = fate !== 'delivered' && to === from + 1;
+  const isStub = delivery !== 'delivered' && to === from + 1;
   const end = isStub ? between(start, goal, LOST_AFTER) : between(start, goal, 1, GAP);
   const line = `M${start.x} ${start.y}L${round(end.x)} ${round(end.y)}`;
 
   const classes = [
     'arrow',
     hue,
-    fate,
+    delivery,
     isReply(message) && 'reply',
     isPast && 'past',
     isNow && 'now',
@@ -52,9 +52,9 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Pro
       style={{ '--hue': `var(--${hue})` }}
     >
       <path class="line" d={line} />
-      {fate === 'delivered' && <path class="head" d={headAt(start, end)} />}
-      {fate === 'lost' && <path class="cross" d={crossAt(end)} />}
-      {fate === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
+      {delivery === 'delivered' && <path class="head" d={headAt(start, end)} />}
+      {delivery === 'lost' && <path class="cross" d={crossAt(end)} />}
+      {delivery === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
       <path
         class="hit"

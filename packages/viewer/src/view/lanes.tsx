@@ -56,7 +56,7 @@ export function Lanes(props: Props) {
             key={arrow.message.id}
             {...{ arrow, geometry, setTooltip }}
             hue={hueOf(arrow.message, model.run.recording.header)}
-            isNow={arrow.from === now || (arrow.fate === 'delivered' && arrow.to === now)}
+            isNow={arrow.from === now || (arrow.delivery === 'delivered' && arrow.to === now)}
             onSelect={() => onSelect(layout.rows[targetOf(arrow)] ?? 0)}
           />
         ))}
@@ -66,7 +66,8 @@ export function Lanes(props: Props) {
   );
 }
 
-const targetOf = ({ fate, from, to }: PlacedArrow): number => (fate === 'delivered' ? to : from);
+const targetOf = ({ delivery, from, to }: PlacedArrow): number =>
+  delivery === 'delivered' ? to : from;
 
 /** Roles and downtimes differ by pattern, not by colour. */
 function Patterns() {

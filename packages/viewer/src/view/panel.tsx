@@ -1,8 +1,8 @@
-/** The panel: the selected event, members, logs, clients, and the story so far. */
+/** The panel: the selected event, members, logs, clients, and the milestones of the run. */
 import { useMemo } from 'preact/hooks';
+import { milestonesOf } from '../model/milestones.ts';
 import { invocationText, placedOperations, resultText } from '../model/operations.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
-import { storyOf } from '../model/story.ts';
 import { EventDetails } from './event-details.tsx';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
@@ -37,7 +37,7 @@ export function Panel(props: PanelProps) {
       )}
       <ClientOperations {...props} />
       <Steps {...props} />
-      <Story {...props} />
+      <Milestones {...props} />
       <section>
         <h2>Run it again</h2>
         <code class="replay">{model.run.replay}</code>
@@ -85,15 +85,15 @@ function Steps({ model, position, onSelect }: PanelProps) {
   );
 }
 
-function Story({ model, position, onSelect }: PanelProps) {
+function Milestones({ model, position, onSelect }: PanelProps) {
   const lines = useMemo(
-    () => storyOf(model).map(({ position: at, text }) => [at, text] as const),
+    () => milestonesOf(model).map(({ position: at, text }) => [at, text] as const),
     [model],
   );
   if (lines.length === 0) return null;
   return (
     <section>
-      <h2>The story</h2>
+      <h2>Faults and elections</h2>
       <EventList model={model} lines={lines} position={position} onSelect={onSelect} />
     </section>
   );

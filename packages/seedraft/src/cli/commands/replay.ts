@@ -11,8 +11,8 @@ import { runOptionsOf, systemOf } from '../../testbed/config/define.ts';
 import { findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { wrap } from '../../testbed/reporters/layout.ts';
+import { watchRecentEvents } from '../../testbed/reporters/recent-events.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
-import { recordStory } from '../../testbed/reporters/story.ts';
 import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
 import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
 import type { CliCommand } from '../command.ts';
@@ -75,15 +75,15 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 
-  const story = recordStory();
+  const recent = watchRecentEvents();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(kept.plan, { record, observers: story.observers, ...runOptionsOf(config) });
+  const result = run(kept.plan, { record, observers: recent.observers, ...runOptionsOf(config) });
   const { agrees, message } = agreementOf(kept, result);
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
   const subject = subjectOf(activeConfig);
-  const report = { plan: kept.plan, subject, result, story: story.lines(), folder, replay: again };
+  const report = { plan: kept.plan, subject, result, story: recent.lines(), folder, replay: again };
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
     const isVerbose = flags.verbose === true;

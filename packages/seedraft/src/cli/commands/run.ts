@@ -10,8 +10,8 @@ import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '../../test
 import { withWatchdog } from '../../testbed/endless/main-thread.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
+import { watchRecentEvents } from '../../testbed/reporters/recent-events.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
-import { recordStory } from '../../testbed/reporters/story.ts';
 import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
 import type { CliCommand } from '../command.ts';
@@ -95,10 +95,10 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   }
 
   assertWritable(flags.out);
-  const story = recordStory();
+  const recent = watchRecentEvents();
   const record = { choices: true, history: true, trace: flags.trace === true };
   const execute = (): RunResult =>
-    run(plan, { record, observers: story.observers, ...runOptionsOf(config) });
+    run(plan, { record, observers: recent.observers, ...runOptionsOf(config) });
   const ran = config !== null && 'machine' in config ? await withWatchdog(execute) : execute();
   const warnings = [...warningsOf(config), ...(ran.warnings ?? [])];
   const result = withUntested(loadScenario(source), plan, {
@@ -125,7 +125,7 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     plan,
     subject,
     result,
-    story: story.lines(),
+    story: recent.lines(),
     folder,
     replay,
     picture,

@@ -9,7 +9,7 @@ import type { ActiveConfig } from '../config/load.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
 import type { Cause } from '../reporters/failure.ts';
-import { recordStory } from '../reporters/story.ts';
+import { watchRecentEvents } from '../reporters/recent-events.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
@@ -84,7 +84,7 @@ function detailFailure(
   try {
     const { config, bundle, words } = activeConfig;
     const plan = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
-    const recorder = recordStory();
+    const recorder = watchRecentEvents();
     const record = { choices: true, history: true };
     const result = run(plan, { record, observers: recorder.observers, ...runOptionsOf(config) });
 

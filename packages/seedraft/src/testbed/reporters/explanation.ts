@@ -128,7 +128,7 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
     isSchedule ? `In event ${event}` : `At ${seconds(times.get(event) ?? 0)} s`;
 
   const clientText = clients > 0 ? ` and ${plural(clients, 'client')}` : '';
-  const subject = header.protocol?.name === 'programs' ? 'machine' : 'member';
+  const subject = header.protocol?.name === 'programs' ? 'host' : 'member';
   const sentences = [`${plural(members.length, subject)}${isSchedule ? '' : clientText}.`];
   for (const { event, why } of relevantPast(recording, MAX_SUMMARY_EVENTS).steps) {
     if (event !== violation) sentences.push(`${moment(event)} ${why}.`);

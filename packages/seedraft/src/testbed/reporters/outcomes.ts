@@ -35,7 +35,7 @@ export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: 
   return lines.map((line) => `  ${line}`);
 }
 
-/** Tells where a run may differ from one on real machines, whatever its verdict. */
+/** Tells where a run may differ from one on real hosts, whatever its verdict. */
 export function caveatLines({
   limits = [],
   sharedChanges = [],
@@ -43,7 +43,7 @@ export function caveatLines({
 }: Pick<RunResult, 'limits' | 'sharedChanges' | 'warnings'>): string[] {
   const shortened = (all: readonly string[], most = CAVEATS_SHOWN): string[] =>
     all.length <= most ? [...all] : [...all.slice(0, most), `${all.length - most} more (--json)`];
-  const changes = `programs changed built-in objects, which all machines of a run share: ${shortened(sharedChanges).join(', ')}`;
+  const changes = `programs changed built-in objects, which all hosts of a run share: ${shortened(sharedChanges).join(', ')}`;
   const texts = [
     ...shortened(limits),
     ...shortened(warnings, WARNINGS_SHOWN),

@@ -74,7 +74,7 @@ export function shrunkText(
 }
 
 function sizeOf({ plan: { members, workload, faults, schedule } }: ShrunkRun): string {
-  const who = plural(members.length, workload.kind === 'programs' ? 'machine' : 'member');
+  const who = plural(members.length, workload.kind === 'programs' ? 'host' : 'member');
   if (schedule !== undefined) return `${who}, ${plural(schedule.length, 'step')}`;
   return `${who}, ${plural(workload.clients, 'client')}, ${plural(faults.length, 'fault')}`;
 }

@@ -21,7 +21,7 @@ import {
   shrinkSchedule,
   startOf,
 } from 'seedraft/sim';
-import { recordStory } from '../reporters/story.ts';
+import { watchRecentEvents } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 
 export interface ShrunkRun {
@@ -98,7 +98,7 @@ export function shrunkRunOf(
   raw: RunResult,
   { own, origin }: Pick<ShrinkRunOptions, 'own' | 'origin'>,
 ): ShrunkRun {
-  const { observers, lines } = recordStory();
+  const { observers, lines } = watchRecentEvents();
   const record = { choices: true, history: true };
   const result = run(smallest.plan, { record, observers, ...(own !== undefined && { own }) });
   return {

@@ -15,7 +15,7 @@ import { warningsOf } from '../config/load.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
-import { recordStory } from '../reporters/story.ts';
+import { watchRecentEvents } from '../reporters/recent-events.ts';
 import { untestedText } from '../reporters/untested.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
@@ -100,8 +100,8 @@ export function scenarioRuns(
       const seed = seedText(root, range.first + index);
       const execute: SeedRun['execute'] = () => {
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
-        const story = recordStory();
-        const result = run(plan, { ...runOptionsOf(config), observers: story.observers });
+        const recent = watchRecentEvents();
+        const result = run(plan, { ...runOptionsOf(config), observers: recent.observers });
         const { verdict } = result;
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });
@@ -111,7 +111,7 @@ export function scenarioRuns(
         const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
         return {
           result,
-          details: { scenario: file, seed, diagnosis, story: story.lines(), lines },
+          details: { scenario: file, seed, diagnosis, story: recent.lines(), lines },
         };
       };
       return { seed, execute };

@@ -4,7 +4,7 @@
  */
 import type { Observer, WorldView } from 'seedraft/sim';
 
-export interface Story {
+export interface RecentEvents {
   readonly observers: (world: WorldView) => readonly Observer[];
   /** Oldest first. */
   lines(): readonly string[];
@@ -12,7 +12,7 @@ export interface Story {
 
 const MAX_LINES = 14;
 
-export function recordStory(): Story {
+export function watchRecentEvents(): RecentEvents {
   const lines: string[] = [];
   const observers = (world: WorldView): readonly Observer[] => {
     const add = (message: string): void => {

@@ -1,13 +1,13 @@
-/** The timeline of a run: one line for each fault, restart and election. */
+/** The milestones of a run: one line for each fault, restart and election. */
 import type { Action } from 'seedraft/sim';
 import type { Position, RunModel } from './run-model.ts';
 
-export interface StoryLine {
+export interface Milestone {
   readonly position: Position;
   readonly text: string;
 }
 
-export function storyOf({ events }: RunModel): readonly StoryLine[] {
+export function milestonesOf({ events }: RunModel): readonly Milestone[] {
   return events.flatMap(({ did, time }, position) =>
     did.flatMap((action) => {
       const text = describeAction(action, time === 0);
