@@ -18,7 +18,9 @@ const spaced = (text: string): string => ` ${wordsOf(text).join(' ')} `;
 
 /** Whether the text has the words of the phrase, one after the other. */
 export function mentions(text: string, phrase: string): boolean {
-  return wordsOf(phrase).length > 0 && spaced(text).includes(spaced(phrase));
+  const [first] = wordsOf(phrase);
+  // Few phrases of a run pass the plain search, which saves splitting the text for the others.
+  return first !== undefined && text.includes(first) && spaced(text).includes(spaced(phrase));
 }
 
 /** The numbers that follow a word: 12 in `operation 12`. */
