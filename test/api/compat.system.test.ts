@@ -202,7 +202,9 @@ launching(
   async (launchers) => {
     const [port, other] = await Promise.all([freePort(), freePort()]);
     const secret = 'at least sixteen characters';
-    launchers.start(['raftnode', '--ip', at(port!)], { SEEDRAFT_CLUSTER_SECRET: secret });
+    const first = launchers.start(['raftnode', '--ip', at(port!)], {
+      SEEDRAFT_CLUSTER_SECRET: secret,
+    });
     const put = { type: 'put', key: 'k', value: 1 };
     await launchers.until('an answer', async () => {
       return (await exchange(port!, put)).code === 'UNAUTHORIZED';
@@ -216,6 +218,11 @@ launching(
     });
     await launchers.until('they say why', async () => {
       return launchers.lines.some((line) => /belongs to cluster/.test(line));
+    });
+    await launchers.end(first, 'SIGKILL');
+    launchers.start(['raftnode', '--ip', at(port!), '--peers', at(other!)]);
+    await launchers.until('its data is refused for the other set', async () => {
+      return launchers.lines.some((line) => /belongs to another set of members/.test(line));
     });
   },
 );

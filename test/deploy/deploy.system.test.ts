@@ -7,15 +7,14 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
-import { KvMachine } from 'seedraft/kv';
-import { formatAddress, startNode } from 'seedraft/node';
+import { formatAddress } from 'seedraft/node';
 import { expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { PROBLEMS } from '../../packages/node/src/runtime/problems.ts';
 import { program } from '../../packages/seedraft/src/cli/program.ts';
-import { openApis } from '../../packages/seedraft/src/server/serve/apis.ts';
+import { problemOf } from '../../packages/seedraft/src/server/member-options.ts';
 import { metricsText } from '../../packages/seedraft/src/server/serve/metrics.ts';
-import { apiPorts, nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
+import { nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
 import {
   environmentName,
   mergeSettings,
@@ -23,6 +22,7 @@ import {
   type SettingName,
 } from '../../packages/seedraft/src/server/serve/settings.ts';
 import { readSettingsFile } from '../../packages/seedraft/src/server/serve/settings-file.ts';
+import { startMember } from '../../packages/seedraft/src/server/start-member.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 
@@ -67,8 +67,8 @@ test.each([
       const client = settings['client-advertise'] || formatAddress(settings['client-listen']!);
       expect(own).toBe(`${settings.id}=${peer}/${client}`);
       expect(settings['secret-file'] !== '').toBe(isSecret);
-      // Without secrets only loopback is allowed: otherwise this throws, as `serve` would.
-      if (!isSecret) nodeOptions(settings, new Set(), () => new KvMachine());
+      // Without secrets only loopback is allowed.
+      if (!isSecret) expect(problemOf(nodeOptions(settings, new Set()))).toBeNull();
     }
     for (const [name, { build, volumes: mounted }] of Object.entries(services)) {
       expect(mounted).toEqual([`${name}:/data`]);
@@ -94,22 +94,22 @@ test("examples/compose-5: its members, started without containers, serve distraf
       const own = Object.entries(environment).map(([name, value]) => [name, moved(value)]);
       const settings = settingsOf(Object.fromEntries(own));
       const given = new Set<SettingName>(['cluster', 'members']);
-      const options = nodeOptions(settings, given, () => new KvMachine());
-      const started = await startNode({ ...options, directory: `${folder}/${settings.id}` });
-      if (!started.ok) throw new Error(started.sentence);
-      const apis = await openApis(started.node, apiPorts(settings));
-      members.push({ node: started.node, apis, site: `http://${apis.addresses.distraft}` });
+      const directory = `${folder}/${settings.id}`;
+      const options = { ...nodeOptions(settings, given), directory, httpListen: null, log() {} };
+      const member = await startMember(options);
+      if (!member.ok) throw new Error(member.sentence);
+      members.push({ ...member, site: `http://${member.apis.addresses.distraft}` });
     }
     const [one, two] = members;
     const written = await curl(`${two!.site}/name`, { value: 'Fred' });
     expect(written).toEqual({ ok: true, key: 'name', value: 'Fred' });
-    for (const { node, apis } of [one!, two!]) await apis.stop().then(() => node.stop());
+    for (const { stop } of [one!, two!]) await stop();
     for (const { site } of members.slice(2)) {
       expect(await curl(`${site}/name`)).toMatchObject({ value: 'Fred' });
     }
     expect(await curl(`${members[2]!.site}/stop`)).toMatchObject({ ok: true });
   } finally {
-    await Promise.all(members.map(({ node, apis }) => apis.stop().then(() => node.stop())));
+    await Promise.all(members.map(({ stop }) => stop()));
     rmSync(folder, { recursive: true });
   }
 });

@@ -294,14 +294,14 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     also: [
       {
         file: 'packages/seedraft/src/cli/commands/serve.ts',
-        find: '  reloadOnSignal(settings, credentials, logger);',
+        find: '  reloadOnSignal(settings, options.credentials, logger);',
         replace: '  void reloadOnSignal;',
       },
       {
         file: 'packages/seedraft/src/cli/commands/serve.ts',
-        find: '  watched.begin(node);',
+        find: '    return await run(started, logger, stop);',
         replace:
-          '  reloadOnSignal(serving.settings, serving.credentials, serving.logger);\n  watched.begin(node);\n',
+          '    reloadOnSignal(settings, options.credentials, logger);\n    return await run(started, logger, stop);',
       },
     ],
     rule: 'ALIVE',

@@ -1,13 +1,16 @@
 /** `createNode` takes the values that `serve` takes, warns of others, and names a bundle. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { build } from 'esbuild';
 import { createNode } from 'seedraft';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readNodeOptions } from '../../../packages/seedraft/src/server/read-node-options.ts';
+import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
+import { mergeSettings } from '../../../packages/seedraft/src/server/serve/settings.ts';
+import { command } from '../../node/cluster.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { runProgram } from '../../tools/command.ts';
+import { runProgram, runSeedraft } from '../../tools/command.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-create-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -96,6 +99,7 @@ test('a member with an invalid option starts with a warning, and honours a limit
 function muteWarnings() {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
+  return warn;
 }
 
 test.each([
@@ -133,6 +137,83 @@ test('wrong types with which a member works still start it', async () => {
   muteWarnings();
   const wrong = { log: false, tokens: null, secret: Buffer.alloc(16), peers: new Set(), config: 5 };
   await (await createNode({ ...(await member('c')), ...wrong })).stop();
+});
+
+// The directory is opened before any port, so these get past the check, and yet never listen.
+test.each([
+  [{ address: '0.0.0.0:1', insecure: true }],
+  [{ address: '0.0.0.0:1', secret: 'sixteen characters' }],
+  [{ address: '0.0.0.0:1', security: { peers: { kind: 'other' } } }],
+  [{ clientAddress: '0.0.0.0:1', tokens: [] }],
+  [{ apis: { redis: '0.0.0.0:1' }, tokens: [{ token: 'a', role: 'read' }] }],
+])('%j is not refused as an open port', async (more) => {
+  muteWarnings();
+  const data = path.join(folder, 'a file');
+  writeFileSync(data, '');
+  const starting = createNode({ id: 1, address: '127.0.0.1:1', data, log() {}, ...more });
+  await expect(starting).rejects.toThrow(data);
+});
+
+test.each([
+  ['httpAddress', (taken) => ({ httpAddress: taken })],
+  ['apis.redis', (taken, free) => ({ httpAddress: free, apis: { redis: taken } })],
+])('a taken port of %s is named, and leaves nothing open', async (name, portsOf) => {
+  const other = await member(`other ${name}`);
+  const running = await createNode(other);
+  onTestFinished(() => running.stop());
+  const [options, free] = [await member(name), `127.0.0.1:${await freePort()}`];
+  await expect(createNode({ ...options, ...portsOf(other.address, free) })).rejects.toMatchObject({
+    code: 'PORT_TAKEN',
+    message: expect.stringMatching(`^${name}: `),
+  });
+  await (await createNode({ ...options, httpAddress: free })).stop();
+});
+
+test('serve names a taken port by its flag, and exits with 64', async () => {
+  const other = await member('taken');
+  const running = await createNode(other);
+  onTestFinished(() => running.stop());
+  const serve = `serve --bootstrap --cluster c --data served --peer-listen 127.0.0.1:${await freePort()}`;
+  for (const [ports, message] of [
+    [`--http-listen ${other.address}`, /--http-listen: .* Give another, or off/],
+    [`--http-listen off --api redis=${other.address}`, /--api, redis: /],
+  ]) {
+    const words = `${serve} --client-listen off ${ports}`.split(' ');
+    const { code, stderr } = await runSeedraft({ cwd: folder }, ...words);
+    expect([code, stderr]).toEqual([64, expect.stringMatching(message)]);
+  }
+});
+
+test('a CA that holds no certificate is a warning for createNode, and an error for serve', async () => {
+  const at = (name) => path.join(import.meta.dirname, '../../node/certificates', name);
+  const [cert, key] = [at('member.pem'), at('member.key')];
+  const flags = { 'client-cert': cert, 'client-key': key, 'client-ca': key };
+  const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
+  expect(() => nodeOptions(settings, given)).toThrow('(--client-ca)');
+
+  const warn = muteWarnings();
+  const tls = { cert: readFileSync(cert), key: readFileSync(key), ca: readFileSync(key) };
+  await (await createNode({ ...(await member('ca')), security: { clients: { tls } } })).stop();
+  expect(warn.mock.calls[0][0]).toContain('security.clients.tls.ca ');
+});
+
+test('a follower forwards commands, unless its config says otherwise', async () => {
+  const all = [await member('f1'), await member('f2'), await member('f3')];
+  const peers = all.map(({ address }, at) => ({ id: at + 1, address }));
+  // Only the first member ever stands for election.
+  const never = { electionTimeoutMin: 1e6, electionTimeoutMax: 2e6 };
+  const configs = [{}, never, { ...never, forwardProposals: false }];
+  const nodes = await Promise.all(
+    all.map((one, at) => {
+      const own = { id: at + 1, peers: peers.toSpliced(at, 1), config: configs[at], log() {} };
+      return createNode({ ...one, ...own });
+    }),
+  );
+  onTestFinished(() => Promise.all(nodes.map((node) => node.stop())));
+  await expect.poll(() => nodes.map(({ leaderId }) => leaderId)).toEqual([1, 1, 1]);
+  const put = ['put', 'default', 'a', 'b'];
+  await nodes[1].propose(put);
+  expect(await nodes[2].request(command(put))).toMatchObject({ code: 'NOT_LEADER' });
 });
 
 // An error that was thrown later would fail the run.

@@ -5,8 +5,8 @@
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { KvMachine } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
+import { problemOf } from '../../../packages/seedraft/src/server/member-options.ts';
 import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
 import {
   environmentName,
@@ -26,7 +26,7 @@ const merge = ({ file, ...sources }: Written) =>
   });
 const start = (flags: Record<string, string>) => {
   const { settings, given } = merge({ flags });
-  return nodeOptions(settings, given, () => new KvMachine());
+  return nodeOptions(settings, given);
 };
 
 describe('where a setting comes from', () => {
@@ -167,16 +167,25 @@ describe('settings that belong together', () => {
     writeFileSync(secret, 'sixteen characters or more\n');
     writeFileSync(tokens, '# who\nread abc\nadmin def\n');
     const listen = { 'peer-listen': '0.0.0.0:7400' };
-    expect(() => start(listen)).toThrow(/could act as a member/);
-    expect(() => start({ 'client-listen': '0.0.0.0:7401' })).toThrow(/could write/);
-    expect(start({ ...listen, insecure: 'true' }).security?.peers).toEqual({ kind: 'open' });
+    const problem = (flags) => problemOf(start(flags));
+    expect(problem(listen)).toMatch(
+      /^--peer-listen 0.0.0.0:7400: .* Give --secret-file .*--insecure/,
+    );
+    expect(problem({ 'client-listen': '0.0.0.0:7401' })).toMatch(
+      /^--client-listen .* --tokens-file/,
+    );
+    expect(problem({ api: 'redis=0.0.0.0:1' })).toMatch(/^--api redis=0.0.0.0:1: .* could write/);
+    expect(problem({ api: 'http=1', insecure: 'true' })).toMatch(/^--api: http serves a machine/);
+    expect(problem({ ...listen, insecure: 'true' })).toBeNull();
     const safe = {
       ...listen,
       'secret-file': secret,
       'client-listen': '0.0.0.0:1',
       'tokens-file': tokens,
     };
-    expect(start(safe).security).toEqual({
+    expect(problem({ ...safe, api: 'redis=0.0.0.0:2' })).toBeNull();
+    const { peers, clients } = start(safe).credentials;
+    expect({ peers, clients }).toEqual({
       peers: { kind: 'secret', secret: 'sixteen characters or more' },
       clients: {
         tokens: [
@@ -187,6 +196,8 @@ describe('settings that belong together', () => {
     });
     writeFileSync(tokens, 'root abc\n');
     expect(() => start(safe)).toThrow(/line 1: a line must hold a role/);
+    writeFileSync(tokens, '# nobody\n');
+    expect(() => start(safe)).toThrow(/holds no token/);
   });
 });
 

@@ -33,7 +33,8 @@ const SAVED = {
 function securityOf(secret: string, tokens: string) {
   const flags = { 'secret-file': secret, 'tokens-file': tokens };
   const { settings, given } = mergeSettings({ flags, environment: {}, file: null });
-  return nodeOptions(settings, given, () => null!).security;
+  const { peers, clients } = nodeOptions(settings, given).credentials;
+  return { peers, clients };
 }
 
 /** What the product makes of a file. */

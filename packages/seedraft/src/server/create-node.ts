@@ -1,29 +1,19 @@
-/** Starts a member: `startNode` of seedraft/node with defaults. */
+/** `createNode`: translates its options for `startMember`, and returns a handle. */
 import { PROTOCOLS } from 'seedraft/api/protocols';
 import type { Ticket } from 'seedraft/client';
 import type { RaftConfig } from 'seedraft/core';
-import type {
-  Address,
-  ClientRole,
-  Credentials,
-  NodeEvent,
-  NodeOptions,
-  RunningNode,
-  Start,
-  StartCode,
-} from 'seedraft/node';
-import { isLoopbackHost } from 'seedraft/node/address';
+import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
 import type { Calls, DefinedMachine, MachineDefinition } from '#machine';
 import { isBundled, KEEP_OUTSIDE_BUNDLE } from '../support/bundled.ts';
 import { withLocalCommands } from '../support/shell.ts';
+import type { MemberOptions } from './member-options.ts';
 import type { NodeHandle } from './node-handle.ts';
 import type { ReadOptions } from './read-node-options.ts';
-import { API_NAMES, type ApiName, isApiName, unfitApi } from './serve/api-names.ts';
-import type { ApiPortError } from './serve/apis.ts';
+import { API_NAMES, type ApiName, isApiName } from './serve/api-names.ts';
 import { warningWriter } from './serve/event-log.ts';
-import type { Probes } from './serve/probes.ts';
 import type { ApiSetting } from './serve/setting-kinds.ts';
+import type { Member, Refusal } from './start-member.ts';
 import type { TypedNodeHandle } from './typed-node.ts';
 import { unusableOption } from './unusable-options.ts';
 
@@ -203,17 +193,26 @@ export async function createNode(options: CreateNodeOptions): Promise<NodeHandle
 const warn = (message: string): void =>
   process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
 
-function blameBundle(error: unknown): never {
-  throw isBundled ? invalid(`${KEEP_OUTSIDE_BUNDLE} (${error})`) : error;
-}
-
 async function start(options: ReadOptions): Promise<NodeHandle> {
   const unusable = unusableOption(options, securityOf(options));
   if (unusable !== null) throw invalid(unusable);
 
   // Imported late, so that programs which only simulate load neither sockets nor LevelDB.
-  const { Credentials, parseAddress, validateTls } = await import('seedraft/node');
+  const translated = await memberOptionsOf(options);
+  const { startMember } = await import('./start-member.ts');
+  const { NodeHandle } = await import('./node-handle.ts');
+  const { asClient } = await import('./serve/ask-leader.ts');
+  await refuseBundle(translated);
 
+  const member = await startMember(translated);
+  if (!member.ok) throw errorOf(member);
+  await checkTicket(member, options);
+  const { node, machine, apis, probes } = member;
+  return new NodeHandle(node, machine, apis, () => asClient(translated.credentials), probes);
+}
+
+async function memberOptionsOf(options: ReadOptions): Promise<MemberOptions> {
+  const { Credentials, parseAddress, validateTls } = await import('seedraft/node');
   const listen = (name: 'address' | 'clientAddress' | 'httpAddress'): Address | null => {
     const text = options[name];
     const address = text === undefined ? null : parseAddress(text);
@@ -222,14 +221,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
     }
     return address;
   };
-  const peerListen = listen('address')!;
-  const clientListen = listen('clientAddress');
-  const httpListen = listen('httpAddress');
-  const apiSettings = apiSettingsOf(options, parseAddress);
-  for (const { protocol } of apiSettings) {
-    if (protocol !== 'http') await PROTOCOLS[protocol]().catch(blameBundle);
-  }
-  refuseOpen(options, peerListen, clientListen, apiSettings);
+
   const credentials = new Credentials(securityOf(options));
   // The node itself refuses an invalid certificate or key.
   for (const [name, tls] of Object.entries({
@@ -240,78 +232,21 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
     if (error?.part === 'ca') warn(`security.${name}.ca ${error.sentence}.`);
   }
 
-  const probes = httpListen === null ? null : await probesAt(httpListen, credentials, options);
-  try {
-    return await startMember(options, {
-      peerListen,
-      clientListen,
-      apiSettings,
-      credentials,
-      probes,
-    });
-  } catch (error) {
-    await probes?.close();
-    throw error;
-  }
-}
-
-const logOf = ({ log, address }: ReadOptions): ((event: NodeEvent) => void) =>
-  log || warningWriter(address);
-
-/** Logs for the ports that are opened outside the node. */
-const unresolvedWarner =
-  (options: ReadOptions) =>
-  (sentence: string): void =>
-    logOf(options)({ type: 'NameUnresolved', level: 'warn', sentence });
-
-async function probesAt(
-  address: Address,
-  credentials: Credentials,
-  options: ReadOptions,
-): Promise<Probes> {
-  if (isBundled) throw invalid(KEEP_OUTSIDE_BUNDLE);
-  const { openProbes } = await import('./serve/probes.ts');
-  return openProbes(address, credentials, unresolvedWarner(options)).catch(
-    ({ code, message }: NodeJS.ErrnoException) => {
-      const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
-      throw new NodeStartError(startCode, `httpAddress: ${message}. Give another, or none.`);
-    },
-  );
-}
-
-interface Ports {
-  readonly peerListen: Address;
-  readonly clientListen: Address | null;
-  readonly apiSettings: readonly ApiSetting[];
-  readonly credentials: Credentials;
-  readonly probes: Probes | null;
-}
-
-async function startMember(
-  options: ReadOptions,
-  { peerListen, clientListen, apiSettings, credentials, probes }: Ports,
-): Promise<NodeHandle> {
-  const { startNode } = await import('seedraft/node');
-  const { KvMachine } = await import('seedraft/kv');
-  const { NodeHandle } = await import('./node-handle.ts');
-  const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
-  const { asClient } = await import('./serve/ask-leader.ts');
-
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter } = options;
   const { state, stateCacheBytes, skipEntries } = options;
-  const log = logOf(options);
-  let machine: StateMachine | null = null;
-  const started = await startNode({
+  return {
     directory: options.data,
-    machine: () => {
-      machine = options.machine?.() ?? new KvMachine();
-      return machine;
-    },
-    peerListen,
-    clientListen,
+    machine: options.machine,
+    peerListen: listen('address'),
+    clientListen: listen('clientAddress'),
+    httpListen: listen('httpAddress'),
+    apis: apiSettingsOf(options, parseAddress),
+    origins: options.apiOrigins ?? [],
     start: startOf(options),
     credentials,
-    raft: { forwardProposals: true, ...config },
+    insecure: options.insecure === true,
+    log: options.log || warningWriter(options.address),
+    ...(config && { raft: config }),
     ...(snapshot && { snapshot }),
     ...(durability && { durability }),
     ...(state && { state }),
@@ -319,47 +254,36 @@ async function startMember(
     ...(maxStateBytes !== undefined && { maxStateBytes }),
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
     ...(skipEntries && { skipEntries }),
-    ...(probes && { advertise: { http: probes.address } }),
-    log: (event) => {
-      log(event);
-      probes?.onEvent(event);
-    },
-  });
-  // LevelDB is loaded when the directory is opened.
-  if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
-    throw invalid(KEEP_OUTSIDE_BUNDLE);
-  if (!started.ok) {
-    const { code, sentence, cause } = started;
-    throw new NodeStartError(code, sentence, cause && { cause });
-  }
-  await checkTicket(started.node, options);
-
-  const origins = options.apiOrigins ?? [];
-  const ports = {
-    apis: apiSettings,
-    credentials,
-    isTlsOnly: false,
-    origins,
-    hasTesting: false,
-    machine: machine!,
   };
-  const apis = await openApis(started.node, ports, undefined, {
-    warn: unresolvedWarner(options),
-  }).catch(async ({ code, message }: ApiPortError) => {
-    await started.node.stop();
-    throw new NodeStartError(code, `apis.${message}`);
-  });
-  probes?.begin(started.node);
-  return new NodeHandle(started.node, machine!, apis, () => asClient(credentials), probes);
+}
+
+/** Loads the code of the ports before anything is written, since a bundle may lack it. */
+async function refuseBundle({ httpListen, apis = [] }: MemberOptions): Promise<void> {
+  if (!isBundled) return;
+  if (httpListen) throw invalid(KEEP_OUTSIDE_BUNDLE);
+  try {
+    await import('./serve/apis.ts');
+    for (const { protocol } of apis) if (protocol !== 'http') await PROTOCOLS[protocol]();
+  } catch (error) {
+    throw invalid(`${KEEP_OUTSIDE_BUNDLE} (${error})`);
+  }
+}
+
+function errorOf({ step, code, sentence, cause }: Refusal): NodeStartError {
+  if (step === 'apis') return new NodeStartError(code, `apis.${sentence}`);
+  if (step === 'monitoring') {
+    const startCode = code === 'PORT_TAKEN' ? code : 'INVALID_OPTIONS';
+    return new NodeStartError(startCode, `httpAddress: ${sentence}. Give another, or none.`);
+  }
+  // LevelDB is loaded when the directory is opened.
+  if (code === 'INTERNAL_ERROR' && isBundled) return invalid(KEEP_OUTSIDE_BUNDLE);
+  return new NodeStartError(code, sentence, cause ? { cause } : undefined);
 }
 
 function apiSettingsOf(
-  { apis = {}, machine }: CreateNodeOptions,
+  { apis = {} }: CreateNodeOptions,
   parse: (text: string) => Address | null,
 ): ApiSetting[] {
-  const unfit = unfitApi(Object.keys(apis).filter(isApiName), machine !== undefined);
-  if (unfit !== null) throw invalid(`apis: ${unfit}.`);
-
   return Object.entries(apis).map(([protocol, text]) => {
     const listen = parse(String(text));
     if (!isApiName(protocol)) {
@@ -374,9 +298,10 @@ function apiSettingsOf(
  * Stops the member if the ticket is for another id. A directory that holds a member always starts
  * as that member, so the ticket was meant for another directory.
  */
-async function checkTicket(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
+async function checkTicket(member: Member, { ticket, data }: CreateNodeOptions): Promise<void> {
+  const { node } = member;
   if (ticket === undefined || ticket.reservedId === node.id) return;
-  await node.stop();
+  await member.stop();
   throw new NodeStartError(
     'IDENTITY_MISMATCH',
     `${data} belongs to member ${node.id}, and the ticket is for member ${ticket.reservedId}. Give the new member its own directory, or start this one without a ticket.`,
@@ -438,32 +363,4 @@ function securityOf({
     ...(tokens && { clients: { tokens } }),
     ...security,
   };
-}
-
-/** Refuses ports beyond loopback without authentication, where anyone could vote or write. */
-function refuseOpen(
-  options: CreateNodeOptions,
-  peers: Address,
-  clients: Address | null,
-  apis: readonly ApiSetting[],
-): void {
-  if (options.insecure === true) return;
-  const security = securityOf(options);
-  const advice = 'or set insecure: true if everybody on this network may have full access.';
-  if (!isLoopbackHost(peers.host) && (security.peers?.kind ?? 'open') === 'open') {
-    throw invalid(
-      `address ${options.address}: anyone who can reach it could act as a member. Give secret, ${advice}`,
-    );
-  }
-
-  if (security.clients?.tokens !== undefined) return;
-  const listeners: [string, Address | null][] = [
-    [`clientAddress ${options.clientAddress}`, clients],
-    ...apis.map(({ protocol, listen }): [string, Address] => [`apis.${protocol}`, listen]),
-  ];
-  for (const [what, gateway] of listeners) {
-    if (gateway !== null && !isLoopbackHost(gateway.host)) {
-      throw invalid(`${what}: anyone who can reach it could write. Give tokens, ${advice}`);
-    }
-  }
 }

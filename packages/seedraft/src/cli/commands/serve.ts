@@ -3,26 +3,19 @@
  * store or a user's machine.
  */
 import { Option } from 'commander';
-import { KvMachine } from 'seedraft/kv';
-import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
 import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
-import { announce } from '../../server/serve/announce.ts';
-import type { Apis } from '../../server/serve/apis.ts';
 import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
 import {
   startWithConvertedCluster,
   withConvertedPaths,
 } from '../../server/serve/converted-settings.ts';
 import { eventWriter } from '../../server/serve/event-log.ts';
-import { type HttpListener, openHttpListener } from '../../server/serve/http.ts';
 import { createLogger, type Logger } from '../../server/serve/log.ts';
-import { MonitoredMember } from '../../server/serve/monitored-member.ts';
-import { apiPorts, nodeOptions } from '../../server/serve/node-options.ts';
+import { nodeOptions } from '../../server/serve/node-options.ts';
 import { reloadOnSignal } from '../../server/serve/reload.ts';
 import {
   BACKUP_SETTINGS,
-  type MergedSettings,
   mergeSettings,
   SETTINGS,
   type ServeSettings,
@@ -31,6 +24,7 @@ import {
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
 import { MEMBER_FLAGS } from '../../server/serve/v8-flags.ts';
+import type { Member, Refusal } from '../../server/start-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import { setV8Flags } from '../../support/v8-flags.ts';
@@ -110,39 +104,29 @@ async function serve(command: CliCommand): Promise<number> {
 
   const { given, converted } = merged;
   const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
-  const settings = withConvertedPaths(merged, (message) => logger.warn(message));
+  const warn = (message: string): void => logger.warn(message);
+  const settings = withConvertedPaths(merged, warn);
   const machine = await machineOf(settings);
-  const options = nodeOptions(settings, given, machine);
-  const credentials = new Credentials(options.security);
-  reloadOnSignal(settings, credentials, logger);
+  const options = nodeOptions(settings, given);
+  reloadOnSignal(settings, options.credentials, logger);
 
-  const schedule = await scheduleOf(settings, given, logger);
-  const watched = new MonitoredMember(credentials, () => schedule?.metrics ?? null);
-  const serving: Serving = {
-    settings,
-    converted,
-    machine,
-    credentials,
-    logger,
-    schedule,
-    watched,
-    signal: stop.signal,
-  };
-
-  const http = await httpListener(serving);
-  if (http === 'failed') return stop.signal.aborted ? EXIT.interrupted : EXIT.usage;
+  const backups = await scheduleOf(settings, given, logger);
   try {
-    return await startAndRun(options, serving, http, stop);
+    const started = await startWithConvertedCluster(
+      { ...options, machine, backups, logger, log: eventWriter(logger), signal: stop.signal },
+      converted.get('cluster'),
+      warn,
+    );
+    return await run(started, logger, stop);
   } finally {
-    await schedule?.stop();
-    await http?.close();
+    await backups?.stop();
   }
 }
 
-// The next three functions import on demand, which saves a third of the startup time.
+// The next two functions import on demand, which shortens the start.
 
-async function machineOf({ machine }: ServeSettings): Promise<() => StateMachine> {
-  if (machine === '') return () => new KvMachine();
+async function machineOf({ machine }: ServeSettings): Promise<(() => StateMachine) | undefined> {
+  if (machine === '') return undefined;
   const { loadMachine } = await import('../../server/load-machine.ts');
   return (await loadMachine(machine)).create;
 }
@@ -157,151 +141,52 @@ async function scheduleOf(
   return openSchedule(settings, given, logger);
 }
 
-async function apisOf(
-  node: RunningNode,
-  machine: StateMachine,
-  { settings, credentials, logger, signal }: Serving,
-): Promise<Apis | 'failed'> {
-  if (settings.api.length === 0) return { addresses: {}, stop: () => Promise.resolve() };
-  const { openApis } = await import('../../server/serve/apis.ts');
-  try {
-    const ports = { ...apiPorts(settings, credentials), machine };
-    const warn = (message: string): void => logger.warn(message);
-    const apis = await openApis(node, ports, warn, { signal, warn });
-    for (const [protocol, address] of Object.entries(apis.addresses)) {
-      logger.info({ protocol, address }, `serves ${protocol} at ${address}`);
+/** Runs the member until it stops or is told to, and returns the exit code. */
+async function run(started: Member | Refusal, logger: Logger, stop: StopRequest): Promise<number> {
+  let member = started;
+  while (member.ok) {
+    notifyParent(member);
+    const end = await endOf(member, stop);
+    if (end !== 'damaged') {
+      await member.stop();
+      return end;
     }
-    return apis;
-  } catch (error) {
-    const { code, message } = error as Error & { readonly code?: string };
-    logger.error({ code }, `--api, ${message}`);
-    return 'failed';
+    logger.warn('restarting without the damaged state; the other members will replace it');
+    member = await member.restart();
   }
+  return exitCodeOf(member, logger, stop.signal);
 }
 
-async function startAndRun(
-  options: NodeOptions,
-  serving: Serving,
-  http: HttpListener | null,
-  { signal, requested }: StopRequest,
-): Promise<number> {
-  const { credentials, logger, schedule, watched } = serving;
-  const write = eventWriter(logger);
-  let machine: StateMachine | undefined;
-  const running: NodeOptions = {
-    ...options,
-    machine: () => {
-      machine = serving.machine();
-      return machine;
-    },
-    advertise: { ...options.advertise, ...(http !== null && { http: http.address }) },
-    credentials,
-    signal,
-    log: (event) => {
-      write(event);
-      watched.onEvent(event);
-      schedule?.onEvent(event);
-    },
-  };
+async function endOf({ node }: Member, { requested }: StopRequest): Promise<number | 'damaged'> {
+  const first = await Promise.race([node.stopped, requested]);
+  if (first === 'interrupted' || first.code === 'STOPPED') return EXIT.pass;
 
-  const earlierName = serving.converted.get('cluster');
-  const started = await startWithConvertedCluster(running, earlierName, (message) =>
-    logger.warn(message),
-  );
-  if (!started.ok) {
-    if (started.code === 'INTERRUPTED') return EXIT.interrupted;
-    if (USAGE_CODES.includes(started.code))
-      throw new UsageError(`${started.code}: ${started.sentence}`);
-    logger.error({ code: started.code }, started.sentence);
-    return started.code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
-  }
-
-  announce(started.node);
-  const code = await run(started.node, machine!, serving, http, requested);
-  if (code !== 'damaged') return code;
-  logger.warn('restarting without the damaged state; the other members will replace it');
-  return startAndRun(options, serving, http, { signal, requested });
+  const isAlone = node.status({ digest: false }).configuration.members.length === 1;
+  if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
+  return first.code === 'STATE_TOO_LARGE' ? EXIT.usage : EXIT.internal;
 }
 
-/** The settings and services of a running member. */
-interface Serving {
-  readonly settings: ServeSettings;
-  readonly converted: MergedSettings['converted'];
-  readonly machine: () => StateMachine;
-  readonly credentials: Credentials;
-  readonly logger: Logger;
-  readonly schedule: BackupSchedule | null;
-  readonly watched: MonitoredMember;
-  /** Aborted when the member is told to stop. */
-  readonly signal: AbortSignal;
-}
-
-async function run(
-  node: RunningNode,
-  machine: StateMachine,
-  serving: Serving,
-  http: HttpListener | null,
-  interrupted: Promise<'interrupted'>,
-): Promise<number | 'damaged'> {
-  const { schedule, watched } = serving;
-  const apis = await apisOf(node, machine, serving);
-  if (apis === 'failed') {
-    await node.stop();
-    return serving.signal.aborted ? EXIT.interrupted : EXIT.usage;
+/** Reports a refusal. Throws UsageError if the arguments are wrong. */
+function exitCodeOf({ step, code, sentence }: Refusal, logger: Logger, stop: AbortSignal): number {
+  if (step === 'options') throw new UsageError(sentence);
+  if (step !== 'node') {
+    const message =
+      step === 'apis' ? `--api, ${sentence}` : `--http-listen: ${sentence}. Give another, or off.`;
+    logger.error({ code }, message);
+    return stop.aborted ? EXIT.interrupted : EXIT.usage;
   }
 
-  // The member counts as ready only when all its ports are open.
-  watched.begin(node);
-  http?.started();
-  schedule?.begin(node);
-  notifyParent(node, http, apis);
-
-  try {
-    const first = await Promise.race([node.stopped, interrupted]);
-    if (first === 'interrupted') {
-      await schedule?.stop();
-      await apis.stop();
-      await node.stop();
-      return EXIT.pass;
-    }
-
-    const isAlone = node.status({ digest: false }).configuration.members.length === 1;
-    if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
-    if (first.code === 'STATE_TOO_LARGE') return EXIT.usage;
-    return first.code === 'STOPPED' ? EXIT.pass : EXIT.internal;
-  } finally {
-    await apis.stop();
-  }
-}
-
-async function httpListener({
-  settings,
-  logger,
-  watched,
-  signal,
-}: Serving): Promise<HttpListener | null | 'failed'> {
-  const address = settings['http-listen'];
-  if (address === null) return null;
-  try {
-    const warn = (message: string): void => logger.warn(message);
-    const listener = await openHttpListener(address, watched, { signal, warn });
-    logger.info(
-      { address: listener.address },
-      `metrics at http://${listener.address}/metrics, status page at http://${listener.address}/`,
-    );
-    return listener;
-  } catch (error) {
-    const { code, message } = error as Error & { readonly code?: string };
-    logger.error({ code }, `--http-listen: ${message}. Give another, or off.`);
-    return 'failed';
-  }
+  if (code === 'INTERRUPTED') return EXIT.interrupted;
+  if (USAGE_CODES.includes(code)) throw new UsageError(`${code}: ${sentence}`);
+  logger.error({ code }, sentence);
+  return code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
 }
 
 /**
  * Sends the ready message that `cluster up` and `chaos` wait for. Such a member also stops when its
  * parent exits, since nothing else would stop it.
  */
-function notifyParent(node: RunningNode, http: HttpListener | null, apis: Apis): void {
+function notifyParent({ node, probes, apis }: Member): void {
   if (process.send === undefined) return;
   const { id, peerAddress, clientAddress } = node;
   const ready: ReadyMessage = {
@@ -309,7 +194,7 @@ function notifyParent(node: RunningNode, http: HttpListener | null, apis: Apis):
     id,
     peerAddress,
     clientAddress,
-    httpAddress: http?.address ?? '',
+    httpAddress: probes?.address ?? '',
     apis: apis.addresses,
   };
   process.send(ready);

@@ -13,15 +13,14 @@ import {
   openNativePort,
   type ProtocolName,
 } from 'seedraft/api';
-import { KvMachine } from 'seedraft/kv';
 import {
   type Address,
+  Credentials,
   formatAddress,
   type NodeOptions,
   type RunningNode,
   type Start,
   type StartCode,
-  startNode,
 } from 'seedraft/node';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { leaderAsker } from '../serve/ask-leader.ts';
@@ -32,6 +31,7 @@ import { schedulesOfEnvironment } from '../serve/open-schedule.ts';
 import { type ServeSettings, settingsOfEnvironment } from '../serve/settings.ts';
 import { listenForStop } from '../serve/stop-request.ts';
 import { testingControls } from '../serve/testing.ts';
+import { startMember } from '../start-member.ts';
 import { LateMember } from './late-member.ts';
 
 export interface Launch {
@@ -111,6 +111,13 @@ export async function launch(plan: Launch): Promise<number> {
     ...(secret && { token: secret }),
   } as const;
 
+  const credentials = new Credentials({
+    ...(secret !== null && {
+      peers: { kind: 'secret', secret },
+      clients: { tokens: [{ token: secret, role: 'admin' }] },
+    }),
+  });
+
   const member = new LateMember(plan.id, name);
   const askLeader = leaderAsker(
     () => member.status(),
@@ -151,26 +158,19 @@ export async function launch(plan: Launch): Promise<number> {
 
   const begin: Launched['begin'] = async (start) => {
     const next = await openSchedule();
-    const write = eventWriter(logger);
-    const started = await startNode({
+    const started = await startMember({
       directory,
-      machine: () => new KvMachine(),
+      // The ports are open already, since they also answer while there is no member.
       peerListen: null,
       clientListen: null,
       advertise: advertised,
       start,
       signal,
-      raft: { ...TIMEOUTS, ...plan.raft, forwardProposals: true },
-      security: {
-        ...(secret !== null && {
-          peers: { kind: 'secret', secret } as const,
-          clients: { tokens: [{ token: secret, role: 'admin' as const }] },
-        }),
-      },
-      log: (event) => {
-        write(event);
-        next?.onEvent(event);
-      },
+      raft: { ...TIMEOUTS, ...plan.raft },
+      credentials,
+      insecure: secret === null,
+      backups: next,
+      log: eventWriter(logger),
     });
 
     if (!started.ok) {
@@ -181,7 +181,6 @@ export async function launch(plan: Launch): Promise<number> {
     // Stops the schedule of the previous member.
     await schedule?.stop();
     schedule = next;
-    schedule?.begin(started.node);
     attach(started.node);
     return null;
   };

@@ -1,5 +1,5 @@
 /**
- * `serve` announces each node that it starts by an event of its process. The simulator listens, to
+ * Each node that starts is announced by an event of its process. The simulator listens, to
  * find the leader and to compare the members' states. It also runs the members of other versions,
  * so the event's name must not change.
  */

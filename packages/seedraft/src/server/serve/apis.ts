@@ -1,7 +1,4 @@
-/**
- * Opens the ports for other protocols of a member, for `serve` and for `createNode`. They share one
- * session.
- */
+/** Opens the ports for other protocols of a member. They share one session. */
 import { MemberGateway, type OpenedApi, openApi, openMachineApi } from 'seedraft/api';
 import {
   type Credentials,

@@ -3,7 +3,8 @@
  * `cluster: 2024.10` created the cluster "2024.1". Such members still start with the same file.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { type NodeOptions, type Starting, startNode } from 'seedraft/node';
+import type { MemberOptions } from '../member-options.ts';
+import { type Member, type Refusal, startMember } from '../start-member.ts';
 import { type MergedSettings, SETTINGS, type ServeSettings } from './settings.ts';
 
 type Warn = (message: string) => void;
@@ -29,14 +30,14 @@ export function withConvertedPaths(
  * Starts the member, and retries with the converted cluster name if the written one does not match.
  */
 export async function startWithConvertedCluster(
-  options: NodeOptions,
+  options: MemberOptions,
   clusterId: string | undefined,
   warn: Warn,
-): Promise<Starting> {
-  const first = await startNode(options);
+): Promise<Member | Refusal> {
+  const first = await startMember(options);
   const isOther = !first.ok && first.code === 'IDENTITY_MISMATCH';
   if (!isOther || clusterId === undefined || options.start.how !== 'bootstrap') return first;
-  const second = await startNode({ ...options, start: { ...options.start, clusterId } });
+  const second = await startMember({ ...options, start: { ...options.start, clusterId } });
   if (second.ok) warn(warning('cluster', options.start.clusterId, clusterId));
   return !second.ok && second.code === 'IDENTITY_MISMATCH' ? first : second;
 }

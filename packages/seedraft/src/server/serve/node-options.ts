@@ -1,15 +1,13 @@
 /**
- * Converts settings to options of a node: reads files, checks combinations, and refuses unsafe
- * ones. Does not access the data directory or the network.
+ * Converts the settings of `serve` to the options of a member: reads files and checks combinations.
+ * Does not access the data directory or the network.
  */
 import {
-  type Address,
   type ClientRole,
   type ClientSecurity,
   Credentials,
   formatAddress,
   type JoinRequest,
-  type NodeOptions,
   type PeerSecurity,
   type Renewal,
   type Security,
@@ -17,33 +15,28 @@ import {
   type TlsMaterial,
   validateTls,
 } from 'seedraft/node';
-import { isLoopbackHost } from 'seedraft/node/address';
-import type { StateMachine } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readInput } from '../../support/read-input.ts';
 import { readText } from '../../support/read-text.ts';
-import { unfitApi } from './api-names.ts';
-import type { ApiPorts } from './apis.ts';
+import type { MemberOptions, SettingNames } from '../member-options.ts';
 import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
 import type { ServeSettings, SettingName } from './settings.ts';
 
 type Given = ReadonlySet<SettingName>;
 
-/**
- * Throws UsageError for contradictory settings, unreadable files, and a member that would be open
- * to everyone.
- */
-export function nodeOptions(
-  settings: ServeSettings,
-  given: Given,
-  machine: () => StateMachine,
-): Omit<NodeOptions, 'log'> {
-  const protocols = settings.api.map((one) => parseApi(one)!.protocol);
-  const unfit = unfitApi(protocols, settings.machine !== '');
-  if (unfit !== null) throw new UsageError(`--api: ${unfit}.`);
+const FLAG_NAMES: SettingNames = {
+  peerListen: '--peer-listen',
+  clientListen: '--client-listen',
+  apis: '--api',
+  api: (protocol, address) => `--api ${protocol}=${address}`,
+  secret: '--secret-file (or --peer-cert, --peer-key and --peer-ca)',
+  tokens: '--tokens-file',
+  insecure: 'give --insecure',
+};
 
+/** Throws UsageError for contradictory settings and unreadable files. */
+export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberOptions, 'log'> {
   const security = securityOf(settings);
-  if (!settings.insecure) refuseOpen(settings, security);
   if (settings['api-tls-only'] && settings.api.length > 0 && security.clients.tls === undefined) {
     throw new UsageError(
       '--api-tls-only needs a certificate. Give --client-cert, --client-key and --client-ca, or leave it out.',
@@ -59,9 +52,13 @@ export function nodeOptions(
     durability: settings.durability,
     state: settings.state,
     stateCacheBytes: settings['state-cache'],
-    machine,
     peerListen: settings['peer-listen'],
     clientListen: settings['client-listen'],
+    httpListen: settings['http-listen'],
+    apis: settings.api.map((one) => parseApi(one)!),
+    isTlsOnly: settings['api-tls-only'],
+    origins: settings['api-origin'],
+    hasTesting: settings['api-testing'],
     advertise,
     ...(settings.name !== '' && { name: settings.name }),
     peers: settings.peers.map((one) => parsePeer(one)!),
@@ -71,9 +68,6 @@ export function nodeOptions(
       electionTimeoutMax: 2 * settings['election-timeout'],
       heartbeatInterval: settings['heartbeat-interval'],
       leaseReads: settings['lease-reads'],
-      // Some clients cannot contact the leader themselves: those of other protocols, and those that
-      // cannot reach it.
-      forwardProposals: true,
     },
     snapshot: {
       everyEntries: settings['snapshot-entries'],
@@ -83,7 +77,9 @@ export function nodeOptions(
     ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
     ...(given.has('raise-level-after') && { raiseLevelAfter: settings['raise-level-after'] }),
     ...(given.has('skip-entries') && { skipEntries: settings['skip-entries'] }),
-    security,
+    credentials: new Credentials(security),
+    insecure: settings.insecure,
+    names: FLAG_NAMES,
   };
 }
 
@@ -218,20 +214,6 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
   return { kind: 'secret', secret: bytes.toString('utf8').trim() };
 }
 
-/** The ports of --api. */
-export function apiPorts(
-  settings: ServeSettings,
-  credentials = new Credentials(securityOf(settings)),
-): ApiPorts {
-  return {
-    apis: settings.api.map((one) => parseApi(one)!),
-    credentials,
-    isTlsOnly: settings['api-tls-only'],
-    origins: settings['api-origin'],
-    hasTesting: settings['api-testing'],
-  };
-}
-
 const MAX_SECRET_MEBIBYTES = 1;
 const ROLES: readonly ClientRole[] = ['read', 'write', 'admin'];
 
@@ -270,29 +252,6 @@ function parseTokens(file: string, text: string) {
       `${file} holds no token: add a line with a role (${ROLES.join(', ')}) and a token.`,
     );
   return tokens;
-}
-
-function refuseOpen(settings: ServeSettings, { peers, clients }: Required<Security>): void {
-  const isExposed = (address: Address | null) => address !== null && !isLoopbackHost(address.host);
-  const advice = 'Or give --insecure if everybody on this network may have full access.';
-  if (isExposed(settings['peer-listen']) && peers.kind === 'open') {
-    throw new UsageError(
-      `--peer-listen ${formatAddress(settings['peer-listen'])}: anyone who can reach this port could act as a member. ` +
-        `Give --secret-file, or --peer-cert, --peer-key and --peer-ca. ${advice}`,
-    );
-  }
-  const client = settings['client-listen'];
-  if (client !== null && isExposed(client) && clients.tokens === undefined) {
-    throw new UsageError(
-      `--client-listen ${formatAddress(client)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
-    );
-  }
-  for (const { protocol, listen } of settings.api.map((one) => parseApi(one)!)) {
-    if (!isExposed(listen) || clients.tokens !== undefined) continue;
-    throw new UsageError(
-      `--api ${protocol}=${formatAddress(listen)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
-    );
-  }
 }
 
 /** Reads a credentials file. PEM files need not be UTF-8, since their comments may be anything. */

@@ -1,5 +1,6 @@
-/** The HTTP port for monitoring of a member that `createNode` starts. */
-import type { Address, Credentials, NodeEvent, RunningNode } from 'seedraft/node';
+/** The HTTP port for monitoring of a member, together with what it shows. */
+import type { Address, Credentials, NameRetry, NodeEvent, RunningNode } from 'seedraft/node';
+import type { BackupMetrics } from './backup-schedule.ts';
 import { openHttpListener } from './http.ts';
 import { MonitoredMember } from './monitored-member.ts';
 
@@ -16,10 +17,11 @@ export interface Probes {
 export async function openProbes(
   address: Address,
   credentials: Credentials,
-  warn: (message: string) => void,
+  backups: () => BackupMetrics | null,
+  retry: NameRetry,
 ): Promise<Probes> {
-  const member = new MonitoredMember(credentials);
-  const listener = await openHttpListener(address, member, { warn });
+  const member = new MonitoredMember(credentials, backups);
+  const listener = await openHttpListener(address, member, retry);
   let closing: Promise<void> | null = null;
   return {
     address: listener.address,
