@@ -59,6 +59,15 @@ interface Baseline {
   readonly met: ReadonlySet<string>;
 }
 
+interface TestRun {
+  /** The exit code, or null if the CPU time ran out. */
+  readonly code: number | null;
+  /** The end of stderr, where Vitest reports failures. */
+  readonly output: string;
+}
+
+const MAX_OUTPUT = 8000;
+
 export class SuiteTrials {
   readonly #copy: string;
   readonly #folder: string;
@@ -93,8 +102,8 @@ export class SuiteTrials {
       for (const file of SUITES[mutations[0]!.room]!) {
         writeFileSync(log, '');
         const began = performance.now();
-        if ((await this.#run(file, 'cache', 3_600_000)) !== 0)
-          throw new Error(`${file} fails without a mutation`);
+        const { code, output } = await this.#run(file, 'cache', 3_600_000);
+        if (code !== 0) throw new Error(`${file} fails without a mutation:\n${output}`);
         const met = new Set(readFileSync(log, 'utf8').split('\n'));
         baselines.push({ file, millis: performance.now() - began, met });
       }
@@ -112,7 +121,7 @@ export class SuiteTrials {
 
     return await this.#with([mutation], async () => {
       for (const { file, millis } of files) {
-        const code = await this.#run(file, 'mutated-cache', 15_000 + 2 * millis);
+        const { code } = await this.#run(file, 'mutated-cache', 15_000 + 2 * millis);
         if (code !== 0) return code === null ? `${file} ${NEVER_ENDS}` : file;
       }
       return null;
@@ -145,10 +154,10 @@ export class SuiteTrials {
   }
 
   /**
-   * Returns the exit code, or null after `cpuMillis` of CPU time. Real time would blame a mutation
-   * for a busy machine. A test that waits for ever is ended by Vitest.
+   * Limits CPU time, since real time would blame a mutation for a busy machine. A test that waits
+   * for ever is ended by Vitest.
    */
-  async #run(file: string, cache: string, cpuMillis: number): Promise<number | null> {
+  async #run(file: string, cache: string, cpuMillis: number): Promise<TestRun> {
     const XDG_CACHE_HOME = path.join(this.#folder, cache);
     mkdirSync(XDG_CACHE_HOME, { recursive: true });
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', '-c', '.config/vitest.config.ts'];
@@ -157,9 +166,13 @@ export class SuiteTrials {
       cwd: this.#copy,
       // A skipped test would let its mutations survive.
       env: { ...process.env, XDG_CACHE_HOME, SEEDRAFT_REQUIRE: 'postgres,redis' },
-      stdio: 'ignore',
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    let output = '';
+    child.stderr.on('data', (chunk: Buffer) => {
+      output = (output + chunk.toString()).slice(-MAX_OUTPUT);
     });
     const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
-    return signal === 'SIGKILL' ? null : (code ?? 1);
+    return { code: signal === 'SIGKILL' ? null : (code ?? 1), output };
   }
 }
