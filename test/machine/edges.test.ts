@@ -1,7 +1,10 @@
 /** Proves the rarely taken branches of values: estimates, digests, old references and messages. */
 import { defineMachine, RejectedError, reject } from 'seedraft';
 import { expect, test } from 'vitest';
-import { isRequest } from '../../packages/machine/src/protocol.ts';
+import { z } from 'zod';
+import { MeasuredSize } from '../../packages/machine/src/measured-size.ts';
+import { encodeRequest, isRequest } from '../../packages/machine/src/protocol.ts';
+import { validatedCall } from '../../packages/machine/src/validation.ts';
 import {
   decodeState,
   decodeValue,
@@ -58,16 +61,47 @@ test('an empty view of another array needs no newer format', () => {
 });
 
 test('references that 0.3.0 wrapped are repaired, also behind bytes that look like one', () => {
-  const count = 0x1_0000 + 5;
   const uint32 = (value: number) => [0, value >> 16, (value >> 8) & 255, value & 255];
-  const listOf = (item) => [[0x9a], uint32(count), range(count).flatMap(item)];
+  const listOf = (count, item) => [[0x9a], uint32(count), range(count).flatMap(item)];
+  const reference = (at) => [0xd8, 0x1d, 0x19, ...uint32(at).slice(2)];
   const parts = [
-    [0x83, 0x43, 0xd8, 0x1d, 0x00],
-    ...listOf((at) => [0xd8, 0x1c, 0x81, 0x1a, ...uint32(at)]),
-    ...listOf((at) => [0xd8, 0x1d, 0x19, ...uint32(at).slice(2)]),
+    [0x84, 0x43, 0xd8, 0x1d, 0x00],
+    ...listOf(0x2_0000, () => [0xd8, 0x1c, 0x80]),
+    // The shortest list that cannot be meant to begin at the second half of the objects.
+    ...listOf(0x1_0001, reference),
+    ...listOf(0x2_0000, reference),
   ];
-  const [, first, second] = decodeState(Uint8Array.from(parts.flat()));
-  expect(second.findIndex((row, at) => row !== first[at])).toBe(-1);
+  const [, objects, ...lists] = decodeState(Uint8Array.from(parts.flat()));
+  expect(lists.map((list) => list.findIndex((row, at) => row !== objects[at]))).toEqual([-1, -1]);
+});
+
+test('the measured size of a state that grows steadily lags by about an eighth', () => {
+  const [size, rows] = [new MeasuredSize(), []];
+  let worst = 1;
+  for (let count = 1; count <= 2000; count += 1) {
+    rows.push(new Uint8Array(10_000), ...range(20));
+    size.noteChange(0);
+    worst = Math.min(worst, size.of(rows).bytes / (10_000 * count));
+  }
+  expect(worst).toBeGreaterThan(0.85);
+});
+
+test("only between versions of Node does the proposer's acceptance of an input count", () => {
+  const { spec } = defineMachine({
+    version: 2,
+    state: () => ({}),
+    commands: { add: { input: z.int(), run() {} } },
+  });
+  const node = Number.parseInt(process.versions.node, 10);
+  const callOf = (name, validation) => validatedCall(spec, encodeRequest(name, 'text'), validation);
+  expect(callOf('add', `2@${node + 2}`)).toMatchObject({ input: 'text' });
+  expect(
+    [
+      callOf('add', `2@${node}`),
+      callOf('add', `1@${node + 2}`),
+      callOf('gone', `2@${node + 2}`),
+    ].map(({ code }) => code),
+  ).toEqual(['INVALID_INPUT', 'INVALID_INPUT', 'UNKNOWN_OPERATION']);
 });
 
 test('a value may have a megabyte, and bytes that announce more than they hold are refused', () => {

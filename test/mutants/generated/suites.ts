@@ -21,7 +21,7 @@ const inFolder = (folder: string, names: string): string[] =>
 export const SUITES: Partial<Record<PackageName, readonly string[]>> = {
   machine: inFolder(
     'machine',
-    'formats edges machine values guards upgrades counts hosts mistakes',
+    'edges formats machine values guards upgrades counts hosts mistakes',
   ),
   servers: inFolder(
     'servers',
