@@ -1,7 +1,7 @@
 /**
  * Why an event of a protocol's run is relevant: it received or sent a message about the violation's
  * subject, wrote because of one, or belongs to a client's operation about it. If the subject is
- * unknown, every event with an action counts, later ones more.
+ * unknown, every message counts.
  */
 
 import { seconds } from '../../properties/rule.ts';

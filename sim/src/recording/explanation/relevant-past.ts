@@ -49,10 +49,7 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
   const reasons = isComplete ? new Map<EventNumber, Reason>() : causesOf(recording, violation);
   for (const { event, why } of steps) {
     const known = reasons.get(event);
-    // A protocol's reasons have the changes of its states already.
-    const isNews = isComplete || recording.header.protocol === undefined;
-    const text = known === undefined ? why : isNews ? `${known.why}; ${why}` : known.why;
-    reasons.set(event, decisive(text));
+    reasons.set(event, decisive(known === undefined ? why : `${known.why}; ${why}`));
   }
 
   for (const event of isComplete ? [failing] : [failing, violation]) {

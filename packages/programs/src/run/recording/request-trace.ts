@@ -1,6 +1,6 @@
 /**
- * Traces a violation among programs: the operations that the rule names, their requests from
- * host to host, the connections and files that failed them, and the faults of these hosts.
+ * Traces a violation among programs: the operations that the rule names, their requests from host
+ * to host, the connections and files that failed them, and the faults of these hosts.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
 import type { Diagnosis, FaultBar, RecordingHeader } from 'seedraft/sim';
