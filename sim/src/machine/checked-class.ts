@@ -1,5 +1,5 @@
 /**
- * A wrapper around a user's state machine that detects each violation of its contract where it
+ * A wrapper around a user's class that detects each violation of its contract where it
  * happens. Results of apply and query are frozen, so that changing them later throws at that line;
  * values that cannot be encoded are refused immediately; and a state machine without a digest gets
  * one over its own snapshot, since S20 could not check it otherwise. The wrapper never changes the

@@ -71,14 +71,14 @@ function firstFailure(
   work: ParsedWork,
   unit: number,
   scenario: Scenario,
-  own: UserSystem,
+  user: UserSystem,
 ): UnitResult | null {
-  const options = planOptionsOf(own);
-  const runner = new UnitRunner(work, (plan) => run(plan, { own }), options);
+  const options = planOptionsOf(user);
+  const runner = new UnitRunner(work, (plan) => run(plan, { own: user }), options);
   let falseAlarms = 0;
   for (const seed of soloSeeds(seedOf(work, unit))) {
     const plan = scenarioToPlan(scenario, seed, options);
-    const isSuspect = within(LIMITS.alone, () => failsAlone(own, plan));
+    const isSuspect = within(LIMITS.alone, () => failsAlone(user, plan));
     if (isSuspect === false) continue;
 
     const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
@@ -89,11 +89,11 @@ function firstFailure(
   return null;
 }
 
-function failsAlone(own: UserSystem, plan: Plan): boolean {
+function failsAlone(user: UserSystem, plan: Plan): boolean {
   try {
-    const history = runAlone(own, stepsOf(plan), { startsEarlier: true });
+    const history = runAlone(user, stepsOf(plan), { startsEarlier: true });
     const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
-    return !fitsLog(own, log);
+    return !fitsLog(user, log);
   } catch {
     // The run in a cluster tells what is wrong.
     return true;

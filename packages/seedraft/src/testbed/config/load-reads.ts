@@ -120,7 +120,7 @@ export async function loadsDiffer(reads: readonly Read[], load: Load): Promise<s
 
 const OPERATIONS = 300;
 
-function whereLoadsDiffer(own: UserSystem, other: UserSystem): string | null {
+function whereLoadsDiffer(user: UserSystem, other: UserSystem): string | null {
   const builtIns = new BuiltIns();
   const differ = (read: (machine: StateMachine) => unknown, machines: StateMachine[]): boolean => {
     const [here, there] = machines.map((machine) => {
@@ -134,7 +134,7 @@ function whereLoadsDiffer(own: UserSystem, other: UserSystem): string | null {
   };
 
   try {
-    const machines = [own.machine(), other.machine()];
+    const machines = [user.machine(), other.machine()];
     if (differ(snapshotOf, machines)) return 'begins with another state';
 
     const { workload } = scenarioToPlan(defineScenario({ name: 'loads' }), '1');
@@ -143,7 +143,7 @@ function whereLoadsDiffer(own: UserSystem, other: UserSystem): string | null {
       0,
       workload,
     );
-    const client = own.workload(0);
+    const client = user.workload(0);
     for (draw.id = 1; draw.id <= OPERATIONS; draw.id += 1) {
       const {
         f,

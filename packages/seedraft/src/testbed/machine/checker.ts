@@ -9,26 +9,25 @@ import {
   type Thrown,
 } from '#simulator';
 import { restored, type Step, stepText } from './step.ts';
-import type { Watch } from './watch.ts';
+import { Watch } from './watch.ts';
 
 /** In one step. A timer that stays due runs far more often before the machine gives up. */
 const CHECKED_TIMER_RUNS = 1_000;
 
 /** All methods throw MachineFailure at a finding. */
 export class Checker {
+  readonly watch = new Watch();
   /** The index in the log that a finding names. */
   index = 0;
   /** The timer that ran last in the current step, if any. */
   timer: string | null = null;
   readonly #checks: readonly MachineCheck[];
-  readonly #watch: Watch;
   /** Null while a machine starts. */
   #step: Step | null = null;
   #timerRuns = 0;
 
-  constructor(checks: readonly MachineCheck[], watch: Watch) {
+  constructor(checks: readonly MachineCheck[]) {
     this.#checks = checks;
-    this.#watch = watch;
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
@@ -43,7 +42,7 @@ export class Checker {
     this.#step = step;
     this.timer = timer;
     this.#timerRuns = 0;
-    this.#watch.failedTimer = null;
+    this.watch.failedTimer = null;
   }
 
   /** Runs code of the user, and blames what it throws on what has begun. */
@@ -54,7 +53,7 @@ export class Checker {
       if (thrown instanceof MachineFailure) throw thrown;
       const step = this.#step;
       this.blame(this.#running() + (isEarlier ? ' of the earlier version' : ''), thrown, {
-        deadlineOf: this.#watch.failedTimer,
+        deadlineOf: this.watch.failedTimer,
         canReject: this.timer === null && step !== null && step.kind !== 'timers',
       });
     }
@@ -112,7 +111,7 @@ export class Checker {
       evaluate: (name) => {
         given ??= restored(state);
         try {
-          return this.#watch.invariant(name, () => invariants.get(name)!(given!));
+          return this.watch.invariant(name, () => invariants.get(name)!(given!));
         } catch (thrown) {
           this.blame(`the invariant "${name}" after ${this.#running()}`, thrown);
         }

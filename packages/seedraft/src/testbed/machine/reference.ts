@@ -27,7 +27,6 @@ import {
   stepText,
   takeStep,
 } from './step.ts';
-import type { Watch } from './watch.ts';
 
 /** A member before a step. */
 export interface Before {
@@ -36,6 +35,12 @@ export interface Before {
   /** The digest of its last outcome. */
   readonly digest: Digest;
   readonly isEarlier: boolean;
+}
+
+interface Initial {
+  readonly outcome: Outcome;
+  /** The digest of the state, including its order. */
+  readonly exact: Digest;
 }
 
 interface KeptTrial extends Trial {
@@ -64,7 +69,6 @@ export class Reference {
   /** The size of the state in the latest trial. */
   stateBytes = 0;
   readonly #given: Spec;
-  readonly #watch: Watch;
   readonly #checker: Checker;
   readonly #outcomes: Outcomes;
   /** By the state and the step. */
@@ -73,12 +77,11 @@ export class Reference {
   readonly #latest = new Map<string, KeptTrial>();
   /** These are set when the first member starts, so that a finding is that member's. */
   #machine!: DefinedMachine;
-  #initial!: { readonly outcome: Outcome; readonly exact: Digest };
+  #initial!: Initial;
 
-  constructor(spec: Spec, watch: Watch, checker: Checker, outcomes: Outcomes) {
-    this.spec = watch.of(spec);
+  constructor(spec: Spec, checker: Checker, outcomes: Outcomes) {
+    this.spec = checker.watch.of(spec);
     this.#given = spec;
-    this.#watch = watch;
     this.#checker = checker;
     this.#outcomes = outcomes;
   }
@@ -87,9 +90,12 @@ export class Reference {
   create(spec: Spec): DefinedMachine {
     this.#checker.index = 0;
     this.#initial ??= this.#startItself();
-    const { local } = this.#watch;
+    const { local } = this.#checker.watch;
     const machine = this.#newMachine(spec);
-    this.#checker.call('onStart', this.#startOf(machine, { usesHost: this.#watch.local > local }));
+    this.#checker.call(
+      'onStart',
+      this.#startOf(machine, { usesHost: this.#checker.watch.local > local }),
+    );
     return machine;
   }
 
@@ -143,7 +149,7 @@ export class Reference {
       });
     };
 
-    const { local } = this.#watch;
+    const { local } = this.#checker.watch;
     const outcome = take();
     const { timer } = this.#checker;
     return {
@@ -151,7 +157,7 @@ export class Reference {
       from: member.digest(),
       outcome,
       timer,
-      usesHost: this.#watch.local > local,
+      usesHost: this.#checker.watch.local > local,
       operation: () => stepText(step, timer),
       repeat: (host) => this.#outcomes.difference(outcome, on(host, take)),
       restart: () => this.#startOf(this.#newMachine(this.spec)),
@@ -179,7 +185,7 @@ export class Reference {
     };
   }
 
-  #startItself(): { readonly outcome: Outcome; readonly exact: Digest } {
+  #startItself(): Initial {
     this.#machine = this.#newMachine(this.#checker.withStateChecks(this.spec, 'copy'));
     return this.#checker.guarded(() => {
       const state = initialStates.get(this.#given) ?? restored(this.#machine.state);

@@ -7,7 +7,6 @@ import { MachineFailure } from '#simulator';
 import type { Checker } from './checker.ts';
 import type { Reference } from './reference.ts';
 import { handlerOf, type Step, stepText, takeStep } from './step.ts';
-import type { Watch } from './watch.ts';
 
 /** A check copies the state several times. These keep its share of a run's time constant. */
 const FEWEST_STEPS = 64;
@@ -19,7 +18,6 @@ export class Sampler {
   /** The answers of rejected commands, by position. */
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
-  readonly #watch: Watch;
   readonly #checker: Checker;
   /** By operation: how many of HOST_TRIALS are left. */
   readonly #hostTrials = new Map<string, number>();
@@ -27,9 +25,8 @@ export class Sampler {
   #follower: DefinedMachine | null = null;
   #steps = 0;
 
-  constructor(reference: Reference, watch: Watch, checker: Checker) {
+  constructor(reference: Reference, checker: Checker) {
     this.#reference = reference;
-    this.#watch = watch;
     this.#checker = checker;
   }
 
@@ -47,11 +44,11 @@ export class Sampler {
 
   /** Lets a member's machine take a step without the reference. */
   unchecked(step: Step, machine: DefinedMachine, isEarlier: boolean): Answer | null {
-    const { local } = this.#watch;
+    const { local } = this.#checker.watch;
     this.#checker.index = step.index;
     this.#checker.begin(step);
     const answer = this.#checker.guarded(() => takeStep(machine, step), isEarlier);
-    if (this.#watch.local > local && !this.#hostTrials.has(handlerOf(step)))
+    if (this.#checker.watch.local > local && !this.#hostTrials.has(handlerOf(step)))
       this.#hostTrials.set(handlerOf(step), HOST_TRIALS);
     return answer;
   }

@@ -55,14 +55,12 @@ function complete(config: DefinitionConfig): UserSystem {
     ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
     view: viewOf(spec),
     forRun(isUpgraded, sampling) {
-      const watch = new Watch();
+      const checker = new Checker(MACHINE_CHECKS);
+      const { watch } = checker;
       const before = earlier && watch.of(earlier);
-      const checker = new Checker(MACHINE_CHECKS, watch);
       const outcomes = new Outcomes(earlier !== undefined);
-      const reference = new Reference(spec, watch, checker, outcomes);
-      const sampled = sampling
-        ? { sampling, sampler: new Sampler(reference, watch, checker) }
-        : null;
+      const reference = new Reference(spec, checker, outcomes);
+      const sampled = sampling ? { sampling, sampler: new Sampler(reference, checker) } : null;
       const progress = new Progress(spec);
       const dates = new DateProbe(watch);
       const shared: Shared = { checker, outcomes, reference, progress, dates, sampled };
