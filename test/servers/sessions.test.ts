@@ -134,3 +134,17 @@ test('no bytes make a decoder throw', () => {
     { seed: 1 },
   );
 });
+
+test('COMMIT AND CHAIN begins another transaction, and COMMIT none', () => {
+  const statements = ['BEGIN', 'COMMIT AND CHAIN', 'SELECT 1', 'COMMIT', 'SELECT 2'];
+  const requests = statements.map((sql) => message('Q', `${sql}\0`));
+  const replies = statements.map(() => message('C', 'DONE\0') + message('Z', 'I'));
+  const [hello, ready] = [message('', `${int32(196_608)}\0`), message('Z', 'I')];
+  const lines = decoded(
+    new PostgresSession(),
+    hello + requests.join(''),
+    ready + replies.join(''),
+    999,
+  );
+  expect(lines.slice(-5).map((line) => line[0])).toEqual(['1', '1', '2', '2', '0']);
+});
