@@ -11,6 +11,8 @@ import { ROOT } from '../mutants/root.ts';
 const asked = process.argv[2] ?? '10000';
 const seeds = /^\d+$/.test(asked) ? asked : '10000';
 const command = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
+const packing = path.join(ROOT, 'test/tools/packing.mjs');
+const NEWEST = ['vitest@latest', 'fast-check@latest', 'typescript@latest'];
 const flips = path.join(ROOT, 'test/dist/soak/flips.js');
 const damage = path.join(ROOT, 'test/dist/soak/damage.js');
 const chaos = path.join(ROOT, 'test/dist/soak/chaos.js');
@@ -47,6 +49,9 @@ const tests: readonly (readonly [name: string, title: string, ...args: string[]]
     '-c',
     '.config/vitest.config.ts',
   ],
+  ['readme', "the README's commands in a clone", path.join(ROOT, 'test/tools/readme.mjs')],
+  ['packing', 'the packed package, also with pnpm, yarn and Jest', packing],
+  ['newest', 'the packed package with the newest test tools', packing, '--with', ...NEWEST],
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
   ['coverage', 'the lines that swarm and members reach', coverage],
   ['libraries', 'services with third-party libraries', libraries],

@@ -2,10 +2,10 @@
 // Tests the package as users get it. It is packed, checked by publint and attw, and installed into
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
-// registry, or npm's cache, for the dependencies.
+// registry, or npm's cache, for the dependencies. `npm run soak -- packing` adds pnpm, yarn and
+// Jest.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
-//   --from DIR         tests the tarballs of an earlier `--keep`
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
@@ -279,6 +279,9 @@ async function testUsage() {
     const check = `if (!${present} || ${former} !== ${present}) throw new Error('two copies');`;
     run(project, 'node', '--input-type=module', '-e', check);
   });
+}
+
+async function testOtherPackageManagers() {
   for (const [program, flags] of PACKAGE_MANAGERS) {
     await step(`${program} installs it`, () => {
       const folder = emptyProject(program.split('@')[0]);
@@ -313,14 +316,14 @@ async function testUsage() {
 try {
   mkdirSync(tarballs);
   mkdirSync(project);
-  if (after('--from') === null) await step('pack', pack);
-  else cpSync(after('--from')[0], tarballs, { recursive: true });
+  await step('pack', pack);
   if (after('--with') !== null) await testTools([mainTarball], after('--with'));
   else {
     const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
     await checkContents(packed);
     await testTools(packed, PINNED);
     await testUsage();
+    if (process.env.SOAK_TESTS === '1') await testOtherPackageManagers();
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {
