@@ -124,8 +124,8 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     expect(await page.locator('.arrow.lost[data-type=Commit] .cross').count()).toBe(1);
     expect(await page.locator('.arrow.delivered[data-type=Vote]').count()).toBe(2);
     const coordinator = page.locator('.own-member[data-member=n1]');
-    await expect.poll(() => coordinator.textContent()).toContain('committed["2"]');
-    expect(await coordinator.locator('.own-value.new').allTextContents()).toContain('["2"]');
+    await expect.poll(() => coordinator.textContent()).toContain('committedSet {"2"}');
+    expect(await coordinator.locator('.own-value.new').allTextContents()).toContain('Set {"2"}');
     const other = await page.locator('.own-member[data-member=n2]').textContent();
     expect(other).toMatch(/on its disktx 2.*seat 0/);
     expect(await page.textContent('.sent')).toContain('lost on the way');
