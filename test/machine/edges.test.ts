@@ -57,7 +57,7 @@ test('a digest visits a shared object once, and tells its contents apart', () =>
 
 test('an empty view of another array needs no newer format', () => {
   const bytes = new Uint8Array(8);
-  expect(encodeStateWithFormat({ bytes, empty: bytes.subarray(4, 4) }).format).toBe(1);
+  expect(encodeStateWithFormat({ bytes, empty: bytes.subarray(4, 4) }, true).format).toBe(1);
 });
 
 test('references that 0.3.0 wrapped are repaired, also behind bytes that look like one', () => {
