@@ -12,47 +12,53 @@ const KEPT_ITEMS = { first: 20, last: 40 } as const;
  */
 export function shown(value: unknown, limit: number = FIELD): string {
   try {
-    return clipped(literalOf(value, limit === Infinity, []), limit);
+    return clipped(literalOf(value, limit === Infinity), limit);
   } catch {
     return clipped(String(value), limit);
   }
 }
 
-function literalOf(value: unknown, isWhole: boolean, above: object[]): string {
-  if (typeof value === 'string') return JSON.stringify(value);
-  if (typeof value === 'bigint') return `${value}n`;
-  if (typeof value !== 'object' || value === null)
-    return Object.is(value, -0) ? '-0' : String(value);
-  if (above.includes(value)) throw new TypeError('the value holds itself');
-
-  above.push(value);
-  const text = objectLiteralOf(value, isWhole, (part) => literalOf(part, isWhole, above));
-  above.pop();
-  return text;
-}
-
-function objectLiteralOf(value: object, isWhole: boolean, show: (part: unknown) => string): string {
+function literalOf(root: unknown, isWhole: boolean): string {
+  const above: object[] = [];
   const { first, last } = KEPT_ITEMS;
   const leftOut = (length: number): number => (isWhole ? 0 : length - first - last);
+
   const list = <T>(all: readonly T[], one: (item: T) => string): string[] => {
     const count = leftOut(all.length);
     if (count <= 1) return all.map(one);
     return [...all.slice(0, first).map(one), `… ${count} more …`, ...all.slice(-last).map(one)];
   };
+  const entry = ([key, value]: [unknown, unknown]): string => `${show(key)} => ${show(value)}`;
 
-  if (Array.isArray(value)) return `[${list(value, show)}]`;
-  if (value instanceof Date) return `Date(${show(value.toJSON())})`;
-  if (value instanceof Set) return `Set {${list([...value], show).join(', ')}}`;
-  if (value instanceof Map)
-    return `Map {${list([...value], (entry) => entry.map(show).join(' => ')).join(', ')}}`;
-  if (ArrayBuffer.isView(value)) {
-    const items = value as Uint8Array;
-    if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;
-    return `${value.constructor.name} ${show([...items])}`;
-  }
-  if ('toJSON' in value && typeof value.toJSON === 'function') return show(value.toJSON());
-  const fields = Object.entries(value).filter(([, field]) => typeof field !== 'function');
-  return `{${fields.map(([key, field]) => `${show(key)}:${show(field)}`)}}`;
+  const show = (value: unknown): string => {
+    if (typeof value === 'string') return JSON.stringify(value);
+    if (typeof value === 'bigint') return `${value}n`;
+    if (typeof value !== 'object' || value === null)
+      return Object.is(value, -0) ? '-0' : String(value);
+    if (above.includes(value)) throw new TypeError('the value holds itself');
+
+    above.push(value);
+    const text = showObject(value);
+    above.pop();
+    return text;
+  };
+
+  const showObject = (value: object): string => {
+    if (Array.isArray(value)) return `[${list(value, show).join()}]`;
+    if (value instanceof Date) return `Date(${show(value.toJSON())})`;
+    if (value instanceof Set) return `Set {${list([...value], show).join(', ')}}`;
+    if (value instanceof Map) return `Map {${list([...value], entry).join(', ')}}`;
+    if (ArrayBuffer.isView(value)) {
+      const items = value as Uint8Array;
+      if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;
+      return `${value.constructor.name} ${show([...items])}`;
+    }
+    if ('toJSON' in value && typeof value.toJSON === 'function') return show(value.toJSON());
+    const fields = Object.entries(value).filter(([, field]) => typeof field !== 'function');
+    return `{${fields.map(([key, field]) => `${show(key)}:${show(field)}`).join()}}`;
+  };
+
+  return show(root);
 }
 
 /** Shortens a text in the middle, since both ends of a growing value are informative. */
