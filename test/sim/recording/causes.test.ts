@@ -146,3 +146,31 @@ test.each([
   );
   expect(causes).toEqual([expect.stringMatching(/^Likely cause: module state/)]);
 });
+
+test('a class that reads the local hour is blamed for that, and not for its snapshots', () => {
+  const machine = () => {
+    let count = 0;
+    return {
+      apply: () => (++count < 60 ? 0 : new Date(0).getHours()),
+      query: () => 0,
+      snapshot: () => [count].values(),
+      restore([chunk]) {
+        count = chunk;
+      },
+    };
+  };
+  const config = {
+    machine,
+    workload: () => ({ next: () => ({ f: 'hour', command: 0 }) }),
+    model: { name: 'any', initial: () => 0, step: () => 0, key: String, isReadOnly: () => false },
+  };
+  const { details } = recordingOf(config, {
+    cluster: { voters: 3, snapshot: { everyEntries: 10 } },
+    workload: { for: '3s', clients: 2, rate: 60 },
+    faults: [{ at: '700ms', crash: 'all', restart: '100ms' }],
+    liveness: false,
+  }).header.diagnosis;
+  expect(details.filter((line) => line.startsWith('Likely'))).toEqual([
+    expect.stringMatching(/^Likely cause: members differ in time zone/),
+  ]);
+});

@@ -1,4 +1,5 @@
 /** Explains two members that computed different things from the same log. */
+import { HOST_ADVICE } from '../../machine/host-uses.ts';
 import { differencesOf, type Part, pathText, stepOf, valueAt } from '../../values/compare.ts';
 import type { Evidence, Findings, Step } from './evidence.ts';
 import type { StateDump } from './inspector.ts';
@@ -11,7 +12,9 @@ import { code, comparisonOf, entryText, valueText } from './text.ts';
 const LOSSY =
   'Likely cause: `snapshot()` and `restore()` do not keep the whole state, or a chunk shares an object with it.';
 const IMPURE =
-  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, the time zone, or a variable outside of the machine; or `query()` changes the state.';
+  'Likely cause: `apply()` depends on more than the command and the state, such as chance, a clock, or a variable outside of the machine; or `query()` changes the state.';
+const LOCAL =
+  'Likely cause: members differ in time zone and locale, and the machine uses them (see the note).';
 
 /** The maximum of differences that are spelled out. */
 const SHOWN = 2;
@@ -46,9 +49,16 @@ export function divergence(evidence: Evidence, disagreement: Disagreement): Find
   }
 
   const steps = historyOf(evidence, ends[suspect]!, root, [(state) => valueAt(state, path)]);
-  const likelyCause = sides.some(({ restored }) => restored > 0) ? LOSSY : IMPURE;
+  const likelyCause = likelyCauseOf(evidence, sides);
   const guess = system === 'class' && { likelyCause, kind: likelyCause };
   return { ...found, ...guess, steps, isComplete: true };
+}
+
+/** Late in a run most members have restored a snapshot, so a use of the host says more. */
+function likelyCauseOf({ result: { warnings = [] } }: Evidence, sides: readonly Side[]): string {
+  const notes = [HOST_ADVICE['time zone'], HOST_ADVICE.locale];
+  if (warnings.some((warning) => notes.some((note) => warning.endsWith(note)))) return LOCAL;
+  return sides.some(({ restored }) => restored > 0) ? LOSSY : IMPURE;
 }
 
 function writesTo(evidence: Evidence, name: string): readonly Step[] {
