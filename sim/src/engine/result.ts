@@ -64,7 +64,7 @@ export interface RunResult {
   readonly outcomes?: readonly OperationOutcomes[];
   /** For programs: the limits of the simulator that they met, unless `reason` names them. */
   readonly limits?: readonly string[];
-  /** For programs: what they changed in built-in objects, which all machines of a run share. */
+  /** For programs: what they changed in built-in objects, which all hosts of a run share. */
   readonly sharedChanges?: readonly string[];
   /** Names a real server that has answered the same requests in two ways. */
   readonly unrepeatable?: string;

@@ -105,7 +105,7 @@ test('a snapshot that loses state is explained by both answers and the snapshot 
   expect(cause).toContain(LOSSY);
 });
 
-describe('a snapshot that loses what it does not compare, as the reference shows', () => {
+describe('a snapshot that loses what it does not compare, as a replay shows', () => {
   class Silent extends Counters {
     readonly sums = new Map<string, number>();
     override apply(command: unknown): unknown {

@@ -331,7 +331,7 @@ export interface UserState {
 
 export type Texts = Readonly<Record<string, string>>;
 
-/** Changes to an `UserState`. A key that is null was removed, and an absent one is unchanged. */
+/** Changes to a `UserState`. A key that is null was removed, and an absent one is unchanged. */
 export interface UserPatch {
   readonly fields?: Readonly<Record<string, string | null>>;
   readonly records?: Readonly<Record<string, string | null>>;

@@ -73,4 +73,4 @@ export function bestMatches<T>(candidates: readonly T[], count: (candidate: T) =
   return candidates.filter((_, at) => counts[at] === most);
 }
 
-export const isNumber = (value: string): boolean => /^-?\d+$/.test(value);
+const isNumber = (value: string): boolean => /^-?\d+$/.test(value);
