@@ -152,6 +152,13 @@ describe('the time zone and the locale', () => {
     });
   });
 
+  test('are found with sampled checks in a command that is sent only once', () => {
+    const commands = { wait: () => 0, hour: () => new Date(0).getHours() };
+    const machine = defineMachine({ state: () => ({}), commands });
+    const workload = () => ({ next: ({ id }) => ({ f: id === 50 ? 'hour' : 'wait' }) });
+    expect(simulate({ machine, workload }, SAMPLED, 1).check).toBe('MACHINE.host');
+  });
+
   const PROBE = `(() => {
     const day = new Date('2030-03-01T05:06:07Z');
     const later = new Date(day);

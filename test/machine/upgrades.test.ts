@@ -1,5 +1,5 @@
 /** Proves: with `before`, safe upgrades pass a rolling restart, and unsafe ones get a remedy. */
-import { reject, simulate } from 'seedraft';
+import { defineMachine, reject, simulate } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { BOOKING, booking, runOf, SEATS, SHORT, seatsWith } from './fixtures.ts';
@@ -111,5 +111,25 @@ test.each([
   expect(runOf({ machine, before })).toMatchObject({
     check: 'MACHINE.upgrade',
     sentence: expect.stringMatching(sentence),
+  });
+});
+
+test('a migrate that changes an order on which a new command depends is unsafe', () => {
+  const state = () => ({ ids: new Set() });
+  const add = { input: z.int(), run: ({ ids }, id) => ids.add(id).size };
+  const config = {
+    before: defineMachine({ state, commands: { add } }),
+    machine: defineMachine({
+      state,
+      commands: { add, list: ({ ids }) => [...ids] },
+      version: 2,
+      migrate: ({ ids }) => ({ ids: new Set([...ids].reverse()) }),
+    }),
+    workload: () => ({ next: ({ id }) => (id % 2 ? { f: 'add', input: id } : { f: 'list' }) }),
+  };
+  // With seed 1 all members get the same order, and only the model objects.
+  expect(runOf(config, 2)).toMatchObject({
+    check: 'MACHINE.upgrade',
+    sentence: expect.stringMatching(/upgraded at another time.* migrate puts entries in another/),
   });
 });

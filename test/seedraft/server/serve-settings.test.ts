@@ -175,6 +175,7 @@ describe('settings that belong together', () => {
       /^--client-listen .* --tokens-file/,
     );
     expect(problem({ api: 'redis=0.0.0.0:1' })).toMatch(/^--api redis=0.0.0.0:1: .* could write/);
+    expect(problem({ api: 'redis=127.0.0.1:1,raftnode=0.0.0.0:2' })).toMatch(/^--api raftnode=/);
     expect(problem({ api: 'http=1', insecure: 'true' })).toMatch(/^--api: http serves a machine/);
     expect(problem({ ...listen, insecure: 'true' })).toBeNull();
     const safe = {

@@ -58,7 +58,8 @@ function play({ verdictOf, durationOf, interruptAt, hangsUntil = 0, ...settings 
       busy.delete(worker);
       const isSecond = job.kind === 'second run';
       const verdict = verdictOf?.(job) ?? (isSecond ? job.first.verdict : 'pass');
-      const result = unitResult(job.unit, { verdict, twice: isSecond });
+      const coverage = job.kind === 'first run' && { coverage: `of ${job.unit}` };
+      const result = { ...unitResult(job.unit, { verdict, twice: isSecond }), ...coverage };
       send({ type: 'done', worker, result, milliseconds: now - since });
     }
     if (actions.some(({ type }) => type === 'stop')) break;
@@ -114,6 +115,11 @@ describe('a second run', () => {
     ]);
   });
 
+  test('keeps the coverage of the first', () => {
+    const finished = play(first).of('finished');
+    expect(finished.map(({ coverage }) => coverage)).toEqual(['of 2', 'of 1', 'of 3']);
+  });
+
   test('is left out after an error, and can itself fail', () => {
     expect(play({ ...first, verdictOf: failing({ 1: 'error' }) }).jobs).toBe('1, 2, 3');
     const verdictOf = ({ kind }: Job) => (kind === 'second run' ? 'nondeterminism' : 'pass');
@@ -162,6 +168,18 @@ describe('a campaign ends', () => {
     expect(play({ ...plain, forMilliseconds: 0, scenarios: 3 })).toMatchObject({ seeds: [2] });
     const world = { ...plain, forMilliseconds: 25, hangsUntil: Infinity };
     expect(play(world)).toMatchObject({ ended: 30, seeds: [2, 3, 4] });
+  });
+
+  test('without a run that seems to hang, once another has failed', () => {
+    const world = { ...plain, workers: 2, maxFailures: 1, hangsUntil: Infinity };
+    const durationOf = ({ unit }: Job) => (unit === 3 ? 1000 : 10);
+    expect(play({ ...world, durationOf, verdictOf: failing({ 2: 'violation' }) }).ended).toBe(10);
+  });
+
+  test('at its time limit even within its first seed, once a run has exceeded its own', () => {
+    const world = { ...plain, workers: 2, scenarios: 2, forMilliseconds: 25 };
+    const durationOf = ({ unit }: Job) => (unit === 4 ? 1000 : 10);
+    expect(play({ ...world, durationOf, verdictOf: failing({ 5: 'unfinished' }) }).ended).toBe(25);
   });
 
   test('in time for saving its failures', () => {

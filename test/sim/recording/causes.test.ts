@@ -3,6 +3,7 @@ import { defineMachine } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { PLAIN_INSPECTOR } from '../../../sim/src/recording/diagnosis/inspector.ts';
+import { storageFaults } from '../../../sim/src/recording/diagnosis/storage-faults.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { recordingOf } from './mistakes.ts';
 
@@ -42,9 +43,9 @@ test('at() of a timer is blamed, with the command that made the row long ago', (
 });
 
 /** The commands of the steps, for one client that sends `script` and fills the gaps with `add`. */
-function commandsBehind(machine, script) {
+function commandsBehind(machine, script, faults = []) {
   const workload = () => ({ next: ({ id }) => script[id] ?? { f: 'add', input: id } });
-  const scenario = { workload: { clients: 1, rate: 100, for: '2s' }, liveness: false };
+  const scenario = { workload: { clients: 1, rate: 100, for: '2s' }, liveness: false, faults };
   const { steps } = recordingOf({ machine, workload }, scenario).header.diagnosis;
   return steps.map(({ why }) => /`(.*?)`/.exec(why)[1]);
 }
@@ -79,6 +80,23 @@ test('a command that throws before it changes anything is explained by the row t
   });
   const script = { 10: { f: 'close', input: 5 }, 30: { f: 'greet', input: 5 } };
   expect(commandsBehind(accounts, script)).toEqual(['add(5)', 'close(5)', 'greet(5)']);
+
+  // Members that restart run the first two again, which is no news.
+  const faults = [{ at: '700ms', 'crash-all': { restart: '50ms' } }];
+  const late = { 10: script[10], 80: script[30] };
+  expect(commandsBehind(accounts, late, faults)).toEqual(['add(5)', 'close(5)', 'greet(5)']);
+});
+
+test('damage to the disk of a member is named, however many crashes have followed it', () => {
+  const faults = ['bit-rot', 'crash', 'crash', 'crash'].map((name, event) => ({
+    name,
+    sentence: name,
+    event,
+    members: ['n1'],
+  }));
+  expect(storageFaults({ faults }, ['n1'])).toEqual([
+    'Before that: bit-rot (event #0); crash (event #3).',
+  ]);
 });
 
 test('a long result that is wrong is explained by the part that differs', () => {
