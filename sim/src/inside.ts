@@ -56,6 +56,7 @@ export {
   withTimeOf,
 } from './machine/system.ts';
 export { largestDrift } from './plan/settings.ts';
+export { seconds } from './properties/rule.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { userPatch } from './recording/format/user-state.ts';

@@ -8,14 +8,14 @@ import { expect, test } from 'vitest';
 import {
   configOf,
   planOptions,
-  runOptionsOf,
+  systemOf,
 } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 
 function runWith(tested, scenario, options) {
   const config = configOf(tested);
   const plan = scenarioToPlan(readScenario(scenario).scenario, '1', planOptions(config));
-  return run(plan, { ...runOptionsOf(config), ...options });
+  return run(plan, { own: systemOf(config), ...options });
 }
 
 /** The third and every later machine adds `step`; only `total` shows it. */

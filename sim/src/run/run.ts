@@ -27,7 +27,7 @@ export interface RunOptions extends PlayOptions {
    * The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by
    * others.
    */
-  readonly own?: UserSystem | Protocol | SimulatedPrograms;
+  readonly own?: UserSystem | Protocol | SimulatedPrograms | undefined;
 }
 
 /** Executes the plan. Never throws because of the plan or the system under test. */

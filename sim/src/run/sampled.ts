@@ -6,7 +6,7 @@
 import type { PlayOptions, RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
 
-type Options = PlayOptions & { readonly own?: object };
+type Options = PlayOptions & { readonly own?: object | undefined };
 
 const NOT_REPEATED =
   'With every check the same run passed, so it depends on a variable outside of the machine, or on how often snapshot() or digest() is called';

@@ -1,13 +1,20 @@
 /**
  * The explanation of a liveness failure names the refusal that was repeated until the end: who
- * refused what, how often, and why.
+ * refused what, how often, and why. It also names the operations that clients still wait for.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseScenario } from 'seedraft';
-import { planOptionsOf, readScenario, record, scenarioToPlan } from 'seedraft/sim';
+import {
+  planOptionsOf,
+  readScenario,
+  record,
+  relevantPast,
+  scenarioToPlan,
+  whoWaits,
+} from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
 import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
 import { buildWith } from '../../mutants/build.ts';
@@ -17,15 +24,29 @@ import { echo } from '../counter-protocol.ts';
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-refusals-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-test('a vote that is refused in every election is explained with the ends of both logs', async () => {
-  const built = path.join(place, 'sim.mjs');
-  const planted = MUTANTS.filter(({ id }) => id === 'IN-THE-WAY');
+async function recordedWith(bug: string, scenario: string) {
+  const built = path.join(place, `${bug}.mjs`);
+  const planted = MUTANTS.filter(({ id }) => id === bug);
   await buildWith(planted, 'sim/src/index.ts', built);
   const sim = (await import(pathToFileURL(built).href)) as { record: typeof record };
-  const name = '../../../scenarios/regressions/learner-in-the-way.yaml';
-  const read = parseScenario(readFileSync(new URL(name, import.meta.url), 'utf8'));
+  const file = new URL(`../../../scenarios/${scenario}.yaml`, import.meta.url);
+  const read = parseScenario(readFileSync(file, 'utf8'));
   if (!read.ok) throw new Error(read.problems[0]?.message);
-  const { header } = sim.record(scenarioToPlan(read.scenario, '1')).recording;
+  return sim.record(scenarioToPlan(read.scenario, '1')).recording;
+}
+
+test('a write that is never committed is shown with its client and the member that has it', async () => {
+  const recording = await recordedWith('WINDOW', 'replication/narrow-pipes');
+  expect(recording.header.rule).toBe('L2');
+  expect(whoWaits(recording).at(-1).what).toMatch(
+    /^waits for operation \d+ \(put\), last asked of n[123]$/,
+  );
+  const whys = relevantPast(recording).steps.map(({ why }) => why);
+  expect(whys.join('\n')).toMatch(/^n[123] receives operation \d+/m);
+});
+
+test('a vote that is refused in every election is explained with the ends of both logs', async () => {
+  const { header } = await recordedWith('IN-THE-WAY', 'regressions/learner-in-the-way');
   expect(header.rule).toBe('L1');
   expect(header.cause).toMatch(
     /^Likely cause: n4 refused n1 its vote \d\d times, since its own log ends at 2@2 and that of n1 at 2@1\.$/,

@@ -4,10 +4,10 @@
  */
 import { compare, isSame, type Path, pathText, valueAt } from '../../values/compare.ts';
 import { copyOf } from '../../values/copy.ts';
+import { callText } from '../../values/show.ts';
 import type { RecordingHeader, StateComparison } from '../format/recording.ts';
 import { bestMatches, mentions } from '../subject/matcher.ts';
 import type { Evidence, Findings, Step } from './evidence.ts';
-import { PLAIN_INSPECTOR } from './inspector.ts';
 import type { ProtocolLog, ProtocolStep } from './protocol-log.ts';
 import { changesText, code, comparisonOf, keyIn, valueText } from './text.ts';
 
@@ -46,7 +46,7 @@ export function protocolFailure({ protocol: log, recording, result }: Evidence):
     steps: [...changes.flatMap((all) => all.slice(-STEPS_PER_MEMBER)).map(toStep), ...ignored],
     isComplete: isJudgedAtEnd,
     ...(isJudgedAtEnd && { event: step.event }),
-    states: [...(failing ? states : [changesOf(step)]), ...finalStates(log, members)],
+    states: failing ? states : [changesOf(step)],
   };
 }
 
@@ -115,12 +115,6 @@ function changesOf(step: ProtocolStep): StateComparison {
   return { title: inputText(step), labels: ['before', 'after'], rows, leftOut: 0 };
 }
 
-function finalStates(log: ProtocolLog, [one, other]: readonly string[]): StateComparison[] {
-  if (one === undefined || other === undefined) return [];
-  const about = { title: 'Both states at the end', labels: [`on ${one}`, `on ${other}`] } as const;
-  return [comparisonOf(about, '', [log.stateOf(one), log.stateOf(other)])];
-}
-
 /** Whether one of the paths continues the other. */
 const overlaps = (one: Path, other: Path): boolean =>
   one.every((step, at) => at >= other.length || step === other[at]);
@@ -130,10 +124,7 @@ const touches = ({ changes }: ProtocolStep, path: Path): boolean =>
 
 function stepOf(step: ProtocolStep, path: Path): Step {
   const changes = step.changes.filter((change) => overlaps(change.path, path));
-  return {
-    event: step.event,
-    why: `${inputText(step)}: ${changesText('', changes)}`,
-  };
+  return { event: step.event, why: `${inputText(step)}: ${changesText('', changes)}` };
 }
 
 function inputText({ member, input }: ProtocolStep): string {
@@ -143,7 +134,7 @@ function inputText({ member, input }: ProtocolStep): string {
     case 'Receive':
       return `${member} receives ${input.message.type} from ${input.from}`;
     case 'Request':
-      return `${member} is asked ${code(PLAIN_INSPECTOR.call(input.request.f, input.request.input))}`;
+      return `${member} is asked ${code(callText(input.request.f, input.request.input))}`;
     case 'Persisted':
       return `a write of ${member} is durable`;
     case 'Tick':

@@ -4,6 +4,7 @@
  */
 
 import { seconds } from '../../properties/rule.ts';
+import { isDamage } from '../diagnosis/storage-faults.ts';
 import type { EventNumber, FaultBar, RecordedEvent, Recording } from '../format/recording.ts';
 import { major, minor, normal, type Reason } from './reason.ts';
 
@@ -31,10 +32,9 @@ export function contextOf(
     if (bar.event > end || isOver || !touches(bar, involved)) continue;
     // Earlier faults without a duration already show in the states; a scheduled crash is shown when
     // it happens.
-    const isDamage = DAMAGE.has(bar.name);
-    if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
+    if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage(bar)) continue;
     if (bar.isPending) continue;
-    if (isDamage) found.set(bar.event, major(describeFault(bar)));
+    if (isDamage(bar)) found.set(bar.event, major(describeFault(bar)));
     else if (!found.has(bar.event)) found.set(bar.event, minor(describeFault(bar)));
   }
   return found;
@@ -77,18 +77,6 @@ const LASTING: ReadonlySet<string> = new Set([
   'clock-freeze',
   'disk-full',
   'disk-slow',
-]);
-
-/** Disk damage, which lasts and shows in no member's state. */
-const DAMAGE: ReadonlySet<string> = new Set([
-  'bit-rot',
-  'record-rot',
-  'state-rot',
-  'misdirected-write',
-  'stale-read',
-  'short-read',
-  'fsync-failure',
-  'old-copy',
 ]);
 
 function describeFault({ name, sentence: message, to }: FaultBar): string {

@@ -7,12 +7,12 @@
 import type {
   EventNumber,
   LeftOut,
+  MemberState,
   RecordedEvent,
   Recording,
   StateChange,
-  UserState,
 } from '../format/recording.ts';
-import { BEFORE_BOOT, changed } from '../format/state-at.ts';
+import { stateAt } from '../format/state-at.ts';
 import { thinned } from '../format/thinned.ts';
 import { userPatch } from '../format/user-state.ts';
 import { relevantPast } from './relevant-past.ts';
@@ -65,37 +65,25 @@ function folded(
   kept: readonly RecordedEvent[],
 ): readonly StateChange[] {
   const result: StateChange[] = [];
-  const now = new Map<string, { state: typeof BEFORE_BOOT; isNew: boolean }>();
-  /** The protocol states written so far. */
-  const written = new Map<string, UserState | undefined>();
+  let written: ReadonlyMap<string, MemberState> = new Map();
   let at = 0;
-  for (const { number } of kept) {
-    for (let change = states[at]; change !== undefined && change.event <= number; ) {
-      const { member, set, event } = change;
-      const known = now.get(member)?.state ?? BEFORE_BOOT;
-      const isNew = event < number || now.get(member)?.isNew === true;
-      const state = changed(known, set);
-      now.set(member, { state, isNew });
-      if (!isNew) {
-        result.push(change);
-        written.set(member, state.own);
-      }
-      at += 1;
-      change = states[at];
+  const takeUpTo = (event: EventNumber): readonly StateChange[] => {
+    const from = at;
+    while ((states[at]?.event ?? Infinity) <= event) at += 1;
+    return states.slice(from, at);
+  };
+
+  for (const { number: event } of kept) {
+    const [skipped, current] = [takeUpTo(event - 1), takeUpTo(event)];
+    const before = stateAt({ states: skipped }, event, written);
+    for (const member of new Set(skipped.map((change) => change.member))) {
+      const { log, own, ...fields } = before.get(member)!;
+      const patch = userPatch(written.get(member)?.own, own);
+      const set = { ...fields, log: { from: 0, runs: log }, ...(patch && { own: patch }) };
+      result.push({ event, member, set });
     }
-    for (const [member, { state, isNew }] of now) {
-      if (!isNew) continue;
-      const { log, own, ...fields } = state;
-      const patch = userPatch(written.get(member), own);
-      const whole = {
-        ...fields,
-        log: { from: 0, runs: log },
-        ...(patch !== null && { own: patch }),
-      };
-      result.push({ event: number, member, set: whole });
-      written.set(member, own);
-      now.set(member, { state, isNew: false });
-    }
+    result.push(...current);
+    written = stateAt({ states: current }, event, before);
   }
   return result;
 }

@@ -10,14 +10,14 @@ import type {
   RecordedOperation,
   Recording,
 } from '../format/recording.ts';
-import { relevantOperations, unansweredRequests } from '../subject/operations.ts';
+import { relevantOperations } from '../subject/operations.ts';
 import { EventReasons } from './event-reasons.ts';
-import { combined, decisive, major, minor, normal, type Reason, Weight } from './reason.ts';
+import { combined, decisive, major, normal, type Reason } from './reason.ts';
 
 type ActionOf<T extends Action['type']> = Extract<Action, { type: T }>;
 
 export class RaftReasons extends EventReasons {
-  readonly #isJudgedAtEnd: boolean;
+  readonly #recording: Recording;
   /** True for a safety rule about no entry. Then every candidacy and vote in its terms counts. */
   readonly #isAboutElection: boolean;
   readonly #members: ReadonlySet<string>;
@@ -28,34 +28,23 @@ export class RaftReasons extends EventReasons {
   readonly #votes = new Map<string, string>();
   /** By candidate and term: its voters. */
   readonly #voters = new Map<string, Set<string>>();
-  /** By member: the event of its latest crash. */
-  readonly #downs = new Map<string, EventNumber>();
   /** Candidate and term of the elections that were won. */
   readonly #elected: ReadonlySet<string>;
   readonly #leading = new Set<string>();
   readonly #committed = new Set<Index>();
   readonly #acknowledged = new Set<string>();
-  /** Events with requests that were never answered. Empty unless liveness failed. */
-  readonly #unanswered: ReadonlySet<EventNumber>;
 
   /** `past` has the events for which `of` will be called, in that order. */
   constructor(recording: Recording, past: readonly RecordedEvent[]) {
     super(recording);
     const { header } = recording;
     const { about } = header;
-    this.#isJudgedAtEnd = header.isJudgedAtEnd;
+    this.#recording = recording;
     this.#isAboutElection = header.verdict === 'violation' && about.indexes.length === 0;
     this.#members = new Set(about.members);
     this.#indexes = [...about.indexes].sort((one, other) => one - other);
-    for (const { number, did } of recording.events) {
-      for (const { type, member } of did) {
-        if (type === 'down' && member !== null) this.#downs.set(member, number);
-      }
-    }
-
     this.#operations = new Map(relevantOperations(recording).map((one) => [one.id, one]));
-    const unanswered = header.verdict === 'liveness' ? unansweredRequests(recording) : [];
-    this.#unanswered = new Set(unanswered.map(({ event }) => event));
+
     const actions = past.flatMap(({ did }) => did);
     // Leaders of the terms in which the relevant entries were appended are relevant too.
     const appended = actions
@@ -73,11 +62,7 @@ export class RaftReasons extends EventReasons {
     const message = this.received.get(event.number);
     return combined([
       message === undefined ? null : this.#ofMessage(message, event),
-      ...event.did.map((action) => {
-        const reason = this.#ofAction(event.number, action);
-        const isMinor = reason !== null && reason.weight < Weight.decisive;
-        return isMinor && isImplied(action, event) ? null : reason;
-      }),
+      ...event.did.map((action) => this.#ofAction(event.number, action)),
     ]);
   }
 
@@ -96,15 +81,9 @@ export class RaftReasons extends EventReasons {
       }
       case 'AppendEntriesReply':
         return facts.success === true ? this.#acknowledges(from, to, facts.matchIndex ?? 0) : null;
-      case 'InstallSnapshot':
-        if (!this.#members.has(to)) return null;
-        return normal(`${from} sends ${to} its snapshot up to ${facts.snapshotIndex}`);
       case 'ClientRequest': {
         const operation = this.#operations.get(facts.operation ?? 0);
-        if (operation === undefined) return null;
-        const why = `${to} receives ${this.named(operation)}`;
-        if (!this.#unanswered.has(event.number)) return normal(why);
-        return decisive(`${why} and never answers it`);
+        return operation === undefined ? null : normal(`${to} receives ${this.named(operation)}`);
       }
       default:
         return null;
@@ -146,9 +125,6 @@ export class RaftReasons extends EventReasons {
         return this.#ofRole(member, action);
       case 'vote':
         return this.#ofVote(member, action);
-      case 'term':
-        if (!this.#terms.has(action.term) || !this.#members.has(member)) return null;
-        return minor(`${member} moves to term ${action.term}`);
       case 'persist':
         return this.#ofPersist(event, member, action);
       case 'commit':
@@ -174,12 +150,8 @@ export class RaftReasons extends EventReasons {
       this.#leading.add(`${member} ${term}`);
       return major(`${member} becomes leader of term ${term}`);
     }
-    if (role === 'candidate') {
-      if (!this.#isRelevantCandidacy(member, term)) return null;
-      return major(`${member} campaigns in term ${term} (${reason})`);
-    }
-    if (role !== 'follower' || !this.#members.has(member)) return null;
-    return minor(`${member} is a follower in term ${term} (${reason})`);
+    if (role !== 'candidate' || !this.#isRelevantCandidacy(member, term)) return null;
+    return major(`${member} campaigns in term ${term} (${reason})`);
   }
 
   #ofVote(member: string, { term, votedFor }: ActionOf<'vote'>): Reason | null {
@@ -194,30 +166,19 @@ export class RaftReasons extends EventReasons {
       const why = `${member} votes for ${whom} in term ${term}, a second time after its vote for ${first}`;
       return decisive(why);
     }
-    const matters = this.#isAboutElection || this.#members.has(member);
+    // A candidacy implies the candidate's own vote.
+    const matters = votedFor !== member && (this.#isAboutElection || this.#members.has(member));
     return matters ? major(`${member} votes for ${whom} in term ${term}`) : null;
   }
 
   #ofPersist(event: EventNumber, member: string, action: ActionOf<'persist'>): Reason | null {
     if (!this.#members.has(member)) return null;
     const entries = this.#relevant(action.entries);
-    const lowest = Math.min(...this.#indexes);
     const parts: string[] = [];
     if (action.truncateFrom > 0 && action.truncateFrom <= Math.max(...this.#indexes, 0)) {
       parts.push(`drops its entries from ${action.truncateFrom} on`);
     }
-
     if (entries !== '') parts.push(`begins to write ${entries}`);
-    else if (action.snapshotIndex >= lowest) {
-      parts.push(`begins to write the snapshot up to ${action.snapshotIndex}`);
-    }
-
-    if (action.entries.length === 0 && this.#isAboutElection && this.#terms.has(action.term)) {
-      parts.push(
-        `begins to write its vote for ${action.votedFor ?? 'nobody'} in term ${action.term}`,
-      );
-    }
-
     if (parts.length === 0) return null;
     return major(`${member} ${parts.join(' and ')}${this.#durability(event, member, action)}`);
   }
@@ -225,9 +186,13 @@ export class RaftReasons extends EventReasons {
   /** Says so if a crash undid the write, or if it was still pending at the end. */
   #durability(event: EventNumber, member: string, { durableAt }: ActionOf<'persist'>): string {
     if (durableAt !== null) return '';
-    if ((this.#downs.get(member) ?? -1) > event)
+    const { events, header } = this.#recording;
+    const goesDown = (action: Action): boolean =>
+      action.type === 'down' && action.member === member;
+    if (events.some(({ number, did }) => number > event && did.some(goesDown))) {
       return ', which a crash undid before it was durable';
-    return this.#isJudgedAtEnd
+    }
+    return header.isJudgedAtEnd
       ? ', which never became durable'
       : ', not durable yet when the rule is broken';
   }
@@ -265,16 +230,4 @@ export class RaftReasons extends EventReasons {
     }
     return relevant.join(', ');
   }
-}
-
-/**
- * Whether another action of the event implies this one. A candidate always votes for itself, and a
- * vote in a new term moves the voter to it.
- */
-function isImplied(action: Action, { did }: RecordedEvent): boolean {
-  const campaigns = did.some((one) => one.type === 'role' && one.role === 'candidate');
-  const votes = did.some(({ type }) => type === 'vote');
-  if (action.type === 'term') return campaigns || votes;
-  if (action.type === 'role' && action.role === 'follower') return votes;
-  return action.type === 'vote' && campaigns && action.votedFor === action.member;
 }

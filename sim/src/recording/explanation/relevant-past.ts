@@ -135,11 +135,10 @@ function lastOfEach(events: readonly RecordedEvent[]): readonly EventNumber[] {
 
 /** Keeps the `limit` most important steps, and of equal ones the latest. */
 function heaviest(reasons: ReadonlyMap<EventNumber, Reason>, limit: number): RelevantPast {
-  const ordered = [...reasons].sort(
-    ([one, { weight: left }], [other, { weight: right }]) =>
-      (left === right ? 0 : right - left) || other - one,
-  );
-  const kept = ordered.slice(0, limit).sort(([one], [other]) => one - other);
-  const steps = kept.map(([event, { why, weight }]) => ({ event, why, weight }));
-  return { steps, leftOut: ordered.length - kept.length };
+  const steps = [...reasons]
+    .map(([event, { why, weight }]) => ({ event, why, weight }))
+    .sort((one, other) => other.weight - one.weight || other.event - one.event)
+    .slice(0, limit)
+    .sort((one, other) => one.event - other.event);
+  return { steps, leftOut: reasons.size - steps.length };
 }

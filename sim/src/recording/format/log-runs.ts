@@ -7,17 +7,15 @@ import type { LogPatch, LogRun } from './recording.ts';
 
 /** Encodes entries, which must ascend by index. */
 export function runsOf(entries: readonly Entry[]): LogRun[] {
-  const runs: LogRun[] = [];
-  for (const { index, term } of entries) append(runs, { first: index, last: index, term });
-  return runs;
+  return joined(entries.map(({ index, term }) => ({ first: index, last: index, term })));
 }
 
 export function runsFrom(log: LogView, from: Index): LogRun[] {
   const runs: LogRun[] = [];
   for (let index = Math.max(from, log.firstIndex); index <= log.lastIndex; index += 1) {
-    append(runs, { first: index, last: index, term: log.termAt(index)! });
+    runs.push({ first: index, last: index, term: log.termAt(index)! });
   }
-  return runs;
+  return joined(runs);
 }
 
 /** The log after a patch. Entries before `firstIndex` are compacted. */
@@ -26,15 +24,10 @@ export function patched(
   patch: LogPatch | null,
   firstIndex: Index,
 ): LogRun[] {
-  const result: LogRun[] = [];
   const keepTo = patch === null ? Infinity : patch.from - 1;
-  for (const { first, last, term } of runs) {
-    append(result, { first: Math.max(first, firstIndex), last: Math.min(last, keepTo), term });
-  }
-  for (const run of patch?.runs ?? []) {
-    append(result, { ...run, first: Math.max(run.first, firstIndex) });
-  }
-  return result;
+  const kept = runs.map((run) => ({ ...run, last: Math.min(run.last, keepTo) }));
+  const all = [...kept, ...(patch?.runs ?? [])];
+  return joined(all.map((run) => ({ ...run, first: Math.max(run.first, firstIndex) })));
 }
 
 export function lastIn(runs: readonly LogRun[]): { readonly index: Index; readonly term: Term } {
@@ -42,12 +35,16 @@ export function lastIn(runs: readonly LogRun[]): { readonly index: Index; readon
   return run === undefined ? { index: 0, term: 0 } : { index: run.last, term: run.term };
 }
 
-function append(runs: LogRun[], run: LogRun): void {
-  if (run.first > run.last) return;
-  const last = runs.at(-1);
-  if (last !== undefined && last.term === run.term && last.last === run.first - 1) {
-    runs[runs.length - 1] = { ...last, last: run.last };
-  } else runs.push(run);
+/** Drops empty runs, and merges neighbours of one term. */
+export function joined(runs: readonly LogRun[]): LogRun[] {
+  const result: LogRun[] = [];
+  for (const run of runs.filter(({ first, last }) => first <= last)) {
+    const before = result.at(-1);
+    const continues = before?.term === run.term && before.last === run.first - 1;
+    if (continues) result[result.length - 1] = { ...before, last: run.last };
+    else result.push(run);
+  }
+  return result;
 }
 
 export function covers(runs: readonly LogRun[], index: Index): boolean {

@@ -9,7 +9,7 @@ import type { ClientOperation, Observer } from '../../plan/observer.ts';
 import type { Invocation } from '../../protocol/early-observer.ts';
 import { formatOperation as formatOfProtocol } from '../../protocol/trace.ts';
 import { formatCompletion, formatOperation } from '../../raft/trace.ts';
-import { shown } from '../../values/show.ts';
+import { clipped, shown } from '../../values/show.ts';
 import type {
   Action,
   EventNumber,
@@ -18,6 +18,8 @@ import type {
   RecordingHeader,
 } from '../format/recording.ts';
 import type { Moment } from './message-log.ts';
+
+const MAX_LINE = 200;
 
 type AnyOperation = ClientOperation | Invocation;
 
@@ -71,17 +73,12 @@ export class EventNotes implements Observer {
   // --- operations
 
   onInvoke(operation: AnyOperation, event: EventNumber = this.moment.event): void {
-    const line = lineOf(operation);
+    const line = clipped(lineOf(operation), MAX_LINE);
     const { id } = operation;
     const client = clientOf(operation);
-    const asked = clip(`${client} asks${line.slice(client.length)}`);
+    const asked = `${client} asks${line.slice(client.length)}`;
     if (event === this.moment.event) this.input(asked);
-    this.at(event).push({
-      type: 'invoke',
-      member: null,
-      line: clip(`${line} invoked`),
-      operation: id,
-    });
+    this.at(event).push({ type: 'invoke', member: null, line: `${line} invoked`, operation: id });
 
     const open = { returned: null, completedAt: null, member: '' };
     this.#operations.push({
@@ -95,7 +92,8 @@ export class EventNotes implements Observer {
 
   onComplete(operation: AnyOperation): void {
     const { id, outcome } = operation;
-    this.did({ type: 'complete', member: null, line: clip(endOf(operation)), operation: id });
+    const line = clipped(endOf(operation), MAX_LINE);
+    this.did({ type: 'complete', member: null, line, operation: id });
     this.input(`${clientOf(operation)} ${outcome === 'ok' ? 'has its answer' : 'gives up'}`);
     const asked = this.#operations[id - 1];
     if (asked === undefined) return;
@@ -134,22 +132,19 @@ export class EventNotes implements Observer {
     this.asked.set(now, [...asked, event]);
   }
 
-  protected downs(name: string): void {
+  downs(name: string): void {
     const downed = this.downed.get(this.moment.event) ?? [];
     this.downed.set(this.moment.event, [...downed, name]);
     this.did({ type: 'down', member: name, line: `${name} is down` });
   }
 
-  protected did(action: Action): void {
+  did(action: Action): void {
     this.at(Math.max(0, this.moment.event)).push(action);
   }
 
   protected at(event: EventNumber): Action[] {
-    const known = this.actions.get(event);
-    if (known !== undefined) return known;
-    const fresh: Action[] = [];
-    this.actions.set(event, fresh);
-    return fresh;
+    if (!this.actions.has(event)) this.actions.set(event, []);
+    return this.actions.get(event)!;
   }
 }
 
@@ -171,16 +166,12 @@ function endOf(operation: AnyOperation): string {
   return `${lineOf(operation)} ${outcome}${answer}`;
 }
 
-function clip(line: string): string {
-  return line.length <= 200 ? line : `${line.slice(0, 197)}...`;
-}
-
 function recorded({ operation, events, ...asked }: Asked): RecordedOperation {
   const { id, f, input, output, outcome, readOnly, invokedAt } = operation;
   const { invoked, returned, completedAt } = asked;
   const { mode, sessionId, sequence, member, index } = isOfRaft(operation)
-    ? { ...operation, member: endpointName(operation.member) }
-    : { ...NO_SESSION, mode: readOnly ? 'read' : 'write', member: asked.member };
+    ? operation
+    : { ...NO_SESSION, mode: readOnly ? 'read' : 'write' };
   return {
     id,
     client: clientOf(operation),
@@ -197,9 +188,9 @@ function recorded({ operation, events, ...asked }: Asked): RecordedOperation {
     invoked,
     returned,
     events: [...events].sort((one, other) => one - other),
-    member,
+    member: member === 0 ? asked.member : endpointName(member),
     index,
   };
 }
 
-const NO_SESSION = { sessionId: 0, sequence: 0, index: 0 } as const;
+const NO_SESSION = { sessionId: 0, sequence: 0, member: 0, index: 0 } as const;

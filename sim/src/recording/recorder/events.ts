@@ -54,12 +54,13 @@ export function recordEvents(
       latest.set(name, [...(latest.get(name) ?? []), number]);
     }
 
+    const input = message === null ? actions.inputs.get(number) : messageLine(message);
     return {
       number,
       time,
       where,
       kind: eventKindName(kind) as RecordedEvent['kind'],
-      what: lineOf(message, actions.inputs.get(number)) ?? `${where} ${eventKindName(kind)}`,
+      what: input ?? `${where} ${eventKindName(kind)}`,
       causes: [...causes].sort((one, other) => one - other),
       did: actions.actions.get(number) ?? [],
     };
@@ -70,10 +71,6 @@ function whereOf({ kind, a, b }: Choice, endpointLabel = endpointName): Endpoint
   if (WORLD_KINDS.has(kind)) return WORLD;
   const endpoint = FIRST.has(kind) ? a : b;
   return endpoint === 0 ? WORLD : endpointLabel(endpoint);
-}
-
-function lineOf(message: RecordedMessage | null, input: string | undefined): string | undefined {
-  return message === null ? input : messageLine(message);
 }
 
 /** The line of an event that receives a message. */

@@ -1,11 +1,12 @@
 /**
  * Records faults from injection to end. A fault that took members down ends when all are up again.
  */
+import type { Mutable } from '../../clients/client.ts';
 import type { FaultFacts, MemberView, Observer } from '../../plan/observer.ts';
 import type { FaultBar } from '../format/recording.ts';
 import type { Moment } from './message-log.ts';
 
-type Bar = { -readonly [K in keyof FaultBar]: FaultBar[K] };
+type Bar = Mutable<FaultBar>;
 
 export class FaultLog implements Observer {
   readonly bars: Bar[] = [];
@@ -26,14 +27,14 @@ export class FaultLog implements Observer {
     this.#isSchedule = isSchedule;
   }
 
-  onCrash({ name }: MemberView): void {
+  onCrash({ name }: Pick<MemberView, 'name'>): void {
     const { event } = this.#moment;
     if (this.#downed.event !== event) this.#downed = { event, names: new Set() };
     this.#downed.names.add(name);
     if (this.#isSchedule) this.onFault('crash', 'inject', `${name} crashes`, { members: [name] });
   }
 
-  onBoot({ name }: MemberView): void {
+  onBoot({ name }: Pick<MemberView, 'name'>): void {
     this.#downed.names.delete(name);
     for (const [bar, down] of this.#down) {
       if (!down.delete(name) || down.size > 0) continue;

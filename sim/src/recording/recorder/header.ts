@@ -20,6 +20,7 @@ export function headerOf(
   world: WorldNames | null,
 ): RecordingHeader {
   const { verdict, rule, check, sentence, summary, reason, hash, events, simulatedMicros } = result;
+  const { definition = null } = result;
   const isBroken = verdict === 'violation' || verdict === 'liveness';
   const { members = [], protocol } = world ?? {};
   const known = members.length > 0 ? members : planned.map(({ name }, n) => ({ id: n + 1, name }));
@@ -44,13 +45,6 @@ export function headerOf(
     about: { members: [], terms: [], indexes: [], operations: [] },
     liveness,
     leftOut: null,
-    ...(protocol !== undefined && { protocol: protocolHeader(protocol, result.definition) }),
+    ...(protocol && { protocol: { name: protocol.name, messages: protocol.messages, definition } }),
   };
-}
-
-function protocolHeader(
-  { name, messages }: Pick<Protocol, 'name' | 'messages'>,
-  definition: string | undefined,
-) {
-  return { name, messages, definition: definition ?? null };
 }

@@ -5,6 +5,7 @@
  */
 
 import type { MemberMessage } from 'seedraft/replica';
+import type { Mutable } from '../../clients/client.ts';
 import { endpointName, type Flight, type Loss, typeNumber } from '../../engine/link.ts';
 import type { Mail, NetworkTrace } from '../../engine/network.ts';
 import type { Micros } from '../../time/clock.ts';
@@ -28,7 +29,6 @@ export interface Contents {
   client(message: unknown): Content;
 }
 
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Row = Mutable<RecordedMessage>;
 
 export class MessageLog implements NetworkTrace, Mail {
@@ -120,8 +120,7 @@ export class MessageLog implements NetworkTrace, Mail {
 
   #add(flight: Flight): Row {
     const { from, to, isClient } = flight.link!;
-    const { type, ordinal, copy } = flight;
-    const { message } = flight;
+    const { type, ordinal, copy, message } = flight;
     const content = isClient ? this.#contents.client(message) : this.#contents.member(message);
     const sent = { from, to, type, ordinal, isCopy: copy };
     const row = this.#push(keyOf(from, to, flight.key), sent, content);

@@ -81,22 +81,11 @@ function columnsOf(rows: readonly object[]): Columns {
 }
 
 function rowsOf({ rows, far, near }: Columns): Record<string, unknown>[] {
-  const result: Record<string, unknown>[] = Array.from({ length: rows }, () => ({}));
-  for (const [key, values] of Object.entries(far)) {
-    result.forEach((row, n) => {
-      row[key] = values[n];
-    });
-  }
-
-  for (const [key, values] of Object.entries(near)) {
-    let last = 0;
-    result.forEach((row, n) => {
-      const step = values[n] ?? null;
-      if (step !== null) last += step;
-      row[key] = step === null ? null : last;
-    });
-  }
-  return result;
+  const decoded = Object.entries(near).map(([key, steps]) => [key, deltaDecode(steps)] as const);
+  const columns = [...Object.entries(far), ...decoded];
+  return Array.from({ length: rows }, (_, row) =>
+    Object.fromEntries(columns.map(([key, values]) => [key, values[row]])),
+  );
 }
 
 function isIntegerOrNull(value: unknown): value is number | null {
@@ -110,5 +99,13 @@ function deltaEncode(values: readonly (number | null)[]): (number | null)[] {
     const step = value - last;
     last = value;
     return step;
+  });
+}
+
+function deltaDecode(steps: readonly (number | null)[]): (number | null)[] {
+  let last = 0;
+  return steps.map((step) => {
+    last += step ?? 0;
+    return step === null ? null : last;
   });
 }

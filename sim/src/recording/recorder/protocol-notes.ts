@@ -2,7 +2,9 @@
  * The actions of a user's protocol, event by event: starts, crashes, answers and writes. A crash
  * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
+
 import { encode } from 'seedraft/codec';
+import type { Mutable } from '../../clients/client.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { ProtocolObserver } from '../../protocol/early-observer.ts';
 import type { SimProtocolMember } from '../../protocol/member.ts';
@@ -18,8 +20,7 @@ import type { Moment } from './message-log.ts';
 import { changeOf, stateOf } from './protocol-state.ts';
 import type { StateLog } from './state-log.ts';
 
-type WriteAction = Extract<Action, { type: 'write' }>;
-type Writing = { -readonly [K in keyof WriteAction]: WriteAction[K] };
+type Writing = Mutable<Extract<Action, { type: 'write' }>>;
 
 interface PendingWrite {
   readonly event: EventNumber;
@@ -42,8 +43,6 @@ export class ProtocolNotes extends EventNotes {
   readonly #writes = new Map<string, PendingWrite[]>();
   /** By request: its operation. */
   readonly #requests = new Map<number, number>();
-  /** By member that has just gone down: the writes that were pending. */
-  readonly #pendingAtCrash = new Map<string, PendingWrite[]>();
 
   constructor(
     moment: Moment,
@@ -117,20 +116,17 @@ export class ProtocolNotes extends EventNotes {
 
   onCrash({ name }: MemberView): void {
     this.downs(name);
-    this.#pendingAtCrash.set(name, this.#writes.get(name) ?? []);
-    this.#writes.delete(name);
   }
 
   /** Finds out what became of pending writes, after the crash was applied to the disk. */
   #settle(name: string): void {
     const member = this.#member(name);
-    const writes = this.#pendingAtCrash.get(name) ?? [];
-    this.#pendingAtCrash.delete(name);
-    for (const { action, records } of writes) {
+    for (const { action, records } of this.#writes.get(name) ?? []) {
       const keys = Object.keys(records);
       const there = keys.filter((key) => isWritten(records[key], member.disk.records.get(key)));
       action.fate = there.length === 0 ? 'undone' : there.length < keys.length ? 'torn' : 'kept';
     }
+    this.#writes.delete(name);
     this.#recordState(member, true);
   }
 }

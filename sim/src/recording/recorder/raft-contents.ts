@@ -1,8 +1,10 @@
 /** Describes the messages of a Raft cluster. */
+
 import type { MemberMessage } from 'seedraft/replica';
 import type { Submission, Submitted } from '../../clients/connection.ts';
 import { LINK_TYPES } from '../../engine/link.ts';
 import { formatContent } from '../../raft/trace.ts';
+import { valueText } from '../diagnosis/text.ts';
 import { runsOf } from '../format/log-runs.ts';
 import type { MessageFacts } from '../format/recording.ts';
 import type { Content, Contents } from './message-log.ts';
@@ -50,7 +52,7 @@ function clientContent(message: Submission | Submitted): Content {
   const { submission, reply } = message;
   const answer =
     reply.type === 'Ok'
-      ? `Ok ${clip(reply.value)} at ${reply.index}`
+      ? `Ok ${valueText(reply.value, 80)} at ${reply.index}`
       : `${reply.type} ${'code' in reply ? reply.code : ''}`.trimEnd();
   const refused = 'code' in reply ? { refused: reply.code } : {};
   return {
@@ -61,15 +63,9 @@ function clientContent(message: Submission | Submitted): Content {
 
 function asked({ operation, request }: Submission): string {
   if (operation === null) return request.type;
-  return `${operation.f} ${clip(operation.input)} (operation ${operation.id})`;
+  return `${operation.f} ${valueText(operation.input, 80)} (operation ${operation.id})`;
 }
 
 function named({ operation, attempt }: Submission): MessageFacts {
   return operation === null ? {} : { operation: operation.id, attempt };
-}
-
-/** Shortens a value. The recorded operation has it in full. */
-function clip(value: unknown): string {
-  const text = JSON.stringify(value) ?? 'nothing';
-  return text.length <= 80 ? text : `${text.slice(0, 77)}...`;
 }

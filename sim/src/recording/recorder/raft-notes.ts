@@ -15,12 +15,12 @@ import {
   formatSnapshot,
 } from '../../raft/trace.ts';
 import type { Micros } from '../../time/clock.ts';
-import { runsOf } from '../format/log-runs.ts';
+import { joined, runsOf } from '../format/log-runs.ts';
 import type { Action, EventNumber, LogRun, MemberState } from '../format/recording.ts';
 import { BEFORE_BOOT } from '../format/state-at.ts';
 import { EventNotes } from './event-notes.ts';
 import type { Moment } from './message-log.ts';
-import { changeOf, wholeState } from './raft-state.ts';
+import { changeOf, named, wholeState } from './raft-state.ts';
 import type { StateLog } from './state-log.ts';
 
 type Persisting = Extract<Action, { type: 'persist' }> & { durableAt: Micros | null };
@@ -196,16 +196,10 @@ export class RaftNotes extends EventNotes {
     const actions = this.at(Math.max(0, this.moment.event));
     const last = actions.at(-1);
     const joins = last !== undefined && last.type === type && last.member === member;
-    const all = joined(joins ? last.entries : [], entries);
+    const all = joins ? joined([...last.entries, ...entries]) : entries;
     const word = type === 'commit' ? 'commits' : 'applies';
-    const action: Action = {
-      type,
-      member,
-      line: `${member} ${word} ${formatRuns(all)}`,
-      entries: all,
-    };
-    if (joins) actions[actions.length - 1] = action;
-    else actions.push(action);
+    if (joins) actions.pop();
+    actions.push({ type, member, line: `${member} ${word} ${formatRuns(all)}`, entries: all });
   }
 
   #writesOf(id: MemberId): PendingWrite[] {
@@ -221,15 +215,4 @@ function formatRuns(runs: readonly LogRun[]): string {
   if (first === undefined || last === undefined) return 'none';
   const start = `${first.first}@${first.term}`;
   return first.first === last.last ? start : `${start}..${last.last}@${last.term}`;
-}
-
-function joined(runs: readonly LogRun[], more: readonly LogRun[]): readonly LogRun[] {
-  const [last, next] = [runs.at(-1), more[0]];
-  if (last === undefined || next === undefined) return [...runs, ...more];
-  if (last.term !== next.term || last.last + 1 !== next.first) return [...runs, ...more];
-  return [...runs.slice(0, -1), { ...last, last: next.last }, ...more.slice(1)];
-}
-
-function named(id: MemberId): string | null {
-  return id === 0 ? null : `n${id}`;
 }

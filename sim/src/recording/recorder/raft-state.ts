@@ -1,5 +1,5 @@
 /** Changes in the visible state of a member of a Raft cluster. */
-import type { Persist, Raft } from 'seedraft/core';
+import type { MemberId, Persist, Raft } from 'seedraft/core';
 import type { MemberView } from '../../plan/observer.ts';
 import { lastIn, runsFrom } from '../format/log-runs.ts';
 import type { LogPatch, MemberState } from '../format/recording.ts';
@@ -25,8 +25,9 @@ export function wholeState(member: MemberView, raft: Raft): Change {
   return { ...fieldsOf(member, raft), status: 'up', log };
 }
 
+export const named = (id: MemberId): string | null => (id === 0 ? null : `n${id}`);
+
 function fieldsOf(member: MemberView, raft: Raft): Omit<MemberState, 'log'> {
-  const named = (id: number) => (id === 0 ? null : `n${id}`);
   return {
     status: member.status,
     role: raft.role,

@@ -2,11 +2,11 @@
  * What the programs of a run did, as they would see it: connections with their messages and closes,
  * file operations, printed lines. Segments, acknowledgements and probes do not occur.
  */
-import type { Moment } from '#simulator';
+import { type Moment, seconds } from '#simulator';
 import type { FileActivity, TcpActivity } from '../../kernel/activity.ts';
 import type { Connection } from '../../kernel/tcp.ts';
 import type { Session, Statement } from '../../servers/sessions/session.ts';
-import { type Decoder, PROTOCOLS, plainData, sessionFor } from './payloads.ts';
+import { type Decoder, decoderFor, plainData, sessionFor } from './payloads.ts';
 
 export interface Instant {
   readonly event: number;
@@ -68,7 +68,6 @@ export interface LoggedConnection {
   readonly number: number;
   readonly client: string;
   readonly server: string;
-  readonly port: number;
   /** Its start, and then everything about its end. */
   readonly entries: Entry[];
   readonly messages: Message[];
@@ -93,8 +92,6 @@ interface HostState {
 /** A shorter silence before a close is not worth mentioning, in µs. */
 const IDLE = 500_000;
 const MAX_DETAIL = 4096;
-
-export const seconds = (micros: number): string => `${(micros / 1e6).toFixed(3)} s`;
 
 export class Journal {
   readonly entries: Entry[] = [];
@@ -190,7 +187,6 @@ export class Journal {
       number,
       client,
       server,
-      port,
       entries: [this.add('dial', client, line)],
       messages: [],
       isBroken: false,
@@ -217,10 +213,7 @@ export class Journal {
       return;
     }
 
-    if (side === 0) {
-      connection.decoder ??=
-        PROTOCOLS.find((one) => one.recognises(bytes, connection.port))?.decoder() ?? null;
-    }
+    if (side === 0) connection.decoder ??= decoderFor(bytes);
     const payload = (connection.decoder ?? plainData)(bytes, side === 0);
     if (payload === null) return;
 

@@ -1,4 +1,4 @@
-/** Describes what programs write to connections. Each protocol is one row of `PROTOCOLS`. */
+/** Describes what programs write to connections. */
 import { PostgresSession } from '../../servers/sessions/postgres-session.ts';
 import { RedisSession } from '../../servers/sessions/redis-session.ts';
 import type { Session } from '../../servers/sessions/session.ts';
@@ -15,12 +15,6 @@ export interface Payload {
  * state. Returns null for what tells nothing, such as pings.
  */
 export type Decoder = (bytes: Buffer, isFromClient: boolean) => Payload | null;
-
-export interface PayloadProtocol {
-  /** Asked for each write of the client, until some protocol has recognised one. */
-  recognises(bytes: Buffer, port: number): boolean;
-  decoder(): Decoder;
-}
 
 /** Only the start of a large write is read. */
 const MAX_BYTES = 4096;
@@ -42,22 +36,19 @@ const RESPONSE = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
 /** The sizes around the chunks of a body. */
 const CHUNK_SIZES = /(^|\r\n)[0-9a-f]+\r\n/g;
 
-const HTTP: PayloadProtocol = {
-  recognises: (bytes) => REQUEST.test(leadingText(bytes)),
-  decoder() {
-    let isWebSocket = false;
-    return (bytes, isFromClient) => {
-      if (isWebSocket) return webSocketFrame(bytes);
-      const text = leadingText(bytes);
-      const [, type, rest] = (isFromClient ? REQUEST : RESPONSE).exec(text) ?? [];
-      const start = type === undefined ? 0 : text.indexOf('\r\n\r\n') + 4;
-      const body = start === 3 ? '' : printable(text.slice(start).replace(CHUNK_SIZES, ''));
-      if (type === undefined) return body === '' ? null : { type: 'data', detail: body };
-      isWebSocket = type === '101' && /^upgrade: websocket/im.test(text);
-      return { type, detail: `${rest} ${body}`.trim() };
-    };
-  },
-};
+function httpDecoder(): Decoder {
+  let isWebSocket = false;
+  return (bytes, isFromClient) => {
+    if (isWebSocket) return webSocketFrame(bytes);
+    const text = leadingText(bytes);
+    const [, type, rest] = (isFromClient ? REQUEST : RESPONSE).exec(text) ?? [];
+    const start = type === undefined ? 0 : text.indexOf('\r\n\r\n') + 4;
+    const body = start === 3 ? '' : printable(text.slice(start).replace(CHUNK_SIZES, ''));
+    if (type === undefined) return body === '' ? null : { type: 'data', detail: body };
+    isWebSocket = type === '101' && /^upgrade: websocket/im.test(text);
+    return { type, detail: `${rest} ${body}`.trim() };
+  };
+}
 
 const OPCODE = { close: 8, ping: 9, pong: 10 } as const;
 
@@ -85,26 +76,27 @@ const FRAMES: Readonly<Record<number, string>> = {
 };
 
 /** Headers stay compressed, so streams are known by their number only. */
-const HTTP2: PayloadProtocol = {
-  recognises: (bytes) => leadingText(bytes).startsWith(PREFACE),
-  decoder: () => (bytes) => {
-    const hasPreface = leadingText(bytes).startsWith(PREFACE);
-    const frames = hasPreface ? ['preface'] : [];
-    let at = hasPreface ? PREFACE.length : 0;
-    while (at + FRAME_HEADER <= bytes.length) {
-      const end = at + FRAME_HEADER + bytes.readUIntBE(at, 3);
-      const name = FRAMES[bytes[at + 3]!];
-      const stream = bytes.readUInt32BE(at + 5);
-      const data =
-        name === 'DATA' ? printable(leadingText(bytes.subarray(at + FRAME_HEADER, end))) : '';
-      if (name !== undefined) frames.push(`${name} of stream ${stream} ${data}`.trimEnd());
-      at = end;
-    }
-    return frames.length === 0 ? null : { type: 'HTTP/2', detail: frames.join(', ') };
-  },
-};
+function http2Frames(bytes: Buffer): Payload | null {
+  const hasPreface = leadingText(bytes).startsWith(PREFACE);
+  const frames = hasPreface ? ['preface'] : [];
+  let at = hasPreface ? PREFACE.length : 0;
+  while (at + FRAME_HEADER <= bytes.length) {
+    const end = at + FRAME_HEADER + bytes.readUIntBE(at, 3);
+    const name = FRAMES[bytes[at + 3]!];
+    const stream = bytes.readUInt32BE(at + 5);
+    const data =
+      name === 'DATA' ? printable(leadingText(bytes.subarray(at + FRAME_HEADER, end))) : '';
+    if (name !== undefined) frames.push(`${name} of stream ${stream} ${data}`.trimEnd());
+    at = end;
+  }
+  return frames.length === 0 ? null : { type: 'HTTP/2', detail: frames.join(', ') };
+}
 
-export const PROTOCOLS: readonly PayloadProtocol[] = [HTTP2, HTTP];
+/** Asked for each write of a client, until it has recognised one. */
+export function decoderFor(bytes: Buffer): Decoder | null {
+  if (leadingText(bytes).startsWith(PREFACE)) return http2Frames;
+  return REQUEST.test(leadingText(bytes)) ? httpDecoder() : null;
+}
 
 /** Recognises the first write of a database's client, whose protocol pairs requests and answers. */
 export function sessionFor(bytes: Buffer): Session | null {

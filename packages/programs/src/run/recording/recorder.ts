@@ -4,7 +4,7 @@
  * occur only as the inputs of events.
  */
 import { stripVTControlCharacters } from 'node:util';
-import type { MemberView, Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
+import type { Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
 import { decodeChoices, type Plan } from 'seedraft/sim';
 import {
   EventNotes,
@@ -23,7 +23,6 @@ import {
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
-import type { Host } from '../host.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { preview, RequestTrace } from './request-trace.ts';
@@ -52,18 +51,6 @@ class ProgramNotes extends EventNotes {
 
   note({ event, host, line }: Entry): void {
     this.at(event).push({ type: 'note', member: host, line });
-  }
-
-  print({ name }: Host, line: string): void {
-    this.did({ type: 'note', member: name, line: `${name} prints: ${line}` });
-  }
-
-  started({ name }: Host): void {
-    this.did({ type: 'start', member: name, line: `${name} starts` });
-  }
-
-  ended({ name }: Host): void {
-    this.downs(name);
   }
 }
 
@@ -134,18 +121,19 @@ export class ProgramRecorder {
 
     world.earlyObserver = {
       onStart: (host) => {
-        notes.started(host);
-        if (world.now > 0) journal.add('start', host.name, `${host.name} starts`);
-        this.#faults.onBoot(host as unknown as MemberView);
+        const line = `${host.name} starts`;
+        notes.did({ type: 'start', member: host.name, line });
+        if (world.now > 0) journal.add('start', host.name, line);
+        this.#faults.onBoot(host);
         this.#states.note(host.name, { status: 'up' });
       },
       onEnd: (host) => {
-        notes.ended(host);
-        this.#faults.onCrash(host as unknown as MemberView);
+        notes.downs(host.name);
+        this.#faults.onCrash(host);
         this.#states.note(host.name, { status: 'down' });
       },
       onPrint: (host, line) => {
-        notes.print(host, line);
+        notes.did({ type: 'note', member: host.name, line: `${host.name} prints: ${line}` });
         journal.add('print', host.name, `${host.name} prints: ${preview(line)}`);
         const lines = [...(this.#lines.get(host.name) ?? []), line].slice(-LINES);
         this.#lines.set(host.name, lines);
@@ -267,7 +255,7 @@ export class ProgramRecorder {
     for (const { id, input } of followed) {
       const [began, ended] = this.#operations.get(id)!;
       const fields = fieldsIn(input, 'input');
-      trace.addOperation({ began, ended, values: fields.map(fieldValue) });
+      trace.addOperation(began, ended, fields.map(fieldValue));
       const values = fields.filter((field) => identifiers.includes(field)).map(fieldValue);
       for (const value of values) if (!SMALL_NUMBER.test(value)) trace.addValue(value);
     }
@@ -279,7 +267,7 @@ export class ProgramRecorder {
       trace.addHost(host);
 
     const diagnosis = {
-      ...trace.explain(faults, header),
+      ...trace.explain(faults),
       headline: header.sentence!,
       kind: header.rule!,
       event: violation!,

@@ -3,24 +3,11 @@
  * to host, the connections and files that failed them, and the faults of these hosts.
  * Programs do not say which request they work on, so it is inferred from values and times.
  */
-import type { Diagnosis, FaultBar, RecordingHeader } from 'seedraft/sim';
-import { mentions } from '#simulator';
-import {
-  type Entry,
-  type Instant,
-  type Journal,
-  type LoggedConnection,
-  type Message,
-  seconds,
-} from './journal.ts';
+import type { Diagnosis, FaultBar } from 'seedraft/sim';
+import { mentions, seconds } from '#simulator';
+import { shortened } from '../../servers/sessions/session.ts';
+import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
 import type { Step, Transaction, Transactions } from './transactions.ts';
-
-export interface FollowedOperation {
-  readonly began: Entry;
-  readonly ended: Entry | undefined;
-  /** Of its input. */
-  readonly values: readonly string[];
-}
 
 /** A time in which a host works on an operation. */
 interface Span {
@@ -42,10 +29,7 @@ const PREVIEW = 80;
 const AT_ONCE = 1_000;
 const LATE = 200_000;
 
-export function preview(text: string): string {
-  return text.length <= PREVIEW ? text : `${text.slice(0, PREVIEW - 1)}…`;
-}
-
+export const preview = (text: string): string => shortened(text, PREVIEW);
 const contentOf = ({ type, detail }: Message): string => preview(`${type} ${detail}`.trimEnd());
 const isRequest = ({ from, connection }: Message): boolean => from === connection.client;
 const isDuring = ({ order }: Instant, { from, to }: Span): boolean =>
@@ -67,7 +51,8 @@ export class RequestTrace {
     this.#transactions = transactions;
   }
 
-  addOperation({ began, ended, values }: FollowedOperation): void {
+  /** `values` are those of its input. */
+  addOperation(began: Entry, ended: Entry | undefined, values: readonly string[]): void {
     this.#add([began, ...(ended === undefined ? [] : [ended])]);
     this.#follow({ host: began.host, from: began, to: ended, values, depth: 0 });
   }
@@ -167,10 +152,7 @@ export class RequestTrace {
   }
 
   /** Adds the faults and restarts of the hosts that took part, and returns the result. */
-  explain(
-    faults: readonly FaultBar[],
-    header: RecordingHeader,
-  ): Pick<Diagnosis, 'steps' | 'details'> {
+  explain(faults: readonly FaultBar[]): Pick<Diagnosis, 'steps' | 'details'> {
     const own = this.#journal.entries.filter(({ host }) => this.#hosts.has(host));
     const lostFiles = own.filter(({ kind }) => kind === 'loss');
     const touched = lostFiles.filter(
@@ -186,7 +168,7 @@ export class RequestTrace {
       ...[...this.#messages].map(stepOf),
       ...transactions.flatMap((one) => this.#transactions.stepsOf(one)),
     ];
-    const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)), header);
+    const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
     const sorted = [...bars.map(stepOfFault), ...steps]
       .sort((one, other) => one.event - other.event || one.order - other.order)
       .map(({ event, line }) => ({ event, why: line }));
@@ -199,13 +181,9 @@ export class RequestTrace {
   }
 
   /** Prefers the faults that last into the trace, and then the latest. */
-  #faultsOf(
-    faults: readonly FaultBar[],
-    since: number,
-    { violation }: RecordingHeader,
-  ): FaultBar[] {
-    const touching = faults.filter(({ name, members, isPending, event }) => {
-      if (isPending || NO_FAULTS.has(name) || event > violation!) return false;
+  #faultsOf(faults: readonly FaultBar[], since: number): FaultBar[] {
+    const touching = faults.filter(({ name, members, isPending }) => {
+      if (isPending || NO_FAULTS.has(name)) return false;
       // A failed lookup leaves no connection that would lead to its target.
       const isGeneral = members.length === 0 || name.startsWith('dns-');
       return isGeneral || members.some((member) => this.#hosts.has(member));

@@ -2,9 +2,9 @@
 
 import { printHistory } from 'seedraft/check';
 import { type RunResult, record } from 'seedraft/sim';
-import { sanitize, sanitizeBlock } from '../../support/escape.ts';
+import { sanitize } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import { runOptionsOf } from '../../testbed/config/define.ts';
+import { systemOf } from '../../testbed/config/define.ts';
 import { historyEvents } from '../../testbed/history-file.ts';
 import {
   type Explanation,
@@ -12,17 +12,15 @@ import {
   explanationJson,
   explanationNdjson,
   explanationText,
-  wholeRun,
 } from '../../testbed/reporters/explanation.ts';
 import { shivizLog } from '../../testbed/reporters/shiviz.ts';
 import type { CliCommand } from '../command.ts';
-import { note, out, outObject } from '../output.ts';
+import { out, outObject } from '../output.ts';
 import { addScenarioFlags, addVerboseFlag } from '../shared/scenario-flags.ts';
 import {
   addRunArgument,
   compareWithRecorded,
-  exitCodeWithoutViolation,
-  type SelectedRun,
+  refuseUnbroken,
   type SelectRunFlags,
   selectRun,
 } from '../shared/select-run.ts';
@@ -69,13 +67,13 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   // A scenario that documents a known-bad configuration is explained like any other failure.
   const { result, recording } = record(
     { ...plan, expect: 'pass' },
-    { record: { history: true }, ...runOptionsOf(activeConfig.config) },
+    { record: { history: true }, own: systemOf(activeConfig.config) },
   );
   compareWithRecorded(one, result);
 
   const isBroken = recording.header.violation !== null;
-  if (!isBroken && format === 'text') return nothingToExplain(name, one, result);
-  const explanation = isBroken ? explain(recording, flags.all === true) : wholeRun(recording);
+  if (!isBroken && format === 'text') return refuseUnbroken(name, one, result, 'explained');
+  const explanation = explain(recording, flags.all === true);
   if (flags.json) outObject(explanationJson(explanation));
   else out(formatExplanation(format, explanation, result, flags.verbose === true));
   return verdictExit(result);
@@ -111,11 +109,4 @@ function formatExplanation(
     case 'edn':
       return printHistory(historyEvents(result.history ?? []), 'edn').trimEnd();
   }
-}
-
-function nothingToExplain(name: string, one: SelectedRun, result: RunResult): number {
-  const { verdict, reason } = result;
-  const why = reason === null ? '' : ` (${reason})`;
-  note(`${name}: ${verdict}${sanitizeBlock(why)}. Only a broken rule can be explained.`);
-  return exitCodeWithoutViolation(one, result);
 }

@@ -1,4 +1,5 @@
 /** `seedraft fuzz`: runs scenarios on worker threads until the seeds or the time run out. */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -17,7 +18,7 @@ import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import { searchWithoutCluster } from '../../testbed/campaign/solo.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
-import type { UnitResult } from '../../testbed/campaign/unit.ts';
+import { isFinding, type UnitResult } from '../../testbed/campaign/unit.ts';
 import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
 import { planOptions, systemOf } from '../../testbed/config/define.ts';
@@ -32,6 +33,7 @@ import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
 import { brokenText, campaignProgress } from '../../testbed/reporters/campaign-text.ts';
+import { plural } from '../../testbed/reporters/layout.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
 import { assertWritable } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario, prefersSwarm } from '../../testbed/scenarios.ts';
@@ -189,12 +191,15 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
 
   const shortest = flags.shrink ? shortestFailure(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
-  const shrink = (): Promise<string | null> => tryShrink(shortest, request);
   // JSON is one object that includes the shrunk run. Text shows the failure before shrinking
   // starts.
-  if (flags.json) return await publish(withShrunk(report, shortest, await shrink()), flags, lost);
+  if (flags.json) {
+    const shrunk = await tryShrink(shortest, request);
+    const failures = report.failures.map((one) => (one === shortest ? { ...one, shrunk } : one));
+    return await publish({ ...report, failures }, flags, lost);
+  }
   const code = await publish(report, flags, lost);
-  await shrink();
+  await tryShrink(shortest, request);
   return code;
 }
 
@@ -209,7 +214,7 @@ type SavedFailure = DetailedFailure & { readonly folder: string };
 function shortestFailure({ failures }: CampaignReport): SavedFailure | undefined {
   return failures
     .filter(
-      (failure): failure is SavedFailure => failure.folder !== null && canBeShrunk(failure.unit),
+      (failure): failure is SavedFailure => failure.folder !== null && isFinding(failure.unit),
     )
     .sort((one, other) => one.unit.events - other.unit.events)[0];
 }
@@ -230,20 +235,6 @@ async function tryShrink(
     return null;
   }
 }
-
-function withShrunk(
-  report: CampaignReport,
-  shortest: SavedFailure,
-  shrunk: string | null,
-): CampaignReport {
-  const failures = report.failures.map((failure) =>
-    failure === shortest ? { ...failure, shrunk } : failure,
-  );
-  return { ...report, failures };
-}
-
-const canBeShrunk = ({ verdict, rule }: UnitResult): boolean =>
-  (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
 
 function execute(
   request: Request,
@@ -301,7 +292,7 @@ function firstLine(request: Request): string {
   const count = isOpenEnded ? 'as many seeds as fit' : `seeds ${formatSeeds(seeds)}`;
   const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
   const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
-  return `testing ${subjectOf(activeConfig)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
+  return `testing ${subjectOf(activeConfig)}: ${plural(length, 'scenario')}, ${count}${time}${least}`;
 }
 
 /** A bug that needs no cluster ends the campaign, since most seeds would only find it again. */
@@ -340,13 +331,8 @@ function causeLine({ sentence }: UnitResult): string {
   return `  ${sanitizeLine(characters.slice(0, CAUSE_LENGTH).join(''))}${rest}`;
 }
 
-function recorderFor({
-  flags,
-  scenarios,
-  root,
-  activeConfig,
-  guide,
-}: Request): CorpusRecorder | null {
+function recorderFor(request: Request): CorpusRecorder | null {
+  const { flags, scenarios, root, activeConfig, guide } = request;
   if (flags.results === undefined) return null;
   const learned = guide instanceof Steering ? guide.learned : [];
   const campaign = campaignLine(scenarios, root, activeConfig, learned);

@@ -4,14 +4,14 @@
  */
 
 import pc from 'picocolors';
-import { type RunResult, run } from 'seedraft/sim';
+import type { RunResult } from 'seedraft/sim';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import { runOptionsOf, systemOf } from '../../testbed/config/define.ts';
+import { systemOf } from '../../testbed/config/define.ts';
 import { findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { wrap } from '../../testbed/reporters/layout.ts';
-import { watchRecentEvents } from '../../testbed/reporters/recent-events.ts';
+import { runWithStory } from '../../testbed/reporters/recent-events.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
 import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
@@ -75,19 +75,18 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 
-  const recent = watchRecentEvents();
-  const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(kept.plan, { record, observers: recent.observers, ...runOptionsOf(config) });
+  const own = systemOf(config);
+  const { result, story } = runWithStory(kept.plan, own, { trace: flags.trace === true });
   const { agrees, message } = agreementOf(kept, result);
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
   const subject = subjectOf(activeConfig);
-  const report = { plan: kept.plan, subject, result, story: recent.lines(), folder, replay: again };
+  const report = { plan: kept.plan, subject, result, story, folder, replay: again };
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
     const isVerbose = flags.verbose === true;
-    const diagnosis = recordFailure(kept.plan, result, systemOf(config))?.header.diagnosis;
+    const diagnosis = recordFailure(kept.plan, result, own)?.header.diagnosis;
     // The user has just named the folder.
     const shown =
       result.verdict === 'pass' ? { ...report, folder: null } : { ...report, diagnosis };

@@ -10,7 +10,7 @@ import { recordRun } from '../../testbed/report/record-run.ts';
 import { REPORT_FILE, type Written, writeReport } from '../../testbed/report/write.ts';
 import { readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
-import { runFolderName } from '../../testbed/run-folder/write.ts';
+import { runFolderName, SHRUNK } from '../../testbed/run-folder/write.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
@@ -87,8 +87,6 @@ function folderRuns(name: string, { bundle, config, words }: ActiveConfig): Repo
   }
   return runs;
 }
-
-const SHRUNK = 'shrunk';
 
 /** The latest shrunk run in a run folder, or null. */
 function latestShrunkFolder(folder: string): string | null {

@@ -1,16 +1,16 @@
 /** `seedraft run`: runs one scenario with one seed. */
 
-import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import { withUntested } from '../../testbed/campaign/untested.ts';
-import { planOptions, runOptionsOf, systemOf } from '../../testbed/config/define.ts';
+import { planOptions, systemOf } from '../../testbed/config/define.ts';
 import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '../../testbed/config/load.ts';
 import { withWatchdog } from '../../testbed/endless/main-thread.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
-import { watchRecentEvents } from '../../testbed/reporters/recent-events.ts';
+import { runWithStory } from '../../testbed/reporters/recent-events.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
@@ -72,16 +72,14 @@ export function planFor(
   seed: string,
   activeConfig: ActiveConfig,
 ): { readonly plan: Plan; readonly source: ScenarioSource } {
-  const source = oneScenario(name, activeConfig);
+  const sources = findScenarios([name], activeConfig);
+  if (sources.length !== 1) {
+    const files = sources.map(({ file }) => file).join(', ');
+    throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
+  }
+  const source = sources[0]!;
   const plan = scenarioToPlan(loadScenario(source), seed, planOptions(activeConfig.config));
   return { plan, source };
-}
-
-function oneScenario(name: string, activeConfig: ActiveConfig): ScenarioSource {
-  const sources = findScenarios([name], activeConfig);
-  if (sources.length === 1) return sources[0]!;
-  const files = sources.map(({ file }) => file).join(', ');
-  throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
 }
 
 async function runOne(name: string, flags: RunFlags): Promise<number> {
@@ -95,11 +93,10 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   }
 
   assertWritable(flags.out);
-  const recent = watchRecentEvents();
-  const record = { choices: true, history: true, trace: flags.trace === true };
-  const execute = (): RunResult =>
-    run(plan, { record, observers: recent.observers, ...runOptionsOf(config) });
-  const ran = config !== null && 'machine' in config ? await withWatchdog(execute) : execute();
+  const own = systemOf(config);
+  const execute = () => runWithStory(plan, own, { trace: flags.trace === true });
+  const isMachine = config !== null && 'machine' in config;
+  const { result: ran, story } = isMachine ? await withWatchdog(execute) : execute();
   const warnings = [...warningsOf(config), ...(ran.warnings ?? [])];
   const result = withUntested(loadScenario(source), plan, {
     ...ran,
@@ -113,40 +110,21 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const recording = recordFailure(plan, result, systemOf(config));
+  const recording = recordFailure(plan, result, own);
   const runs = [{ name: 'raw', plan, replay, recording }] as const;
   const isDrawn = folder !== null && result.rule !== null;
-  const picture = isDrawn
-    ? drawFailure(folder, runs, result.events, systemOf(config), words)
-    : null;
+  const picture = isDrawn ? drawFailure(folder, runs, result.events, own, words) : null;
 
   const subject = subjectOf(activeConfig);
-  const report = {
-    plan,
-    subject,
-    result,
-    story: recent.lines(),
-    folder,
-    replay,
-    picture,
-    note,
-    isIncomplete,
-  };
+  const report = { plan, subject, result, story, folder, replay, picture, note, isIncomplete };
   if (flags.json) outObject(runJson(report));
   else out(runText({ ...report, diagnosis: recording?.header.diagnosis }, flags.verbose === true));
   if (note !== null) warn(note);
   return exitWith(isIncomplete ? EXIT.vacuity : verdictExit(result), note !== null);
 }
 
-interface Saved {
-  /** The folder as shown to the user, or null if none was written. */
-  readonly folder: string | null;
-  /** Explains why a folder is missing. */
-  readonly note: string | null;
-}
-
 /** Saves the run if it failed or --save is set. A write error becomes a note beside the result. */
-function saveRun(run: KeptRun, flags: RunFlags): Saved {
+function saveRun(run: KeptRun, flags: RunFlags): { folder: string | null; note: string | null } {
   const { verdict } = run.result;
   const isUnremarkable = verdict === 'pass' || verdict === 'inconclusive' || verdict === 'mistake';
   if (isUnremarkable && !flags.save) return { folder: null, note: null };

@@ -1,11 +1,10 @@
 /** `seedraft shrink`: reduces a failed run to the smallest one that breaks the same rule. */
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
-import { sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
-import { runOptionsOf, systemOf } from '../../testbed/config/define.ts';
+import { systemOf } from '../../testbed/config/define.ts';
 import type { ActiveConfig } from '../../testbed/config/load.ts';
 import { recordFailure } from '../../testbed/report/record-run.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
@@ -20,20 +19,19 @@ import {
   writeRunFolder,
   writeShrunkFolder,
 } from '../../testbed/run-folder/write.ts';
-import type { Origin } from '../../testbed/shrink/artifacts.ts';
 import {
   type ShrinkInWorkerOptions,
   shrinkInWorker,
 } from '../../testbed/shrink/shrink-in-worker.ts';
-import { shrunkRunOf } from '../../testbed/shrink/shrink-run.ts';
+import { type ShrunkRun, shrunkRunOf } from '../../testbed/shrink/shrink-run.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
-import { note, out, outObject, warn } from '../output.ts';
+import { out, outObject, warn } from '../output.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import {
   addRunArgument,
   compareWithRecorded,
-  exitCodeWithoutViolation,
+  refuseUnbroken,
   type SelectedRun,
   type SelectRunFlags,
   selectRun,
@@ -84,23 +82,18 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   activeConfig.bundle?.attachments?.prepareServers();
 
   const record = { choices: true, history: true };
-  const result = run(plan, { record, ...runOptionsOf(activeConfig.config) });
+  const result = run(plan, { record, own: systemOf(activeConfig.config) });
   compareWithRecorded(one, result);
-  if (failureOf(result) === null) return nothingToShrink(name, one, result);
+  if (failureOf(result) === null) return refuseUnbroken(name, one, result, 'shrunk');
 
   const folder =
     one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: activeConfig.bundle });
-  const outcome = await shrinkWithProgress({
-    plan,
-    result,
-    folder,
-    activeConfig,
-    budget,
-    quiet: flags.quiet === true,
-  });
-  const saved = saveShrunk(outcome, plan, folder, activeConfig);
-  printResult(outcome, folder, saved, flags);
-  return outcome.interrupted ? EXIT.interrupted : verdictExit(result);
+  const raw = { plan, result, folder, activeConfig };
+  const report = await shrinkAndSave(raw, budget, flags.quiet === true);
+  if (flags.json) outObject(shrunkJson(report));
+  else out(shrunkText(report, { isVerbose: flags.verbose === true, isTold: false }));
+  if (report.note !== null) warn(report.note);
+  return report.interrupted ? EXIT.interrupted : verdictExit(result);
 }
 
 /** Checks before shrinking that the result can be saved. Throws UsageError if not. */
@@ -122,54 +115,34 @@ function assertSavable({ folder }: SelectedRun, flags: ShrinkFlags): void {
  * be saved.
  */
 export async function shrinkFolder(
-  name: string,
+  folder: string,
   activeConfig: ActiveConfig,
-  flags: ScenarioFlags,
+  { json = false, verbose = false }: ScenarioFlags,
 ): Promise<string | null> {
-  const quiet = flags.json === true;
-  const { plan } = readRunFolder(name, activeConfig.bundle);
-  const result = run(plan, runOptionsOf(activeConfig.config));
+  const { plan } = readRunFolder(folder, activeConfig.bundle);
+  const result = run(plan, { own: systemOf(activeConfig.config) });
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
-  const outcome = await shrinkWithProgress({
-    plan,
-    result,
-    folder: name,
-    activeConfig,
-    budget,
-    quiet,
-  });
-  const saved = saveShrunk(outcome, plan, name, activeConfig);
-  if (!quiet) printResult(outcome, name, saved, flags, true);
-  else if (saved.note !== null) warn(saved.note);
-  return saved.folder;
+  const report = await shrinkAndSave({ plan, result, folder, activeConfig }, budget, json);
+  if (!json) out(shrunkText(report, { isVerbose: verbose, isTold: true }));
+  if (report.note !== null) warn(report.note);
+  return report.folder;
 }
 
-interface ShrinkInput {
+/** A failed run before shrinking. */
+interface RawRun {
   readonly plan: Plan;
-  /** The failed result of the plan. */
   readonly result: RunResult;
-  /** The run folder of that result. */
   readonly folder: string;
   readonly activeConfig: ActiveConfig;
-  readonly budget: Budget;
-  readonly quiet: boolean;
 }
 
-type Outcome = Pick<ShrunkReport, 'shrunk' | 'seconds' | 'interrupted'>;
-
-/** Shrinks with a progress line. On Ctrl-C or timeout it returns the best result so far. */
-function shrinkWithProgress({
-  plan,
-  result,
-  folder,
-  activeConfig,
-  budget,
-  quiet,
-}: ShrinkInput): Promise<Outcome> {
+/** Shrinks with a progress line. On Ctrl-C or timeout it saves the best result so far. */
+async function shrinkAndSave(raw: RawRun, budget: Budget, quiet: boolean): Promise<ShrunkReport> {
+  const { plan, result, folder, activeConfig } = raw;
+  const { bundle, config } = activeConfig;
   const began = performance.now();
   const status = statusLine(quiet);
-  return interruptible(async (signal) => {
-    const { bundle, config } = activeConfig;
+  const outcome = await interruptible(async (signal) => {
     const smallest = await shrinkInWorker({
       ...budget,
       plan,
@@ -179,20 +152,13 @@ function shrinkWithProgress({
       onProgress: (progress) => status.update(() => progressText(progress)),
     }).finally(status.stop);
 
-    const origin = originOf(plan, folder, bundle);
+    const imported = bundle && { config: importPath(path.join(folder, SHRUNK), bundle.file) };
+    const origin = { scenario: plan.scenario, seed: plan.seed, ...imported };
     const shrunk = shrunkRunOf(smallest, result, { own: systemOf(config), origin });
     const interrupted = signal.aborted && !shrunk.finished;
     return { shrunk, seconds: (performance.now() - began) / 1000, interrupted };
   });
-}
-
-function originOf(
-  { scenario, seed }: Plan,
-  folder: string,
-  bundle: ActiveConfig['bundle'],
-): Origin {
-  if (bundle === null) return { scenario, seed };
-  return { scenario, seed, config: importPath(path.join(folder, SHRUNK), bundle.file) };
+  return { ...outcome, ...saveShrunk(outcome.shrunk, raw), raw: shownPath(folder) };
 }
 
 /** Returns the specifier with which a module in `folder` imports `file`. */
@@ -204,22 +170,18 @@ function importPath(folder: string, file: string): string {
 type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note' | 'diagnosis'>;
 
 /** Saves the shrunk run and its page. A write error becomes a note beside the result. */
-function saveShrunk(
-  { shrunk }: Outcome,
-  rawPlan: Plan,
-  raw: string,
-  { bundle, words, config }: ActiveConfig,
-): Saved {
+function saveShrunk(shrunk: ShrunkRun, raw: RawRun): Saved {
+  const { bundle, words, config } = raw.activeConfig;
   try {
-    const folder = shownPath(writeShrunkFolder(raw, shrunk, bundle));
+    const folder = shownPath(writeShrunkFolder(raw.folder, shrunk, bundle));
     const recording = recordFailure(shrunk.plan, shrunk.result, systemOf(config));
     const replay = commandLine('replay', folder, ...words);
-    const rawReplay = commandLine('replay', shownPath(raw), ...words);
+    const rawReplay = commandLine('replay', shownPath(raw.folder), ...words);
     const runs = [
       { name: 'shrunk', plan: shrunk.plan, replay, recording },
-      { name: 'raw', plan: rawPlan, replay: rawReplay },
+      { name: 'raw', plan: raw.plan, replay: rawReplay },
     ] as const;
-    const picture = drawFailure(raw, runs, shrunk.rawEvents, systemOf(config), words);
+    const picture = drawFailure(raw.folder, runs, shrunk.rawEvents, systemOf(config), words);
     return { folder, replay, picture, note: null, diagnosis: recording?.header.diagnosis };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
@@ -227,33 +189,11 @@ function saveShrunk(
   }
 }
 
-/** `isTold` is true if the cause has been printed already. */
-function printResult(
-  outcome: Outcome,
-  raw: string,
-  saved: Saved,
-  { json, verbose = false }: ScenarioFlags,
-  isTold = false,
-): void {
-  const report = { ...outcome, ...saved, raw: shownPath(raw) };
-  if (json) outObject(shrunkJson(report));
-  else out(shrunkText(report, { isVerbose: verbose, isTold }));
-  if (saved.note !== null) warn(saved.note);
-}
-
 type Budget = Pick<ShrinkInWorkerOptions, 'runs' | 'milliseconds'>;
 
 function budgetOf(flags: Pick<ShrinkFlags, 'runs' | 'for'>): Budget {
   const runs = wholeNumber('--runs', flags.runs, 1);
   return { runs, milliseconds: parseTime('--for', flags.for) };
-}
-
-function nothingToShrink(name: string, one: SelectedRun, result: RunResult): number {
-  const { verdict, reason, sentence } = result;
-  const why = sentence ?? reason;
-  const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
-  note(`${name}: ${verdict}${suffix}. Only a broken rule can be shrunk.`);
-  return exitCodeWithoutViolation(one, result);
 }
 
 /** Shows no events: a plan with fewer parts may need a few more. */

@@ -1,7 +1,9 @@
 /** Selects the run for a command: a run folder, or a scenario with a seed. */
+
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan, RunResult } from 'seedraft/sim';
+import { sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { type ActiveConfig, findConfig } from '../../testbed/config/load.ts';
 import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
@@ -76,13 +78,18 @@ export function compareWithRecorded(
 }
 
 /**
- * Returns the exit code for a run that breaks no rule. A pass is a usage error, unless another
- * build recorded the folder: then the bug may have been fixed.
+ * Refuses a run that breaks no rule, and returns the exit code. A pass is a usage error, unless
+ * another build recorded the folder: then the bug may have been fixed.
  */
-export function exitCodeWithoutViolation(
+export function refuseUnbroken(
+  name: string,
   { recordedElsewhere }: SelectedRun,
   result: RunResult,
+  action: 'explained' | 'shrunk',
 ): number {
+  const why = result.sentence ?? result.reason;
+  const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
+  note(`${name}: ${result.verdict}${suffix}. Only a broken rule can be ${action}.`);
   if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;
   return verdictExit(result);
 }

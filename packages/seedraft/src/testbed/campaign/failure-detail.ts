@@ -2,14 +2,15 @@
  * Reruns a failure in this process before it is reported, to record its events and its run folder.
  * If it does not fail in the same way, it is reported as nondeterministic.
  */
-import { type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+
+import { type RunResult, scenarioToPlan } from 'seedraft/sim';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import { planOptions, runOptionsOf, systemOf } from '../config/define.ts';
+import { planOptions, systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { drawFailure } from '../report/write.ts';
 import type { Cause } from '../reporters/failure.ts';
-import { watchRecentEvents } from '../reporters/recent-events.ts';
+import { runWithStory } from '../reporters/recent-events.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 import { loadScenario } from '../scenarios.ts';
 import type { ScenarioSource } from './task.ts';
@@ -84,22 +85,21 @@ function detailFailure(
   try {
     const { config, bundle, words } = activeConfig;
     const plan = scenarioToPlan(loadScenario(source), unit.seed, planOptions(config));
-    const recorder = watchRecentEvents();
-    const record = { choices: true, history: true };
-    const result = run(plan, { record, observers: recorder.observers, ...runOptionsOf(config) });
+    const own = systemOf(config);
+    const { result, story } = runWithStory(plan, own);
 
     const folder = shownPath(writeRunFolder(out, { source: source.file, plan, result, bundle }));
     const replay = commandLine('replay', folder, ...words);
-    const recording = isFirst ? recordFailure(plan, result, systemOf(config)) : undefined;
+    const recording = isFirst ? recordFailure(plan, result, own) : undefined;
     const runs = [{ name: 'raw', plan, replay, recording }] as const;
     const picture = isFirst
-      ? drawFailure(folder, runs, result.events, systemOf(config), words)
+      ? drawFailure(folder, runs, result.events, own, words)
       : commandLine('report', folder, ...words);
 
     const checked = checkReproduced(unit, result);
     const found = recording?.header.diagnosis;
     const diagnosis = found && checked !== unit ? unrepeatable(found) : found;
-    return { ...plain, unit: checked, story: recorder.lines(), folder, replay, picture, diagnosis };
+    return { ...plain, unit: checked, story, folder, replay, picture, diagnosis };
   } catch (error) {
     return { ...plain, note: error instanceof Error ? error.message : String(error) };
   }

@@ -43,6 +43,10 @@ export const ENDLESS = 'a handler did not return';
 export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
 
+/** Whether a rule was broken, other than the expectation of a scenario. */
+export const isFinding = ({ verdict, rule }: { verdict: string; rule: string | null }): boolean =>
+  (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
+
 /** Failures of one kind are told once. */
 export function kindOf({ verdict, rule, check, culprit, sentence }: UnitResult): string {
   // Without a rule the message is all that tells failures apart, and its numbers vary.

@@ -17,15 +17,15 @@ const { UnitRunner } = await import('./runner.ts');
 async function loadSystem(bundle: NonNullable<typeof campaign.config>) {
   const { current } = await import('#simulator');
   (await import('../endless/probe.ts')).installProbe(current);
-  const { runOptionsOf, planOptions } = await import('../config/define.ts');
+  const { systemOf, planOptions } = await import('../config/define.ts');
   const config = await (await import('../config/load.ts')).runBundle(bundle);
-  return { own: runOptionsOf(config), planned: planOptions(config) };
+  return { own: systemOf(config), planned: planOptions(config) };
 }
 
 const { own, planned } = campaign.config ? await loadSystem(campaign.config) : {};
 const runner = new UnitRunner(
   campaign,
-  (plan, options) => run(plan, { ...options, ...own }),
+  (plan, options) => run(plan, { ...options, own }),
   planned,
   meter,
 );

@@ -131,12 +131,6 @@ export function systemOf(config: Config | null | undefined): RunOptions['own'] {
   return 'protocol' in config ? config.protocol : machineSystemOf(config);
 }
 
-/** Returns the `own` option for `run`, if there is a config. */
-export function runOptionsOf(config: Config | null | undefined): Pick<RunOptions, 'own'> {
-  const own = systemOf(config);
-  return own === undefined ? {} : { own };
-}
-
 /** Returns the names of the members, or undefined if the scenarios decide their number. */
 export function fixedMembers(config: Config | null): readonly string[] | undefined {
   if (config === null) return undefined;

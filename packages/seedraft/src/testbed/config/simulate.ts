@@ -3,7 +3,7 @@ import { run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { type JudgedResult, withUntested } from '../campaign/untested.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
-import { type Config, configOf, planOptions, runOptionsOf } from './define.ts';
+import { type Config, configOf, planOptions, systemOf } from './define.ts';
 
 /**
  * Runs one scenario with one seed in this process, and returns the result. The same arguments
@@ -30,9 +30,6 @@ export function simulate(
   const [source] = findScenarios([isNamed ? scenario : scenario.name], activeConfig);
   const parsed = loadScenario(source!);
   const plan = scenarioToPlan(parsed, String(seed), planOptions(config));
-  return withUntested(
-    parsed,
-    plan,
-    run(plan, { ...runOptionsOf(config), record: { history: true } }),
-  );
+  const result = run(plan, { own: systemOf(config), record: { history: true } });
+  return withUntested(parsed, plan, result);
 }

@@ -4,7 +4,6 @@
  */
 import {
   type Plan,
-  type Recorded,
   type Recording,
   type RunOptions,
   type RunResult,
@@ -24,14 +23,12 @@ export interface ShownRun {
   readonly recording?: Recording | undefined;
 }
 
-export interface RecordedRun {
-  readonly run: ReportedRun;
-  readonly result: Recorded['result'];
-}
-
 /** Reruns and records a plan. `own` is the system of the current config. */
-export function recordRun(shown: ShownRun, own: RunOptions['own']): RecordedRun {
-  const { result, recording } = record(shown.plan, own === undefined ? {} : { own });
+export function recordRun(
+  shown: ShownRun,
+  own: RunOptions['own'],
+): { run: ReportedRun; result: RunResult } {
+  const { result, recording } = record(shown.plan, { own });
   return { run: reportedRun(shown, recording), result };
 }
 
@@ -52,7 +49,7 @@ export function recordFailure(
 ): Recording | undefined {
   if (rule === null) return undefined;
   try {
-    const { result, recording } = record(plan, own === undefined ? {} : { own });
+    const { result, recording } = record(plan, { own });
     return result.rule === rule ? recording : undefined;
   } catch {
     // `explain` shows the error.

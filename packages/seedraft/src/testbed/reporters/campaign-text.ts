@@ -12,7 +12,7 @@ import { kindOf, type UnitResult } from '../campaign/unit.ts';
 import type { Vacuity } from '../campaign/vacuity.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
-import { plural, wrap } from './layout.ts';
+import { number, plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
 import { overviewLines } from './overview.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
@@ -148,13 +148,13 @@ function seedsText(report: CampaignReport): string {
 function statisticsLines(result: CampaignReport['result'], failed: number): string[] {
   const { tally, wallSeconds, workers } = result;
   const share = ((100 * tally.inconclusive) / Math.max(1, tally.units)).toFixed(1);
-  const perSecond = Math.round(tally.events / Math.max(wallSeconds, 1e-3));
+  const perSecond = tally.events / Math.max(wallSeconds, 1e-3);
   const seconds = Math.round(tally.simulatedMicros / 1e6);
   const years = tally.simulatedMicros / 1e6 / SECONDS_PER_YEAR;
   const inYears = years < 0.01 ? '' : ` (${years.toFixed(2)} years)`;
   return [
     `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
-    `${plural(tally.events, 'event')}, ${perSecond.toLocaleString('en')} a second on ${plural(workers, 'worker')}; ` +
+    `${plural(tally.events, 'event')}, ${number(perSecond)} a second on ${plural(workers, 'worker')}; ` +
       `${plural(seconds, 'simulated second')}${inYears} in ${wallSeconds.toFixed(1)} s; ${plural(tally.acknowledged, 'acknowledged operation')}`,
   ];
 }

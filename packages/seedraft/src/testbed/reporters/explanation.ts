@@ -30,20 +30,17 @@ export interface Explanation {
   readonly waiting: readonly Waiting[];
 }
 
-/** Selects the events to show. With `all`, it adds every causal predecessor of a relevant event. */
+/**
+ * Selects the events to show. With `all`, it adds every causal predecessor of a relevant event. Of
+ * a run that broke no rule it keeps all events, for the formats that export a log.
+ */
 export function explain(recording: Recording, all: boolean): Explanation {
   const past = relevantPast(recording);
   const whys = new Map(past.steps.map(({ event, why }) => [event, why]));
   const shown = new Set(all ? causalPast(recording, ...whys.keys()) : whys.keys());
-  const events = thinned(recording.events, (event) => shown.has(event));
+  const events = thinned(recording.events, (event) => whys.size === 0 || shown.has(event));
   const waiting = recording.header.verdict === 'liveness' ? whoWaits(recording) : [];
   return { recording, past, events, whys, waiting };
-}
-
-/** Returns all events of a run that broke no rule, for the formats that export a log. */
-export function wholeRun(recording: Recording): Explanation {
-  const past = { steps: [], leftOut: 0 };
-  return { recording, past, events: recording.events, whys: new Map(), waiting: [] };
 }
 
 const seconds = (micros: number): string => (micros / 1e6).toFixed(3);

@@ -12,7 +12,7 @@ import {
   formatStep,
 } from 'seedraft/sim';
 import { brokenRule, checkJson } from '../rules.ts';
-import { compact } from './status-line.ts';
+import { number } from './layout.ts';
 
 export interface Explored {
   readonly exploration: Exploration;
@@ -49,6 +49,10 @@ export function exploreJson(explored: Explored): Record<string, unknown> {
   };
 }
 
+/** Formats a number like `1.2M`. */
+const compact = (value: number): string =>
+  value.toLocaleString('en', { notation: 'compact', maximumFractionDigits: 1 });
+
 export function exploreProgress(status: ExplorationStatus, seconds: number, rss: number): string {
   const { states, depth, frontier } = status;
   const rate = compact(states / Math.max(seconds, 1e-3));
@@ -62,14 +66,12 @@ export function exploreText(explored: Explored): string {
   return [...lines, statisticsLine(explored)].join('\n');
 }
 
-const number = new Intl.NumberFormat('en');
-
 function statisticsLine({ status, seconds, rss }: Explored): string {
   const { states, transitions, depth, memberStates, messages, coreSteps } = status;
   return (
-    `${number.format(states)} states, ${number.format(transitions)} transitions, depth ${depth}, ${seconds.toFixed(1)} s ` +
-    `(${number.format(Math.round(states / Math.max(seconds, 1e-3)))} states/s, ${(rss / 1e6).toFixed(0)} MB); ` +
-    `${number.format(memberStates)} states of a member, ${number.format(messages)} messages, ${number.format(coreSteps)} steps of the core`
+    `${number(states)} states, ${number(transitions)} transitions, depth ${depth}, ${seconds.toFixed(1)} s ` +
+    `(${number(states / Math.max(seconds, 1e-3))} states/s, ${(rss / 1e6).toFixed(0)} MB); ` +
+    `${number(memberStates)} states of a member, ${number(messages)} messages, ${number(coreSteps)} steps of the core`
   );
 }
 
@@ -82,7 +84,7 @@ function verdictLines({ ended, status, exploration }: Explored): string[] {
   const why = { time: 'The time is up', memory: 'The memory is full', interrupted: 'Interrupted' };
   return [
     `${pc.yellow('inconclusive')}  ${bounds}`,
-    `${why[ended]}: no rule is broken in any state up to depth ${Math.max(0, status.depth - 1)}; ${number.format(status.frontier)} states were not explored.`,
+    `${why[ended]}: no rule is broken in any state up to depth ${Math.max(0, status.depth - 1)}; ${number(status.frontier)} states were not explored.`,
   ];
 }
 

@@ -8,6 +8,7 @@ import type { Diagnosis, Divergence } from 'seedraft/sim';
 import type { OperationOutcomes } from '#simulator';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
+import { isFinding } from '../campaign/unit.ts';
 import { brokenRule } from '../rules.ts';
 import { lastEvent } from './last-event.ts';
 import { plural, withCode } from './layout.ts';
@@ -60,11 +61,11 @@ function headingOf(report: FailureReport): string {
 }
 
 export function failureText(report: FailureReport, isVerbose: boolean): string {
-  const { verdict, rule, folder, note, picture } = report;
-  const isFinding = (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
-  const lines = isFinding ? causeLines(report) : [];
-  if (isVerbose) lines.push(...(isFinding ? [''] : []), ...detailLines(report), '');
-  else if (isFinding)
+  const { verdict, folder, note, picture } = report;
+  const hasCause = isFinding(report);
+  const lines = hasCause ? causeLines(report) : [];
+  if (isVerbose) lines.push(...(hasCause ? [''] : []), ...detailLines(report), '');
+  else if (hasCause)
     lines.push(`${pc.bold('Rule:')}       ${ruleText(report)}, in ${runsOf(report)}`);
   else lines.push(headingLine(report), `  ${sanitizeBlock(report.sentence ?? NO_REASON)}`);
   if (verdict === 'inconclusive') lines.push(...outcomeLines(report.outcomes ?? [], isVerbose));
@@ -116,9 +117,11 @@ function detailLines(report: FailureReport): string[] {
     lines.push('', `${pc.bold(ruleText(report))}: ${sanitizeBlock(definition.definition)}`);
   }
   if (divergence && verdict === 'nondeterminism') lines.push('', ...divergenceLines(divergence));
-  if (story.length > 0) lines.push('', pc.bold('Events before it:'), ...story.map(indented));
-  return lines;
+  return [...lines, ...storyLines(story)];
 }
+
+export const storyLines = (story: readonly string[]): string[] =>
+  story.length === 0 ? [] : ['', pc.bold('Events before it:'), ...story.map(indented)];
 
 const indented = (line: string): string => `  ${sanitizeLine(line)}`;
 

@@ -9,6 +9,7 @@ import { EXIT } from '../../support/exit-codes.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { ruleDefinition } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
+import { number, plural } from './layout.ts';
 import { outcomeText } from './outcomes.ts';
 
 /** GitHub shows at most ten annotations per step. */
@@ -47,7 +48,6 @@ const escapeCell = (text: string): string =>
 export function stepSummary(report: CampaignReport): string {
   const { result, failures, vacuity, verdict, scenarios, seeds } = report;
   const { tally, wallSeconds } = result;
-  const number = (value: number): string => Math.round(value).toLocaleString('en');
   const lines = [
     `### seedraft: ${verdict.exit === EXIT.pass ? 'passed' : 'FAILED'}`,
     '',
@@ -57,7 +57,7 @@ export function stepSummary(report: CampaignReport): string {
     '|---:|---:|---:|---:|---:|---:|---:|---:|',
     `| ${number(tally.units)} | ${number(tally.passed)} | ${number(failures.length)} | ${number(tally.inconclusive)} | ${number(tally.events)} | ${number(tally.simulatedMicros / 1e6)} s | ${number(tally.acknowledged)} | ${number(wallSeconds)} s |`,
     '',
-    `${scenarios} scenario${scenarios === 1 ? '' : 's'}, seeds ${seeds ?? 'none'}, campaign hash ${tally.hash}`,
+    `${plural(scenarios, 'scenario')}, seeds ${seeds ?? 'none'}, campaign hash ${tally.hash}`,
   ];
   const outcomes = tally.outcomes.slice(0, MAX_TABLE_ROWS);
   if (outcomes.length > 0)

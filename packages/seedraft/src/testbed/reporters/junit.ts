@@ -3,6 +3,7 @@
  * all runs that passed, one for each failure, and a skipped one for inconclusive runs. Results of
  * the whole campaign have a suite of their own, with a skipped test for each untested part.
  */
+import { stripVTControlCharacters } from 'node:util';
 import { create, type XMLElement } from 'xmlbuilder';
 import { EXIT } from '../../support/exit-codes.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
@@ -10,8 +11,6 @@ import type { ScenarioCounts } from '../campaign/tally.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { untestedText } from './untested.ts';
-
-const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g');
 
 /** Exit codes with which a campaign can fail although no single run failed. */
 const CAMPAIGN_FAILURES = [
@@ -65,7 +64,7 @@ function addScenarioSuite(
     const { unit } = failure;
     const type = unit.rule ?? unit.verdict;
     const message = `${type}: ${unit.sentence ?? 'no reason was given'}`;
-    const text = failureText({ ...unit, ...failure }, true).replaceAll(COLOUR, '');
+    const text = stripVTControlCharacters(failureText({ ...unit, ...failure }, true));
     test(`seed ${unit.seed}`).ele('failure', { type, message }, text);
   }
 }

@@ -101,6 +101,9 @@ export function withCode(text: string): string {
 
 const CODE = /`([^`]+)`/g;
 
+/** Formats a count as `12,345`. */
+export const number = (count: number): string => Math.round(count).toLocaleString('en');
+
 export const plural = (count: number, word: string): string =>
   `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
 
@@ -113,6 +116,6 @@ export function mostFrequent(counts: readonly (readonly [name: string, count: nu
   const sorted = [...sums].sort(([, one], [, other]) => other - one);
   const shown = sorted.splice(0, NAMES_SHOWN);
   const rest = sorted.reduce((sum, [, count]) => sum + count, 0);
-  const parts = shown.map(([name, count]) => `${count.toLocaleString('en')} ${name}`);
+  const parts = shown.map(([name, count]) => `${number(count)} ${name}`);
   return [...parts, ...(rest > 0 ? [plural(rest, 'other')] : [])].join(', ');
 }

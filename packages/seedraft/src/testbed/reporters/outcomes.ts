@@ -3,13 +3,11 @@ import pc from 'picocolors';
 import type { RunResult } from 'seedraft/sim';
 import type { OperationOutcomes } from '#simulator';
 import { sanitizeLine } from '../../support/escape.ts';
-import { plural } from './layout.ts';
+import { number, plural } from './layout.ts';
 
 const OPERATIONS_SHOWN = 4;
 const CAVEATS_SHOWN = 5;
 const WARNINGS_SHOWN = 12;
-
-const number = (count: number): string => count.toLocaleString('en');
 
 /** `pay: 12 ok, 3 failed (2x fetch failed)` */
 export function outcomeText({ operation, ok, failed, open, errors }: OperationOutcomes): string {

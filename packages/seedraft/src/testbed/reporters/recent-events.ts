@@ -2,22 +2,29 @@
  * Records the last notable events of a run in plain English: faults with their targets, starts and
  * crashes of members, changes of leader.
  */
-import type { Observer, WorldView } from 'seedraft/sim';
-
-export interface RecentEvents {
-  readonly observers: (world: WorldView) => readonly Observer[];
-  /** Oldest first. */
-  lines(): readonly string[];
-}
+import {
+  type Observer,
+  type Plan,
+  type RunOptions,
+  type RunResult,
+  run,
+  type WorldView,
+} from 'seedraft/sim';
 
 const MAX_LINES = 14;
 
-export function watchRecentEvents(): RecentEvents {
-  const lines: string[] = [];
+/** Runs a plan. Unless `asked` says otherwise, the result has what a run folder needs. */
+export function runWithStory(
+  plan: Plan,
+  own: RunOptions['own'],
+  asked: RunOptions['record'] = {},
+): { readonly result: RunResult; readonly story: readonly string[] } {
+  /** Oldest first. */
+  const story: string[] = [];
   const observers = (world: WorldView): readonly Observer[] => {
     const add = (message: string): void => {
-      lines.push(`t=${(world.now / 1e6).toFixed(3)} s  ${message}`);
-      if (lines.length > MAX_LINES) lines.shift();
+      story.push(`t=${(world.now / 1e6).toFixed(3)} s  ${message}`);
+      if (story.length > MAX_LINES) story.shift();
     };
     const name = (id: number): string => world.member(id).name;
     return [
@@ -45,5 +52,6 @@ export function watchRecentEvents(): RecentEvents {
       },
     ];
   };
-  return { observers, lines: () => [...lines] };
+  const record = { choices: true, history: true, ...asked };
+  return { result: run(plan, { own, observers, record }), story };
 }

@@ -6,12 +6,13 @@ import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import type { JudgedResult } from '../campaign/untested.ts';
 import { checkJson } from '../rules.ts';
-import { type Cause, failureText } from './failure.ts';
+import { type FailureReport, failureText } from './failure.ts';
 import { plural, wrap } from './layout.ts';
 import { caveatLines, outcomeLines } from './outcomes.ts';
 import { exercisedLines, untestedLines } from './untested.ts';
 
-export interface RunReport {
+export interface RunReport
+  extends Pick<FailureReport, 'story' | 'folder' | 'replay' | 'picture' | 'note' | 'diagnosis'> {
   readonly plan: Plan;
   /** Name of the tested system. */
   readonly subject: string;
@@ -19,14 +20,6 @@ export interface RunReport {
   readonly result: RunResult & Partial<JudgedResult>;
   /** The run passed, but `--fail-on-untested` makes it a failure. */
   readonly isIncomplete?: boolean;
-  readonly story: readonly string[];
-  readonly folder: string | null;
-  readonly replay: string;
-  /** The report page, or the command that creates it. */
-  readonly picture?: string | null;
-  /** Explains why a folder is missing. */
-  readonly note?: string | null;
-  readonly diagnosis?: Cause | undefined;
 }
 
 /** Returns the JSON object of a run, including the trace if it was requested. */

@@ -7,7 +7,7 @@ import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule, checkJson } from '../rules.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
-import { type Cause, causeLines, ruleText } from './failure.ts';
+import { type Cause, causeLines, ruleText, storyLines } from './failure.ts';
 import { lastEvent } from './last-event.ts';
 import { plural, wrap } from './layout.ts';
 
@@ -80,18 +80,17 @@ function sizeOf({ plan: { members, workload, faults, schedule } }: ShrunkRun): s
 }
 
 function detailLines({ shrunk: { result, story, artifacts }, folder }: ShrunkReport): string[] {
-  const lines = [
+  const named = folder === null ? '' : ` (${shellWord(`${folder}/scenario.yaml`)})`;
+  return [
     '',
     `At ${lastEvent(result)}: ${sanitizeBlock(result.sentence ?? '')}`,
     sanitizeBlock(brokenRule(result)?.definition ?? ''),
+    ...storyLines(story),
+    '',
+    pc.bold(`As a scenario${named}, which fails in the same way:`),
+    `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`,
+    '',
   ];
-  if (story.length > 0) {
-    lines.push('', pc.bold('Events before it:'), ...story.map((line) => `  ${sanitizeLine(line)}`));
-  }
-
-  const named = folder === null ? '' : ` (${shellWord(`${folder}/scenario.yaml`)})`;
-  lines.push('', pc.bold(`As a scenario${named}, which fails in the same way:`));
-  return [...lines, `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`, ''];
 }
 
 function fileLines({ shrunk, raw, folder, replay, picture }: ShrunkReport): string[] {

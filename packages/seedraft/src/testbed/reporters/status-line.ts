@@ -29,12 +29,3 @@ export function statusLine(isQuiet: boolean): StatusLine {
     },
   };
 }
-
-let format: Intl.NumberFormat | undefined;
-
-/** Formats a number like `1.2M`. */
-export function compact(value: number): string {
-  // Created when needed, since that takes as long as a short run.
-  format ??= new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
-  return format.format(value);
-}

@@ -3,7 +3,7 @@ import pc from 'picocolors';
 import { formatDuration } from '#simulator';
 import { sanitizeLine } from '../../support/escape.ts';
 import type { Exercised, Untested } from '../campaign/untested.ts';
-import { mostFrequent, plural } from './layout.ts';
+import { mostFrequent, number, plural } from './layout.ts';
 
 const UNTESTED_SHOWN = 12;
 
@@ -33,7 +33,7 @@ function withFaultsAsOne(untested: readonly Untested[]): readonly Untested[] {
  */
 export function exercisedLines({ writtenFaults = [], handlers = [] }: Exercised): string[] {
   const calls = handlers.map(({ kind, name, accepted, rejected }) => {
-    const counts = `${accepted.toLocaleString('en')} accepted, ${rejected.toLocaleString('en')} rejected`;
+    const counts = `${number(accepted)} accepted, ${number(rejected)} rejected`;
     return `${kind} ${name}: ${kind === 'timer' ? plural(accepted, 'run') : counts}`;
   });
   const faults = writtenFaults

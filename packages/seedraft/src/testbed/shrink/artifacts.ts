@@ -76,11 +76,10 @@ function verify(
   own: RunOptions['own'],
 ): void {
   const plan = scenarioToPlan(scenario, shrunk.seed, planOptionsFor(shrunk, own));
-  const options = own === undefined ? {} : { own };
-  const again = run(plan, options);
+  const again = run(plan, { own });
   if (again.rule === result.rule && again.hash === result.hash) return;
   // The user's code keeps something from run to run, which is the failure itself.
-  if (own !== undefined && run(shrunk, options).hash !== result.hash) return;
+  if (own !== undefined && run(shrunk, { own }).hash !== result.hash) return;
   throw new Error(
     `${file} gives ${again.rule ?? again.verdict} (hash ${again.hash}), the shrunk run ${result.rule} (hash ${result.hash})`,
   );

@@ -4,9 +4,9 @@
  * terminated wherever it is when the search has to end.
  */
 import { Worker } from 'node:worker_threads';
-import { failureOf, type RunResult, type ShrinkProgress } from 'seedraft/sim';
+import { failureOf, type RunResult, type ShrinkProgress, startOf } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';
-import { type Smallest, unshrunk } from './shrink-run.ts';
+import type { Smallest } from './shrink-run.ts';
 import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
 export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'failure'> {
@@ -39,7 +39,7 @@ export function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Smallest
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
 
-  let best = unshrunk(plan, raw);
+  let best: Smallest = { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
   worker.on('message', ({ progress, smallest, isLast }: ShrinkMessage) => {
     best = { ...best, ...smallest };
     if (progress !== undefined) onProgress(progress);

@@ -11,7 +11,6 @@ import {
   type PlanShrink,
   type RunOptions,
   type RunResult,
-  run,
   type SameFailure,
   type ScheduleShrink,
   type ShrinkBudget,
@@ -19,9 +18,8 @@ import {
   sameFailureAs,
   shrinkPlan,
   shrinkSchedule,
-  startOf,
 } from 'seedraft/sim';
-import { watchRecentEvents } from '../reporters/recent-events.ts';
+import { runWithStory } from '../reporters/recent-events.ts';
 import { type Artifacts, artifactsOf, type Origin } from './artifacts.ts';
 
 export interface ShrunkRun {
@@ -60,11 +58,6 @@ export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions)
   return shrunkRunOf(findSmallest(plan, failure, options), raw, options);
 }
 
-/** The result of a search that has not begun. */
-export function unshrunk(plan: Plan, raw: RunResult): Smallest {
-  return { plan: startOf(plan), planEvents: raw.events, runs: 1, finished: false };
-}
-
 /** `onSmaller` gets each result that the search would return if it ended then. */
 export function findSmallest(
   plan: Plan,
@@ -72,7 +65,7 @@ export function findSmallest(
   { own, budget, onProgress }: Omit<ShrinkRunOptions, 'origin'>,
   onSmaller: (smaller: Pick<Smallest, 'plan' | 'planEvents'>) => void = () => {},
 ): Smallest {
-  const oracle = sameFailureAs(failure, own === undefined ? {} : { own });
+  const oracle = sameFailureAs(failure, { own });
   const onPlan = (best: Plan, planEvents: number): void => onSmaller({ plan: best, planEvents });
   const shrunk = shrinkPlan(plan, oracle, { ...budget, onBest: onPlan }, onProgress);
 
@@ -98,15 +91,13 @@ export function shrunkRunOf(
   raw: RunResult,
   { own, origin }: Pick<ShrinkRunOptions, 'own' | 'origin'>,
 ): ShrunkRun {
-  const { observers, lines } = watchRecentEvents();
-  const record = { choices: true, history: true };
-  const result = run(smallest.plan, { record, observers, ...(own !== undefined && { own }) });
+  const { result, story } = runWithStory(smallest.plan, own);
   return {
     ...smallest,
     failure: failureOf(raw)!,
     result,
     rawEvents: raw.events,
-    story: lines(),
+    story,
     artifacts: artifactsOf(smallest.plan, result, origin, own),
   };
 }

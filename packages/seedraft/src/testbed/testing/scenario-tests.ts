@@ -2,7 +2,7 @@
  * Turns a scenario and a range of seeds into tests for any runner. Each seed is its own test, so
  * that it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
-import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { type RunResult, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { sanitizeLine } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
@@ -10,12 +10,12 @@ import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds
 import type { ScenarioSource } from '../campaign/task.ts';
 import { isFailure } from '../campaign/unit.ts';
 import { type Exercised, ExercisedSums, exercisedBy, untestedOf } from '../campaign/untested.ts';
-import { type Config, configOf, planOptions, runOptionsOf, systemOf } from '../config/define.ts';
+import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
 import { warningsOf } from '../config/load.ts';
 import type { AnyDefinition } from '../machine/config.ts';
 import { recordFailure } from '../report/record-run.ts';
 import { caveatLines } from '../reporters/outcomes.ts';
-import { watchRecentEvents } from '../reporters/recent-events.ts';
+import { runWithStory } from '../reporters/recent-events.ts';
 import { untestedText } from '../reporters/untested.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { assertPass, type FailureDetails, SimulationFailure } from './failure-message.ts';
@@ -100,19 +100,16 @@ export function scenarioRuns(
       const seed = seedText(root, range.first + index);
       const execute: SeedRun['execute'] = () => {
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
-        const recent = watchRecentEvents();
-        const result = run(plan, { ...runOptionsOf(config), observers: recent.observers });
+        const own = systemOf(config);
+        const { result, story } = runWithStory(plan, own, { choices: false, history: false });
         const { verdict } = result;
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 
         const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
-        const diagnosis = recordFailure(plan, result, systemOf(config))?.header.diagnosis;
-        return {
-          result,
-          details: { scenario: file, seed, diagnosis, story: recent.lines(), lines },
-        };
+        const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
+        return { result, details: { scenario: file, seed, diagnosis, story, lines } };
       };
       return { seed, execute };
     });
