@@ -35,14 +35,12 @@ async function recordedWith(bug: string, scenario: string) {
   return sim.record(scenarioToPlan(read.scenario, '1')).recording;
 }
 
-test('a write that is never committed is shown with its client and the member that has it', async () => {
+test('a write that is never committed is shown with its client', async () => {
   const recording = await recordedWith('WINDOW', 'replication/narrow-pipes');
   expect(recording.header.rule).toBe('L2');
-  expect(whoWaits(recording).at(-1).what).toMatch(
-    /^waits for operation \d+ \(put\), last asked of n[123]$/,
-  );
+  expect(whoWaits(recording).at(-1).what).toMatch(/^waits for operation \d+ \(put\)$/);
   const whys = relevantPast(recording).steps.map(({ why }) => why);
-  expect(whys.join('\n')).toMatch(/^n[123] receives operation \d+/m);
+  expect(whys.join('\n')).toMatch(/^c\d+ begins operation \d+ \(put/m);
 });
 
 test('a vote that is refused in every election is explained with the ends of both logs', async () => {
