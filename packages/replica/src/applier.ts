@@ -110,7 +110,7 @@ export class Applier {
    * log order, and the requests that wait for them are answered.
    */
   #apply(entries: Iterable<Entry>): void {
-    const { member, jump, replay, comparison } = this.#components;
+    const { member, jump, replay, comparison, tables } = this.#components;
     const { state, tracer } = member;
     for (const entry of entries) {
       // A snapshot that arrived since the commit already contains this entry.
@@ -127,6 +127,7 @@ export class Applier {
       if (state.isSkipped(entry)) this.#snapshots.dropApplied();
       this.#snapshots.noteApplied(entry);
       jump.noteApplied(entry);
+      tables?.onApplied(entry);
       this.#clients.onApplied(entry, outcome);
     }
     this.onStateChanged();

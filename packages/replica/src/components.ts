@@ -14,6 +14,7 @@ import type {
   Tracer,
   Transport,
 } from './contract/ports.ts';
+import { Tables } from './evaluation/tables.ts';
 import { ReplayCheck } from './guards/replay-check.ts';
 import { StateComparison } from './guards/state-comparison.ts';
 import { Member } from './member.ts';
@@ -69,6 +70,8 @@ export interface ReplicaOptions extends ClientLimits {
   readonly raiseLevelAfter?: number;
   /** The highest feature level of this build; lower values simulate an older one. */
   readonly highestLevel?: number;
+  /** @internal The date in ms since 1970. A definition with tables needs it. */
+  readonly wallClock?: () => number;
   /** @internal Members compare the digests of their states. Default: false. */
   readonly comparesStates?: boolean;
   /** @internal The ids of entries whose commands are not run. */
@@ -83,6 +86,7 @@ export interface Components {
   readonly raiseLevel: RaiseLevel;
   readonly timestamps: Timestamps;
   readonly limits: StateLimits;
+  readonly tables: Tables | null;
   readonly clients: Clients;
   readonly bootstrap: Bootstrap;
   readonly tasks: PeriodicTasks;
@@ -109,6 +113,7 @@ export function createComponents(options: ReplicaOptions): Components {
   const timestamps = new Timestamps(member, peers);
   const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
   const limits = new StateLimits(member, peers, limit);
+  const tables = createTables(options, { member, peers, snapshots, jump, limits });
   const clients = new Clients(
     member,
     snapshots,
@@ -118,13 +123,15 @@ export function createComponents(options: ReplicaOptions): Components {
     limits,
     jump,
     peers,
+    tables,
   );
 
   const bootstrap = new Bootstrap(id, recovered, config.heartbeatInterval, at, member);
   const { incarnation } = recovered;
   const tasks = new PeriodicTasks(member, snapshots, bootstrap, incarnation, raiseLevel, jump);
 
-  const replay = replayLog === undefined ? null : new ReplayCheck(member, machine, replayLog);
+  const replay =
+    replayLog === undefined || tables !== null ? null : new ReplayCheck(member, machine, replayLog);
   const isComparing = options.comparesStates === true;
   const comparison = new StateComparison(member, machine, peers, snapshots, replay, isComparing);
 
@@ -136,6 +143,7 @@ export function createComponents(options: ReplicaOptions): Components {
     raiseLevel,
     timestamps,
     limits,
+    tables,
     clients,
     bootstrap,
     tasks,
@@ -159,6 +167,23 @@ function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number)
   state.isBootstrapDoubted = snapshot === null && !member.hasInitialConfiguration;
   if (disk !== null && saved !== null) state.resume(recovered.rows!, at);
   return member;
+}
+
+function createTables(
+  { machine: { evaluation: machine, machineInfo: info }, wallClock }: ReplicaOptions,
+  {
+    member,
+    peers,
+    snapshots,
+    jump,
+    limits,
+  }: Pick<Components, 'member' | 'peers' | 'snapshots' | 'jump' | 'limits'>,
+): Tables | null {
+  if (machine === undefined || info === undefined) return null;
+  if (wallClock === undefined)
+    throw new TypeError('a definition with tables needs createNode or the simulator');
+  const isFull = (): boolean => limits.fullMember !== 0;
+  return new Tables(member, { machine, info, peers, snapshots, jump, wallClock, isFull });
 }
 
 function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJump): Snapshots {

@@ -6,6 +6,7 @@
  */
 
 export type { ReplicaOptions } from './components.ts';
+export type { TableStatus } from './contract/evaluation.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {
@@ -43,6 +44,18 @@ export {
   OPEN_SESSION,
   TICK,
 } from './contract/envelope.ts';
+/** @internal */
+export {
+  type DryRunStatus,
+  type EvaluatedEntry,
+  type Evaluation,
+  type EvaluationContext,
+  HAS_NO_TABLES,
+  HAS_TABLES,
+  type Supervisor,
+  type TransactionKind,
+  type TransactionReport,
+} from './contract/evaluation.ts';
 /** @internal */
 export { HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';
 /** @internal */

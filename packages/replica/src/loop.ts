@@ -10,6 +10,7 @@ import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } fro
 import type { Applier } from './applier.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
+import type { Output } from './evaluation/evaluator.ts';
 import type { Input, Member } from './member.ts';
 import type { StateOnDisk } from './rows/state-on-disk.ts';
 
@@ -17,6 +18,10 @@ export class Loop {
   readonly #components: Components;
   readonly #member: Member;
   readonly #applier: Applier;
+  readonly #output: Output = {
+    step: (message) => this.#step(message),
+    reply: (reply) => this.#onReply(reply),
+  };
   #isBusy = false;
   /** The error that ended the loop, which then stays busy for ever. */
   #fatalError: unknown = null;
@@ -58,9 +63,18 @@ export class Loop {
   }
 
   #handle(input: Input): void {
-    const { member, clients, snapshots, timestamps, tasks } = this.#components;
+    const { member, tables } = this.#components;
     if (input.at > member.now) member.now = input.at;
+    const isTaken =
+      tables !== null &&
+      (input.type === 'Propose' || input.type === 'Receive') &&
+      tables.takes(input);
+    if (!isTaken) this.#dispatch(input);
+    tables?.afterInput(this.#output);
+  }
 
+  #dispatch(input: Input): void {
+    const { member, clients, snapshots, timestamps, tasks } = this.#components;
     switch (input.type) {
       case 'Receive':
         this.#step(this.#markRefusal(timestamps.onReceive(input)));
@@ -116,7 +130,7 @@ export class Loop {
   }
 
   #tick(input: Tick): void {
-    const { bootstrap, tasks, comparison } = this.#components;
+    const { bootstrap, tasks, comparison, tables } = this.#components;
     if (bootstrap.isUnderWay) {
       if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
       return;
@@ -124,6 +138,7 @@ export class Loop {
     this.#step(input);
     tasks.runDue(input.at);
     comparison.runDue(input.at);
+    tables?.runDue(input.at);
   }
 
   /**
@@ -170,8 +185,9 @@ export class Loop {
   }
 
   #onReply(reply: Reply): void {
-    const { tasks, timestamps, clients } = this.#components;
+    const { tasks, timestamps, clients, tables } = this.#components;
     if (tasks.ended(reply.id) || timestamps.onReply(reply)) return;
+    if (tables?.ended(reply.id, reply.result.outcome === 'rejected')) return;
     clients.onReply(reply);
   }
 

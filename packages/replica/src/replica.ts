@@ -100,9 +100,9 @@ export class Replica {
 
   /** When to call `tick` next, on the local clock in ms; Infinity if never. */
   get deadline(): number {
-    const { bootstrap, tasks, comparison } = this.#components;
+    const { bootstrap, tasks, comparison, tables } = this.#components;
     if (bootstrap.isUnderWay) return bootstrap.dueAt;
-    return Math.min(this.raft.deadline, tasks.dueAt, comparison.dueAt);
+    return Math.min(this.raft.deadline, tasks.dueAt, comparison.dueAt, tables?.dueAt ?? Infinity);
   }
 
   /** @internal The members whose state differed from this one's when they were last compared. */
@@ -124,6 +124,11 @@ export class Replica {
     return { entry: runningEntry && entryId(runningEntry), operation };
   }
 
+  /** @internal Why this member's version of a definition with tables cannot serve, or null. */
+  get whyNoQueries(): string | null {
+    return this.#components.tables?.whyNoQueries ?? null;
+  }
+
   /** The digest of state machine, sessions and cluster time at appliedIndex. */
   digest(): { readonly hi: number; readonly lo: number } {
     return this.#state.digest();
@@ -136,12 +141,15 @@ export class Replica {
    * counted if that is not the one bound to the sender's id.
    */
   receive(at: number, incarnation: string, message: MemberMessage): void {
-    const { bootstrap, limits, raiseLevel, tasks } = this.#components;
+    const { bootstrap, limits, raiseLevel, tasks, tables } = this.#components;
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
       limits.noteAlive(message.from, at);
       limits.announced(message.from);
       raiseLevel.reconsider(at);
+      if (tables !== null && this.peers.isBound(message.from, incarnation)) {
+        this.#loop.run(at, () => tables.onAbout(message, at));
+      }
       return;
     }
     if (message.type === 'Meet') {

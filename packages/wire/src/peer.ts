@@ -225,7 +225,12 @@ function aboutTuple(m: About): unknown[] {
   const { limit, machine } = m;
   if (limit === undefined && machine === undefined) return tuple;
   const limited = [...tuple, limit ? [limit.bytes, limit.heapBytes, limit.isFull === true] : null];
-  return machine === undefined ? limited : [...limited, [machine.version, machine.commands]];
+  if (machine === undefined) return limited;
+  const { tables } = machine;
+  return [
+    ...limited,
+    [machine.version, machine.commands, ...(tables ? [tables.date, tables.isReady] : [])],
+  ];
 }
 
 function installTuple(m: InstallSnapshot): unknown[] {
@@ -366,10 +371,14 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
 }
 
 function readMachine(value: unknown): NonNullable<About['machine']> {
-  const [version, commands] = field.tuple(value, 2, 'machine');
+  const hasTables = field.list(value, 'machine').length > 2;
+  const [version, commands, date, isReady] = field.tuple(value, hasTables ? 4 : 2, 'machine');
   return {
     version: field.identity(version, 'machine'),
     commands: field.list(commands, 'commands').map((name) => field.text(name, 'a command')),
+    ...(hasTables && {
+      tables: { date: field.natural(date, 'date'), isReady: field.flag(isReady, 'isReady') },
+    }),
   };
 }
 

@@ -4,7 +4,7 @@
  * readers ignore unknown ones.
  */
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
-import type { MachineInfo } from 'seedraft/replica';
+import type { MachineInfo, TableStatus } from 'seedraft/replica';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {
@@ -60,6 +60,17 @@ export interface MemberStatus {
   readonly stateBytes: number;
   /** Present if the member runs a machine of `defineMachine`. */
   readonly machine?: MachineInfo;
+  /** Present if that machine has tables. */
+  readonly rows?: {
+    /** The `version` of the definition that the rows have; 0 in a new cluster. */
+    readonly version: number;
+    /** Null unless this member runs a later version. `rows` counts those that it has tried. */
+    readonly dryRun: {
+      readonly status: 'running' | 'passed' | 'failed';
+      readonly rows: number;
+    } | null;
+    readonly tables: readonly TableStatus[];
+  };
   /**
    * The last index at which another member had the same state; 0 if none. Undefined before 0.4.0.
    */

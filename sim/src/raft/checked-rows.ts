@@ -4,7 +4,7 @@
  * space until they are released (S22).
  */
 
-import type { RowBatch, RowStore } from 'seedraft/replica';
+import type { MemberStopped, RowBatch, RowStore } from 'seedraft/replica';
 import type { CheckId } from '../violations/checks.ts';
 import { BOUNDS } from '../violations/checks.ts';
 import type { Part } from '../violations/text.ts';
@@ -122,6 +122,10 @@ export class CheckedRows implements RowStore {
 
   prefetch(names: readonly string[]): void {
     this.#rows.prefetch?.(names);
+  }
+
+  damaged(name: string): MemberStopped {
+    return this.#rows.damaged!(name);
   }
 
   #violation(check: CheckId, what: Part): Violation {

@@ -25,6 +25,7 @@ import {
   refusalMessage,
 } from '../contract/request.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import type { Tables } from '../evaluation/tables.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
@@ -80,6 +81,7 @@ export class Clients {
   readonly #stateLimits: StateLimits;
   readonly #jump: IndexJump;
   readonly #peers: KnownPeers;
+  readonly #tables: Tables | null;
   readonly #queryTime: QueryTime;
   readonly #window: CommandWindow | null;
   readonly #proposals = new Proposals();
@@ -107,6 +109,7 @@ export class Clients {
     stateLimits: StateLimits,
     jump: IndexJump,
     peers: KnownPeers,
+    tables: Tables | null,
   ) {
     this.#member = member;
     this.#snapshots = snapshots;
@@ -116,7 +119,8 @@ export class Clients {
     this.#stateLimits = stateLimits;
     this.#jump = jump;
     this.#peers = peers;
-    this.#queryTime = new QueryTime(member);
+    this.#tables = tables;
+    this.#queryTime = new QueryTime(member, tables);
     const { maxHeapBytes = Infinity } = limits;
     this.#window =
       member.state.definition === undefined
@@ -417,6 +421,9 @@ export class Clients {
     const isWhole = query === WHOLE_STATE;
     // There is no state that could be restored.
     if (isWhole && !state.isComplete) return this.#refusal('NOT_READY');
+    const reason = isWhole ? null : (this.#tables?.whyNoQueries ?? null);
+    if (reason !== null)
+      return { type: 'Refused', code: 'NOT_READY', leader: this.#member.raft.leader, reason };
     if (!isWhole && state.disk !== null) {
       const waits = this.#catchQueryError(() => (state.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;

@@ -5,6 +5,7 @@
  */
 import { crc32c } from 'seedraft/codec';
 import { encodeEnvelope, TICK } from '../contract/envelope.ts';
+import type { Tables } from '../evaluation/tables.ts';
 import type { Member } from '../member.ts';
 import type { OpenRead } from './reads.ts';
 
@@ -13,11 +14,13 @@ const MAX_AGE = 100;
 
 export class QueryTime {
   readonly #member: Member;
+  readonly #tables: Tables | null;
   /** The id of the proposed tick, and the reads that wait for it. */
   #id = 0;
   #waiting: OpenRead[] = [];
 
-  constructor(member: Member) {
+  constructor(member: Member, tables: Tables | null) {
+    this.#tables = tables;
     this.#member = member;
   }
 
@@ -26,7 +29,8 @@ export class QueryTime {
     const member = this.#member;
     const { state, now: at } = member;
     const time = state.time.stamp(at);
-    if (read.mode === 'stale' || read.hasTicked || time - state.time.now <= MAX_AGE) return false;
+    if (read.mode === 'stale' || read.hasTicked) return false;
+    if (time - state.time.now <= MAX_AGE && !this.#tables?.isDateOld(MAX_AGE)) return false;
     if (!member.isLeader && !member.config.forwardProposals) return false;
 
     read.hasTicked = true;

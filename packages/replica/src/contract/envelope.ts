@@ -1,9 +1,9 @@
 /**
  * The contents of a command entry: the client's command, its session, and the cluster time at which
  * it was appended. It is a tuple [version, kind, time, sessionId, sequence, firstIncomplete, body],
- * with `validations` after it from feature level 3. It is encoded once by the proposer; a leader
- * replaces only the time of a forwarded one. The CRC32C is computed before the core receives the
- * bytes, and verified before they are changed or applied.
+ * with `validations` after it in version 3, and `evaluated` in version 4. It is encoded once by the
+ * proposer; a leader replaces only the time of a forwarded one. The CRC32C is computed before the
+ * core receives the bytes, and verified before they are changed or applied.
  */
 import {
   allocate,
@@ -17,8 +17,8 @@ import {
   encode,
   hexOf,
 } from 'seedraft/codec';
-import { type Entry, InvariantError } from 'seedraft/core';
-import { HIGHEST_LEVEL, VALIDATION_LEVEL } from './levels.ts';
+import { type Entry, type Index, InvariantError, type Proposal } from 'seedraft/core';
+import { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from './levels.ts';
 import type { ClientRequest } from './request.ts';
 import { MemberStopped } from './stopped.ts';
 
@@ -62,7 +62,15 @@ export interface Envelope {
   readonly body: unknown;
   /** What `Definition.validate` returned for each command. The entry raises the feature level. */
   readonly validations?: readonly unknown[] | undefined;
+  /**
+   * Present for a definition with tables; `body` then has only the commands that have run. Null if
+   * the leader expected the session to answer the request.
+   */
+  readonly evaluated?: Evaluated | null | undefined;
 }
+
+/** `index` is where the leader expected the entry, and `base` the last change that it had seen. */
+export type Evaluated = readonly [index: Index, base: Index, change: unknown, result: unknown];
 
 /** Requests that become entries of the log. */
 export type CommandRequest = Extract<
@@ -136,6 +144,25 @@ export function encodeEnvelope(
   }
 }
 
+export function encodeEvaluated(
+  { kind, sessionId, sequence, firstIncomplete }: Envelope,
+  time: number,
+  commands: readonly unknown[],
+  evaluated: Evaluated | null,
+): Uint8Array {
+  const body = kind === BATCH ? commands : (commands[0] ?? null);
+  return encode([
+    EVALUATION_LEVEL,
+    kind,
+    time,
+    sessionId,
+    sequence,
+    firstIncomplete,
+    body,
+    evaluated,
+  ]);
+}
+
 /** Encodes the entry that raises the feature level. */
 export function encodeRaise(level: number, time: number): Uint8Array {
   return encode([level, RAISE_LEVEL, time, 0, 0, 0, level]);
@@ -201,7 +228,16 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
       `entry ${entry.index}@${entry.term} has format ${String(tuple[0])}; this version reads ${highest}: upgrade this member`,
     );
   }
+  return envelopeOf(tuple);
+}
 
+/** Null if the proposal was damaged on its way. */
+export function decodeProposal({ data, checksum }: Proposal): Envelope | null {
+  return crc32c(data) === checksum ? envelopeOf(decodeOrThrow(data) as unknown[]) : null;
+}
+
+function envelopeOf(tuple: readonly unknown[]): Envelope {
+  const isEvaluated = tuple[0] === EVALUATION_LEVEL;
   return {
     kind: tuple[1] as EnvelopeKind,
     time: tuple[2] as number,
@@ -209,7 +245,8 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
     sequence: tuple[4] as number,
     firstIncomplete: tuple[5] as number,
     body: tuple[6],
-    validations: tuple[7] as unknown[] | undefined,
+    validations: isEvaluated ? undefined : (tuple[7] as unknown[] | undefined),
+    evaluated: isEvaluated ? (tuple[7] as Evaluated | null | undefined) : undefined,
   };
 }
 

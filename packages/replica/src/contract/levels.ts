@@ -18,6 +18,11 @@ export const LEVELS = [
     brings:
       'for a definition: entries record which commands were valid, so a member stops at one that it cannot read; a command that a voter lacks is rejected; inputs may hold any string; `time` never decreases in timers',
   },
+  {
+    level: 4,
+    since: '0.4.0',
+    brings: 'tables: entries that hold the rows which the leader has computed',
+  },
 ] as const;
 
 /** The highest level that this build supports. */
@@ -25,3 +30,6 @@ export const HIGHEST_LEVEL: number = LEVELS.length;
 
 /** From this level on, entries of a definition record how their commands were validated. */
 export const VALIDATION_LEVEL = 3;
+
+/** The level of evaluated entries. A cluster with tables begins with one. */
+export const EVALUATION_LEVEL = 4;

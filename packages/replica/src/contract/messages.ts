@@ -27,7 +27,19 @@ export interface ProcessFacts {
   /** The state limit, announced again when it changes. Members before 0.3.0 omit it. */
   readonly limit?: StateLimit;
   /** Present for a definition. Only members that support feature level 3 exchange it. */
-  readonly machine?: { readonly version: number; readonly commands: readonly string[] };
+  readonly machine?: {
+    readonly version: number;
+    readonly commands: readonly string[];
+    readonly tables?: TableFacts;
+  };
+}
+
+/** What a member of a definition with tables announces every second. */
+export interface TableFacts {
+  /** Its clock, in ms since 1970. */
+  readonly date: number;
+  /** Whether the migration to its version has passed its dry run. */
+  readonly isReady: boolean;
 }
 
 /** A member is at its limit when `machine.size` or `machine.heapBytes` exceeds these. */

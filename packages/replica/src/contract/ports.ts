@@ -14,9 +14,11 @@ import type {
   Recovered,
   SnapshotMetadata,
 } from 'seedraft/core';
+import type { Evaluation } from './evaluation.ts';
 import type { About, Meet, StateDigest } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
+import type { MemberStopped } from './stopped.ts';
 
 /** All messages between members: those of Raft, of the bootstrap, and announcements. */
 export type MemberMessage = PeerMessage | Meet | About | StateDigest;
@@ -137,6 +139,8 @@ export interface RowStore {
   /** Freezes everything that was written. Returns the number of the view. */
   freeze(): number;
   release(view: number): void;
+  /** @internal See `Rows.damaged`. */
+  damaged?(name: string): MemberStopped;
 }
 
 /**
@@ -251,6 +255,8 @@ export interface StateMachine<
   readonly machineInfo?: MachineInfo;
   /** @internal Present in the machines of `defineMachine`. */
   readonly definedMachine?: Definition;
+  /** @internal Present if only the leader runs commands, as in a definition with tables. */
+  readonly evaluation?: Evaluation;
   /** @internal True for the key-value store, whose results are the same in every version. */
   readonly isKeyValueStore?: boolean;
 }
@@ -301,6 +307,8 @@ export interface MachineInfo {
   /** The names of its operations. */
   readonly commands: readonly string[];
   readonly queries: readonly string[];
+  /** Present if its state holds tables. */
+  readonly hasTables?: true;
 }
 
 /** Observes a member; must not influence it. All methods are optional. */

@@ -3,6 +3,7 @@
  * `StateMachine` to use them. Log, snapshots, digests and replies are the same as with the state in
  * memory, so members of both kinds can form one cluster.
  */
+import type { MemberStopped } from './stopped.ts';
 
 /** A key is a string of code units below 256; keys are ordered as bytes. */
 export interface Row {
@@ -55,6 +56,13 @@ export interface Rows {
   drop(prefix: string): void;
   /** Throws for rows that no range named by `MachineOnDisk.ranges` for this call has reached. */
   range(range: RowRange): readonly Row[];
+  /**
+   * @internal Returns the error for a row that the machine has found to be wrong. The next start
+   * then fetches the state from another member.
+   */
+  damaged?(key: string): MemberStopped | undefined;
+  /** @internal For a machine that was interrupted in the middle of a call. */
+  clearCache?(): void;
 }
 
 /**

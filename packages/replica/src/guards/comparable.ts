@@ -10,6 +10,8 @@ import type { ReplicatedState } from '../state/state.ts';
  */
 export function versionOf(machine: StateMachine): number {
   const { machineInfo, isKeyValueStore, digestVersion } = machine;
+  // The rows of tables are the same whatever code a member runs.
+  if (machineInfo?.hasTables) return 0;
   if (machineInfo !== undefined) return (machineInfo.version << 16) >>> 0;
   if (isKeyValueStore) return 0;
   const textOf = (...names: readonly string[]): string =>

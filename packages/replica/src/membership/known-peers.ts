@@ -4,7 +4,7 @@
  */
 
 import { type Configuration, isVoterIn, type MemberId, memberOf } from 'seedraft/core';
-import type { About, ProcessFacts, StateLimit } from '../contract/messages.ts';
+import type { About, ProcessFacts, StateLimit, TableFacts } from '../contract/messages.ts';
 
 const NO_FACTS: ProcessFacts = {
   process: '',
@@ -25,6 +25,7 @@ export class KnownPeers {
   /** The highest feature level of this build. */
   readonly highestLevel: number;
   #facts: ProcessFacts;
+  #tableFacts: (() => TableFacts) | undefined;
   readonly #configuration: () => Configuration;
   readonly #announcements = new Map<
     MemberId,
@@ -54,7 +55,17 @@ export class KnownPeers {
 
   /** The announcement of this member to another one. */
   introduction(to: MemberId): About {
-    return { type: 'About', from: this.#id, to, term: 0, level: this.highestLevel, ...this.#facts };
+    const about: About = {
+      type: 'About',
+      from: this.#id,
+      to,
+      term: 0,
+      level: this.highestLevel,
+      ...this.#facts,
+    };
+    if (this.#tableFacts === undefined) return about;
+    const { version, commands } = about.machine!;
+    return { ...about, machine: { version, commands, tables: this.#tableFacts() } };
   }
 
   /** Describes a voter whose machine lacked this command when it last connected, if any. */
@@ -77,7 +88,11 @@ export class KnownPeers {
     this.#facts = { ...this.#facts, limit };
   }
 
-  setMachine({ version, commands }: NonNullable<ProcessFacts['machine']>): void {
+  setMachine(
+    { version, commands }: NonNullable<ProcessFacts['machine']>,
+    tableFacts?: () => TableFacts,
+  ): void {
+    this.#tableFacts = tableFacts;
     this.#facts = { ...this.#facts, machine: { version, commands } };
   }
 

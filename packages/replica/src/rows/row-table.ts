@@ -8,6 +8,7 @@
 import { PackedMap, Recent } from 'seedraft/codec';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
 import type { Row, RowRange, Rows } from '../contract/rows.ts';
+import type { MemberStopped } from '../contract/stopped.ts';
 import { RowArea } from './row-area.ts';
 import type { RowReads } from './row-reads.ts';
 import { firstOf, RowWrites } from './row-writes.ts';
@@ -27,7 +28,8 @@ export class RowTable implements Rows {
   readonly cacheBytes: number;
   readonly #store: RowStore;
   readonly #reads: RowReads;
-  readonly #cache: Recent<Uint8Array>;
+  readonly #newCache: () => Recent<Uint8Array>;
+  #cache: Recent<Uint8Array>;
   /** The last row found missing. Creating a row usually looks it up several times. */
   #missing: string | null = null;
   #misses = 0;
@@ -46,7 +48,8 @@ export class RowTable implements Rows {
     this.#store = store;
     this.#reads = reads;
     this.cacheBytes = cacheBytes / 4;
-    this.#cache = new Recent(() => new PackedMap((3 / 8) * cacheBytes));
+    this.#newCache = () => new Recent(() => new PackedMap((3 / 8) * cacheBytes));
+    this.#cache = this.#newCache();
     this.#dropped = dropped;
   }
 
@@ -104,6 +107,14 @@ export class RowTable implements Rows {
     throw new Error(
       `the rows from ${JSON.stringify(range.from)} were not loaded: ranges() must name all that the call reads`,
     );
+  }
+
+  damaged(key: string): MemberStopped | undefined {
+    return this.#store.damaged?.(MACHINE_ROWS + key);
+  }
+
+  clearCache(): void {
+    this.#cache = this.#newCache();
   }
 
   // --- for the driver

@@ -89,6 +89,13 @@ export class Sessions {
     return this.#table.has(id);
   }
 
+  /** Whether `admit` would run this command at `time`. It changes nothing. */
+  wouldRun(id: number, sequence: number, time: number): boolean {
+    const session = this.#table.get(id);
+    if (session === undefined || session.deadline <= time) return false;
+    return sequence >= session.firstIncomplete && !session.results.has(sequence);
+  }
+
   open(id: number, timeout: number, time: number): void {
     this.#insert(id, timeout, time, 1);
   }

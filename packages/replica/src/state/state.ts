@@ -17,7 +17,8 @@ import {
   RAISE_LEVEL,
   TICK,
 } from '../contract/envelope.ts';
-import { HIGHEST_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
+import { type Evaluation, HAS_NO_TABLES, HAS_TABLES } from '../contract/evaluation.ts';
+import { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type {
   ApplyContext,
   Definition,
@@ -56,6 +57,8 @@ export const OWN_ROWS = '-rows';
 const TERM_JUMP = 1_000_000;
 
 const NOTHING: Outcome = { refused: null, value: undefined };
+/** An entry that was evaluated on another state has no effect, so its client can send it again. */
+const STALE: Outcome = { refused: 'NOT_READY' };
 /** The value of a command that was applied, and whose result no session can remember. */
 export const RESULT_LOST = Symbol('the result is lost');
 const NO_BYTES = new Uint8Array(0);
@@ -71,6 +74,7 @@ export class ReplicatedState {
   /** The rows of a state on disk, or null if the state is in memory. */
   readonly disk: StateOnDisk | null;
   readonly definition: Definition | undefined;
+  readonly #evaluation: Evaluation | undefined;
   readonly #machine: StateMachine;
   readonly #tracer: Tracer | undefined;
   readonly #highestLevel: number;
@@ -118,6 +122,7 @@ export class ReplicatedState {
     if (disk !== null) this.sessions.recordChanges();
     this.#machine = machine;
     this.definition = machine.definedMachine;
+    this.#evaluation = machine.evaluation;
     this.#setLevel(1);
     this.watches = new Watches(machine, this);
     this.#highestLevel = highestLevel;
@@ -196,9 +201,11 @@ export class ReplicatedState {
 
     if (entry.kind === 'command') {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
+      this.#assertOwn(entry, envelope);
       if (this.disk !== null) this.#partial ??= { results: [], digest: this.digest() };
       this.time.advance(envelope.time, at, leading);
       if (envelope.validations !== undefined) this.#raiseLevel(VALIDATION_LEVEL);
+      if (envelope.evaluated !== undefined) this.#raiseLevel(EVALUATION_LEVEL);
       this.runningEntry = entry;
       if (!this.#expire(entry.index)) outcome = null;
       else if (this.isSkipped(entry)) outcome = this.#skip(envelope);
@@ -220,6 +227,21 @@ export class ReplicatedState {
     this.index = entry.index;
     this.term = entry.term;
     return outcome;
+  }
+
+  /** Neither kind of machine can apply the commands of the other. */
+  #assertOwn({ index }: Entry, { kind, evaluated }: Envelope): void {
+    const isEvaluated = evaluated !== undefined;
+    if (isEvaluated === (this.#evaluation !== undefined)) return;
+    if (!isEvaluated && kind !== COMMAND && kind !== BATCH) return;
+    const message = `entry ${index} ${isEvaluated ? HAS_TABLES : HAS_NO_TABLES}. The data is unchanged.`;
+    throw new MemberStopped('IDENTITY_MISMATCH', message);
+  }
+
+  /** The base check (evaluation/evaluator.ts). */
+  #isStale({ evaluated }: Envelope, index: Index): boolean {
+    if (evaluated === undefined) return false;
+    return evaluated?.[0] !== index || evaluated[1] !== this.#evaluation!.head().index;
   }
 
   /** Returns what the entry of a definition's command is to record about it. */
@@ -324,6 +346,11 @@ export class ReplicatedState {
     for (const { value } of sessions) this.sessions.restore(decodeOrThrow(value) as FrozenSession);
     this.sessions.takeChanged();
     this.#settle(saved.snapshot);
+    // Its totals vouch for all its other rows, and this for the totals.
+    const { hi, lo } = this.#evaluation === undefined ? saved.digest : this.#digest();
+    const damage =
+      hi === saved.digest.hi && lo === saved.digest.lo ? undefined : this.disk!.rows.damaged('');
+    if (damage !== undefined) throw damage;
   }
 
   /** Writes the rows that changed, if a batch is due. */
@@ -488,10 +515,13 @@ export class ReplicatedState {
       case COMMAND:
       case BATCH: {
         if (envelope.sessionId !== 0) return this.#runOnce(envelope, index);
+        if (this.#isStale(envelope, index)) return STALE;
         const value = this.#run(envelope, index);
         return value === WAITS ? null : { refused: null, value };
       }
       case TICK:
+        if (envelope.evaluated && !this.#isStale(envelope, index)) this.#run(envelope, index);
+        return NOTHING;
       case JUMP:
         return NOTHING;
       case RAISE_LEVEL:
@@ -505,6 +535,7 @@ export class ReplicatedState {
     const { sessionId, sequence, firstIncomplete } = envelope;
     const admission = this.sessions.admit(sessionId, sequence, firstIncomplete, this.time.now);
     if (admission === 'execute') {
+      if (this.#isStale(envelope, index)) return STALE;
       const value = this.#run(envelope, index);
       // The session admits the command again when it continues.
       if (value === WAITS) return null;
@@ -527,6 +558,11 @@ export class ReplicatedState {
   }
 
   #run(envelope: Envelope, index: Index): unknown {
+    if (envelope.evaluated) {
+      const [, , change, result] = envelope.evaluated;
+      this.#evaluation!.write(change, index);
+      return result;
+    }
     const context: ApplyContext = {
       index,
       time: this.time.now,

@@ -9,6 +9,7 @@ import { type Refused, refusalOf } from './refusal.ts';
 
 export interface MachineMark {
   readonly name: string | null;
+  readonly hasTables?: true;
 }
 
 const PREFIX = 'machine-';
@@ -16,9 +17,11 @@ const PREFIX = 'machine-';
 const UNNAMED = '_unnamed';
 /** Has a suffix, so that a user's `machine-notes.txt` is no mark. */
 const SUFFIX = '.mark';
+/** Follows the name. No name has a plus, so 0.3.0 takes this for another machine. */
+const TABLES = '+tables';
 
-export function machineMarkFile(directory: string, { name }: MachineMark): string {
-  return path.join(directory, PREFIX + (name ?? UNNAMED) + SUFFIX);
+export function machineMarkFile(directory: string, { name, hasTables }: MachineMark): string {
+  return path.join(directory, PREFIX + (name ?? UNNAMED) + (hasTables ? TABLES : '') + SUFFIX);
 }
 
 /** Returns null without a mark. Throws errors of the file system. */
@@ -26,7 +29,9 @@ export function readMachineMark(directory: string): MachineMark | null {
   const names = (existsSync(directory) ? readdirSync(directory) : [])
     .filter((file) => file.startsWith(PREFIX) && file.endsWith(SUFFIX))
     .map((file) => file.slice(PREFIX.length, -SUFFIX.length));
-  return names.length === 0 ? null : { name: names.find((name) => name !== UNNAMED) ?? null };
+  if (names.length === 0) return null;
+  const name = names.map((one) => one.replace(TABLES, '')).find((one) => one !== UNNAMED) ?? null;
+  return names[0]!.endsWith(TABLES) ? { name, hasTables: true } : { name };
 }
 
 /** Marks the directory durably. A name replaces the mark of an unnamed machine. */
@@ -35,7 +40,7 @@ export function writeMachineMark(directory: string, mark: MachineMark): Refused 
     const files = new DurableFiles();
     files.write(machineMarkFile(directory, mark), new Uint8Array(0));
     files.syncDirectory(directory);
-    if (mark.name !== null) files.remove(machineMarkFile(directory, { name: null }));
+    if (mark.name !== null) files.remove(machineMarkFile(directory, { ...mark, name: null }));
     return null;
   } catch (thrown) {
     return refusalOf(thrown, directory);

@@ -114,14 +114,14 @@ export class MemberRows implements RowStore {
   content(name: string): Uint8Array | undefined {
     const row = this.#open(name, this.#engine.get(name));
     const content = row === undefined ? undefined : this.#valueLog.contentOf(row);
-    if (content === null) throw this.#damaged(name);
+    if (content === null) throw this.damaged(name);
     return content;
   }
 
   #open(name: string, stored: Uint8Array | null): OpenedRow | undefined {
     if (stored === null) return undefined;
     const row = openRow(name, stored);
-    if (row === null) throw this.#damaged(name);
+    if (row === null) throw this.damaged(name);
     this.#valueLog.noteRead(row);
     return row;
   }
@@ -180,14 +180,14 @@ export class MemberRows implements RowStore {
     };
     this.#engine.read(view, from, before, limit, (page) => {
       const rows = page && openRows(page.rows);
-      if (rows === null) end(page === null ? 'EIO' : this.#damaged(from).code);
+      if (rows === null) end(page === null ? 'EIO' : this.damaged(from).code);
       else if (!withContents) {
         for (const row of rows) this.#valueLog.noteRead(row);
         end(rows, page!.isLast);
       } else {
         const whole = takeWithinBytes(rows, this.#policy.pageBytes);
         const isLast = page!.isLast && whole.length === rows.length;
-        this.#valueLog.read(whole, (found) => end(found ?? this.#damaged(from).code, isLast));
+        this.#valueLog.read(whole, (found) => end(found ?? this.damaged(from).code, isLast));
       }
     });
   }
@@ -212,7 +212,7 @@ export class MemberRows implements RowStore {
    * Deletes the head record, so that the next start fetches the state from another member, and
    * returns the error that stops this one.
    */
-  #damaged(name: string): MemberStopped {
+  damaged(name: string): MemberStopped {
     this.#engine.write({ deletes: [HEAD_KEY], puts: [] }, () => {});
     const what = `the state on the disk is damaged (row ${JSON.stringify(name)} fails its checksum)`;
     return new MemberStopped(STATE_DAMAGED, `${what}. ${STATE_REMEDY}`);

@@ -1,0 +1,120 @@
+/**
+ * The port of a state machine whose commands only the leader runs. The log holds what they changed,
+ * so members may differ in their code, clocks and randomness. `apply` and `onTime` are not called.
+ */
+import type { Index } from 'seedraft/core';
+
+/** @internal */
+export interface Evaluation {
+  /** Of the applied state: the version of its rows, and its last change. All are 0 at first. */
+  head(): { readonly version: number; readonly index: Index; readonly date: number };
+  /** Applies the change of a committed entry, on every member. */
+  write(change: unknown, index: Index): void;
+
+  /**
+   * Runs the commands of each proposal on the applied state and all earlier evaluations, and may
+   * stop before the last proposal. One without commands does what is due.
+   */
+  evaluate(
+    proposals: readonly (readonly unknown[])[],
+    context: EvaluationContext,
+  ): { readonly entries: readonly EvaluatedEntry[]; readonly hasTimedOut: boolean };
+  /** Forgets the oldest evaluation, whose change was applied. */
+  settle(): void;
+  /** Forgets all evaluations but the oldest `kept`. */
+  discard(kept: number): void;
+  /** Forgets all evaluations, because this member no longer leads. */
+  resign(): void;
+  /** The date from which a proposal without commands has something to do. */
+  dueAt(): number;
+
+  /** Null unless the rows have an earlier version than this machine. */
+  dryRun(): DryRun | null;
+  restartDryRun(): void;
+
+  tables(): readonly TableStatus[];
+  supervise(supervisor: Supervisor): void;
+}
+
+/** @internal */
+export interface EvaluationContext {
+  /** In ms since 1970. The machine keeps its time from decreasing. */
+  readonly date: number;
+  /** The size of an entry. */
+  readonly maxBytes: number;
+  /** Whether the state is at its limit. */
+  readonly isFull: boolean;
+}
+
+/** @internal */
+export interface EvaluatedEntry {
+  /** Those that have run. They stay in the log for its readers. */
+  readonly commands: readonly unknown[];
+  /** One for each command of the proposal. */
+  readonly results: readonly unknown[];
+  readonly change: unknown;
+}
+
+/** @internal */
+export type DryRunStatus = 'running' | 'passed' | 'failed';
+
+/** @internal Tries the migration to this machine's version on all rows, and writes nothing. */
+export interface DryRun {
+  readonly status: DryRunStatus;
+  /** How many rows it has tried. */
+  readonly rows: number;
+  /** After it has passed, it still tries the rows that change. */
+  readonly hasWork: boolean;
+  step(maxBytes: number): void;
+}
+
+/** The rows of one table of a definition. */
+export interface TableStatus {
+  readonly name: string;
+  readonly rows: number;
+  /** Of its rows and their index entries. */
+  readonly bytes: number;
+  /** While its rows are migrated or indexed in the background: how many are done. */
+  readonly migratedRows: number | null;
+  readonly unbuiltIndexes: readonly string[];
+}
+
+/** @internal `deadline` is a timer's `at`, and `catalog` records the tables that the code has. */
+export type TransactionKind =
+  | 'command'
+  | 'query'
+  | 'timer'
+  | 'deadline'
+  | 'catalog'
+  | 'migration'
+  | 'dry run';
+
+/** @internal */
+export interface TransactionReport {
+  readonly kind: TransactionKind;
+  /** Of the command, query, timer or table. Empty for an operation that the machine lacks. */
+  readonly name: string;
+  readonly milliseconds: number;
+  readonly outcome: 'ok' | 'rejected' | 'failed';
+  readonly error?: { readonly message: string; readonly frames: readonly string[] };
+}
+
+/** @internal What a real member adds to the machine: real time. */
+export interface Supervisor {
+  /** In ms. */
+  readonly timeout: number;
+  /** Returns false if `action` was ended at the timeout, which may happen anywhere in it. */
+  inTime(action: () => void): boolean;
+  /** A monotonic clock, in ms. */
+  readonly now: () => number;
+  /** A transaction may be evaluated more than once, and is reported each time. */
+  onTransaction(report: TransactionReport): void;
+  /** A timer, a migration or the catalog has succeeded after a failure. */
+  onRecovered(kind: TransactionKind, name: string): void;
+}
+
+/** @internal Each completes a sentence whose subject is some data. */
+export const HAS_TABLES = 'is of a definition with tables: start that definition';
+/** @internal */
+export const HAS_NO_TABLES =
+  'is of a machine without tables. Take a backup with that machine, convert it with `npx seedraft migrate BACKUP --machine FILE --out CONVERTED`, and restore the result';

@@ -1,0 +1,88 @@
+/**
+ * The members of a definition with tables repeat their announcement every second, with their date
+ * and the result of their dry run. This keeps what they said, and derives the cluster's date from
+ * it.
+ */
+import { isVoterIn, type MemberId } from 'seedraft/core';
+import type { About } from '../contract/messages.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
+
+const INTERVAL = 1000;
+/** A member that has been silent for longer is not counted on. */
+const MAX_SILENCE = 3 * INTERVAL;
+/** How far the date of a command may be from the clocks of a majority, in ms. */
+const MAX_SKEW = 2000;
+
+export interface Voter {
+  readonly id: MemberId;
+  readonly version: number;
+  /** Whether its dry run has passed. */
+  readonly isReady: boolean;
+}
+
+export class Announcements {
+  /** On the local clock. */
+  dueAt: number;
+  readonly #member: Member;
+  readonly #peers: KnownPeers;
+  readonly #wallClock: () => number;
+  /** When each member was last heard, and by how much its date was ahead of the local clock. */
+  readonly #heard = new Map<MemberId, { readonly at: number; readonly offset: number }>();
+
+  constructor(member: Member, peers: KnownPeers, wallClock: () => number) {
+    this.#member = member;
+    this.#peers = peers;
+    this.#wallClock = wallClock;
+    this.dueAt = member.now;
+  }
+
+  note({ from, machine }: About, at: number): void {
+    if (machine?.tables !== undefined)
+      this.#heard.set(from, { at, offset: machine.tables.date - at });
+  }
+
+  send(): void {
+    const { id, raft, transport, now } = this.#member;
+    this.dueAt = now + INTERVAL;
+    for (const other of raft.configuration.members) {
+      if (other.id !== id) transport.send(this.#peers.introduction(other.id));
+    }
+  }
+
+  get #voterIds(): MemberId[] {
+    const { configuration } = this.#member.raft;
+    return configuration.members.map(({ id }) => id).filter((id) => isVoterIn(configuration, id));
+  }
+
+  get majority(): number {
+    return Math.floor(this.#voterIds.length / 2) + 1;
+  }
+
+  /** The other voters that are running. */
+  get voters(): Voter[] {
+    const { now } = this.#member;
+    return this.#voterIds.flatMap((id) => {
+      const machine = this.#peers.isConnected(id) ? this.#peers.get(id)?.machine : undefined;
+      const isRecent = now - (this.#heard.get(id)?.at ?? -Infinity) <= MAX_SILENCE;
+      return machine?.tables && isRecent
+        ? { id, version: machine.version, isReady: machine.tables.isReady }
+        : [];
+    });
+  }
+
+  /**
+   * This member's date, unless that is far from the latest one that a majority of the clocks have
+   * reached. So a minority with wrong clocks cannot move the time. Null while too few are known.
+   */
+  date(): number | null {
+    const { id: self, now } = this.#member;
+    const own = this.#wallClock();
+    const dates = this.#voterIds.map((id) =>
+      id === self ? own : now + (this.#heard.get(id)?.offset ?? -Infinity),
+    );
+    const reached = dates.sort((one, other) => (one > other ? -1 : 1))[dates.length >> 1] ?? own;
+    if (reached === -Infinity) return null;
+    return Math.floor(Math.min(Math.max(own, reached - MAX_SKEW), reached + MAX_SKEW));
+  }
+}

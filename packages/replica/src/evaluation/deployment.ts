@@ -1,0 +1,116 @@
+/**
+ * What a member may do while its code has another version than the rows. It always stores and
+ * votes, since it may be the only one that can win an election. But no handler runs on rows of a
+ * later version, and the switch to a later version needs a majority with it and a dry run.
+ */
+import { isVoterIn, type MemberId } from 'seedraft/core';
+import type { Evaluation } from '../contract/evaluation.ts';
+import type { Member } from '../member.ts';
+import type { Announcements, Voter } from './announcements.ts';
+
+/**
+ * A dry run that has failed begins again after these ms, since commands may have mended the rows.
+ */
+const DRY_RUN_RETRY = 10_000;
+
+export class Deployment {
+  readonly #member: Member;
+  readonly #machine: Evaluation;
+  readonly #version: number;
+  readonly #announcements: Announcements;
+  #dryRunAt = 0;
+  #transferAt = 0;
+  #transfers = 0;
+  #transferId = 0;
+
+  constructor(member: Member, machine: Evaluation, version: number, announcements: Announcements) {
+    this.#member = member;
+    this.#machine = machine;
+    this.#version = version;
+    this.#announcements = announcements;
+  }
+
+  get #fits(): boolean {
+    const { version } = this.#machine.head();
+    return version === 0 || version === this.#version;
+  }
+
+  get hasPassed(): boolean {
+    return this.#machine.dryRun()?.status === 'passed';
+  }
+
+  /** The first evaluation of a later version is the switch. */
+  get mayEvaluate(): boolean {
+    return this.#fits || (this.hasPassed && this.#isOfMajority(this.#version));
+  }
+
+  /** Null if it answers them. A later version does so by migrating the rows that it reads. */
+  get whyNoQueries(): string | null {
+    if (this.#fits || this.hasPassed) return null;
+    const { version } = this.#machine.head();
+    const versions = `This member runs version ${this.#version} of the machine, and the rows have version ${version}.`;
+    return version > this.#version
+      ? `${versions} Start it with version ${version}, or ask another member.`
+      : `${versions} Its dry run of the migration has not passed: ask another member, or see \`npx seedraft status\`.`;
+  }
+
+  #isOfMajority(version: number): boolean {
+    const { id, raft } = this.#member;
+    const isOwn = version === this.#version && isVoterIn(raft.configuration, id);
+    const others = this.#announcements.voters.filter((voter) => voter.version === version);
+    return others.length + Number(isOwn) >= this.#announcements.majority;
+  }
+
+  /** The voters that should lead instead: one that can make the switch, or else one that fits. */
+  #successors(): Voter[] {
+    const { version } = this.#machine.head();
+    if (!this.#fits && this.mayEvaluate) return [];
+    const { voters } = this.#announcements;
+    const switching = voters.filter(
+      (one) => one.version > version && one.isReady && this.#isOfMajority(one.version),
+    );
+    return switching.length > 0 || this.#fits
+      ? switching
+      : voters.filter((one) => one.version === version);
+  }
+
+  /** For a leader that has the current rows. */
+  transferIfDue(): void {
+    const member = this.#member;
+    const { now: at, config } = member;
+    if (at < this.#transferAt || this.#transferId !== 0) return;
+    const successors = this.#successors();
+    if (successors.length === 0) return;
+    // They take turns, since the first may be unable to take over.
+    const target: MemberId = successors[this.#transfers++ % successors.length]!.id;
+    this.#transferAt = at + config.heartbeatInterval;
+    this.#transferId = member.nextId();
+    member.put({ type: 'TransferLeadership', at, id: this.#transferId, target });
+  }
+
+  /** Ends a request to the core, and returns whether it was this class's. */
+  ended(id: number): boolean {
+    if (id !== this.#transferId) return false;
+    this.#transferId = 0;
+    // Clients are refused during a transfer, so one that fails must leave time for them.
+    if (this.#fits)
+      this.#transferAt = this.#member.now + 2 * this.#member.config.electionTimeoutMax;
+    return true;
+  }
+
+  /** On the local clock. */
+  get dryRunAt(): number {
+    const dryRun = this.#machine.dryRun();
+    return dryRun?.hasWork || dryRun?.status === 'failed' ? this.#dryRunAt : Infinity;
+  }
+
+  continueDryRun(): void {
+    const { now, config } = this.#member;
+    if (this.#machine.dryRun()!.status === 'failed') this.#machine.restartDryRun();
+    const dryRun = this.#machine.dryRun()!;
+    const before = dryRun.status;
+    dryRun.step(config.maxEntryBytes);
+    this.#dryRunAt = now + (dryRun.status === 'failed' ? DRY_RUN_RETRY : 1);
+    if (dryRun.status !== before) this.#announcements.send();
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * The part of a member that only a definition with tables has. The loop calls it after each input.
+ */
+import { crc32c } from 'seedraft/codec';
+import type { Entry, Propose, Receive } from 'seedraft/core';
+import { encodeEnvelope, TICK } from '../contract/envelope.ts';
+import type { Evaluation } from '../contract/evaluation.ts';
+import type { About } from '../contract/messages.ts';
+import type { MachineInfo } from '../contract/ports.ts';
+import type { Member } from '../member.ts';
+import type { IndexJump } from '../membership/index-jump.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
+import { Announcements } from './announcements.ts';
+import { Deployment } from './deployment.ts';
+import { Evaluator, type Output } from './evaluator.ts';
+
+export interface TablesOptions {
+  readonly machine: Evaluation;
+  readonly info: MachineInfo;
+  readonly peers: KnownPeers;
+  readonly snapshots: Snapshots;
+  readonly jump: IndexJump;
+  readonly wallClock: () => number;
+  isFull(): boolean;
+}
+
+/** The least time between two entries for timers and migrations, in ms. */
+const TICK_INTERVAL = 10;
+
+export class Tables {
+  readonly #member: Member;
+  readonly #options: TablesOptions;
+  readonly #announcements: Announcements;
+  readonly #deployment: Deployment;
+  readonly #evaluator: Evaluator;
+  /** When an entry without commands is due, on the local clock; and the id of the one in flight. */
+  #tickAt = Infinity;
+  #tickId = 0;
+  #notBefore = 0;
+
+  constructor(member: Member, options: TablesOptions) {
+    const { machine, info, peers, wallClock, isFull } = options;
+    this.#member = member;
+    this.#options = options;
+    this.#announcements = new Announcements(member, peers, wallClock);
+    this.#deployment = new Deployment(member, machine, info.version, this.#announcements);
+    this.#evaluator = new Evaluator(member, machine, {
+      date: () => this.#dateToEvaluate(),
+      isFull,
+    });
+    peers.setMachine(info, () => ({
+      date: Math.max(0, Math.floor(wallClock())),
+      isReady: this.#hasRows && this.#deployment.hasPassed,
+    }));
+  }
+
+  get #hasRows(): boolean {
+    return this.#options.snapshots.isReady && !this.#member.state.isHeld;
+  }
+
+  /** A leader has the current state once it has applied an entry of its own term. */
+  get #isCurrentLeader(): boolean {
+    const { isLeader, state, raft } = this.#member;
+    return (
+      isLeader && state.term === raft.currentTerm && this.#hasRows && !this.#options.jump.isPending
+    );
+  }
+
+  #dateToEvaluate(): number | null {
+    return this.#isCurrentLeader && this.#deployment.mayEvaluate
+      ? this.#announcements.date()
+      : null;
+  }
+
+  /** Whether the date of the last entry is more than `maxAge` ms behind. */
+  isDateOld(maxAge: number): boolean {
+    return (this.#announcements.date() ?? 0) - this.#options.machine.head().date > maxAge;
+  }
+
+  get whyNoQueries(): string | null {
+    return this.#deployment.whyNoQueries;
+  }
+
+  /** On the local clock. */
+  get dueAt(): number {
+    const dryRunAt = this.#hasRows ? this.#deployment.dryRunAt : Infinity;
+    return Math.min(this.#announcements.dueAt, this.#evaluator.dueAt, this.#tickAt, dryRunAt);
+  }
+
+  runDue(at: number): void {
+    if (this.#announcements.dueAt <= at) this.#announcements.send();
+    if (this.#hasRows && this.#deployment.dryRunAt <= at) this.#deployment.continueDryRun();
+    if (this.#tickAt > at || !this.#member.isLeader) return;
+    this.#tickId = this.#member.nextId();
+    this.#notBefore = at + TICK_INTERVAL;
+    const data = encodeEnvelope(TICK, this.#member.state.time.stamp(at), 0, 0, 0, null)!;
+    this.#member.put({
+      type: 'Propose',
+      at,
+      proposals: [{ id: this.#tickId, data, checksum: crc32c(data) }],
+    });
+  }
+
+  /** See `Evaluator.takes`. The jump of a restored cluster comes before any evaluation. */
+  takes(input: Propose | Receive): boolean {
+    return !this.#options.jump.isPending && this.#evaluator.takes(input);
+  }
+
+  afterInput(output: Output): void {
+    this.#evaluator.drain(output);
+    this.#tickAt = Infinity;
+    if (!this.#isCurrentLeader) return;
+    this.#deployment.transferIfDue();
+
+    const dueAt = this.#options.machine.dueAt();
+    const date = dueAt === Infinity || this.#tickId !== 0 ? null : this.#dateToEvaluate();
+    if (date === null) return;
+    // The time of the state may be ahead of this leader's clock.
+    const wait = dueAt <= this.#options.machine.head().date ? 0 : dueAt - date;
+    this.#tickAt = Math.max(this.#member.now + Math.max(0, Math.ceil(wait)), this.#notBefore);
+  }
+
+  onAbout(about: About, at: number): void {
+    this.#announcements.note(about, at);
+  }
+
+  onApplied(entry: Entry): void {
+    this.#evaluator.onApplied(entry);
+  }
+
+  /** Ends a request to the core, and returns whether it came from here. */
+  ended(id: number, isRefused: boolean): boolean {
+    if (id !== this.#tickId) return this.#deployment.ended(id);
+    this.#tickId = 0;
+    const { now, config } = this.#member;
+    if (isRefused) this.#notBefore = now + config.heartbeatInterval;
+    return true;
+  }
+}
