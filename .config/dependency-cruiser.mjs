@@ -70,7 +70,8 @@ const LAYERS = {
     'runtime net storage settings driver peers clients join node-environment.ts health',
   'packages/store/src': 'format leveldb-reader backup rows log recovery level',
   'packages/replica/src':
-    'contract sessions rows state member.ts membership snapshots guards clients',
+    'contract sessions rows state member.ts membership snapshots guards evaluation clients',
+  'packages/machine/src/tables': 'rows transactions table.ts state.ts evaluation',
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',

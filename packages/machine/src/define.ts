@@ -1,11 +1,16 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
 import { DefinedMachine } from './machine.ts';
 import { encodeRequest, type Request, resultOf } from './protocol.ts';
-import { RejectedError, reject } from './rejection.ts';
+import { RejectedError, reject, type TableRejection } from './rejection.ts';
+import { sendUntilRun } from './retries.ts';
 import { parseInput } from './schema.ts';
 import { type Operation, type Spec, specOf } from './spec.ts';
+import { TableMachine } from './tables/machine.ts';
+import { hasTables } from './tables/state.ts';
 import type {
+  AnyTable,
   CallOptions,
+  ErrorOf,
   Errors,
   Handlers,
   MachineOptions,
@@ -25,15 +30,30 @@ export interface Calls<Commands, Queries> {
   readonly queries: Methods<Queries, QueryOptions>;
 }
 
+type HasTables<State> = true extends {
+  [Name in keyof State]: unknown extends State[Name]
+    ? false
+    : State[Name] extends AnyTable
+      ? true
+      : false;
+}[keyof State]
+  ? true
+  : false;
+
 /** A function that creates the StateMachine, so it serves wherever `machine` is asked for. */
 export interface MachineDefinition<
   State extends object = object,
   Commands = unknown,
   Queries = unknown,
 > {
-  (): DefinedMachine<State>;
+  (): HasTables<State> extends true ? TableMachine : DefinedMachine<State>;
   /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
-  isRejection(error: unknown): error is Errors<Commands> | Errors<Queries>;
+  isRejection(
+    error: unknown,
+  ): error is
+    | Errors<Commands>
+    | Errors<Queries>
+    | (HasTables<State> extends true ? ErrorOf<TableRejection> : never);
   /** @internal */
   readonly spec: Spec;
   /** @internal */
@@ -66,12 +86,17 @@ export function defineMachine<
 ): MachineDefinition<State, Commands, Queries> {
   const spec = specOf(definition);
   const isOperation = (name: string): boolean => spec.commands.has(name) || spec.queries.has(name);
-  return Object.assign(() => new DefinedMachine<State>(spec), {
+  return Object.assign(() => machineOf(spec) as never, {
     spec,
     isRejection: (error: unknown): error is never =>
       error instanceof RejectedError && isOperation(error.operation),
     calls: (transport: Transport) => callsOf(spec, transport) as Calls<Commands, Queries>,
   });
+}
+
+function machineOf(spec: Spec): TableMachine | DefinedMachine {
+  const initial = spec.state();
+  return hasTables(initial) ? new TableMachine(spec, initial) : new DefinedMachine(spec, initial);
 }
 
 export function isMachineDefinition(value: unknown): value is MachineDefinition {
@@ -96,7 +121,8 @@ function methodsOf(
     const call = async (input: unknown, options?: QueryOptions): Promise<unknown> => {
       const parsed = parseInput(schema, input);
       if (!parsed.ok) throw new RejectedError(name, reject('INVALID_INPUT', parsed.message));
-      return resultOf(name, await send(encodeRequest(name, input), options));
+      const request = encodeRequest(name, input);
+      return resultOf(name, await sendUntilRun((left) => send(request, left), options));
     };
     return [name, call];
   });

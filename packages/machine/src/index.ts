@@ -12,6 +12,7 @@ export {
   decodeAnswer,
   encodeAnswer,
   encodeCheck,
+  encodeImport,
   encodeRequest,
   inputOf,
   isRequest,
@@ -20,9 +21,14 @@ export {
   UnsendableResult,
 } from './protocol.ts';
 export { RejectedError, Rejection, reject } from './rejection.ts';
+export { sendUntilRun } from './retries.ts';
 export { parseInput, type Schema } from './schema.ts';
 export { assertRestorable, SnapshotError, writerOf } from './snapshot.ts';
 export { type Operation, type Spec, specOf } from './spec.ts';
+export { TableMachine } from './tables/machine.ts';
+export type { Key } from './tables/rows/keys.ts';
+export { type Index, type Table, table } from './tables/table.ts';
+export type { Range } from './tables/transactions/range.ts';
 export type { HandlerContext, Input, ParsedInput, Rejections, Result, Timer } from './types.ts';
 export type { Validation } from './validation.ts';
 export { decodeState, encodeState } from './values/cbor.ts';

@@ -10,7 +10,6 @@ import {
 import { MeasuredSize } from './measured-size.ts';
 import {
   type Answer,
-  checkedBy,
   digestOfAnswers,
   encodeAnswer,
   encodeAnswerOrFailure,
@@ -20,9 +19,16 @@ import {
 } from './protocol.ts';
 import { Rejection, reject } from './rejection.ts';
 import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
-import type { Spec } from './spec.ts';
+import { infoOf, type Spec } from './spec.ts';
 import type { HandlerContext, Timer } from './types.ts';
-import { type Call, callOf, type Validation, validate, validatedCall } from './validation.ts';
+import {
+  answerToCheck,
+  type Call,
+  callOf,
+  type Validation,
+  validate,
+  validatedCall,
+} from './validation.ts';
 import { digestOfState, unorderedDigest } from './values/digest.ts';
 
 /** Timers that run this often without moving on would hang the member. */
@@ -44,9 +50,14 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   /** The version of the last snapshot that was restored. */
   #restoredVersion = 1;
 
-  constructor(spec: Spec) {
+  constructor(spec: Spec, initial: unknown = spec.state()) {
+    if (spec.migrations.size > 0) {
+      throw new TypeError(
+        'without tables, migrate is one function: migrate: (state, version) => ...',
+      );
+    }
     this.#spec = spec;
-    this.#state = stateFrom('state()', spec.state());
+    this.#state = stateFrom('state()', initial);
     this.#changed();
     this.onTime(0);
     this.#isBelowLevel3 = false;
@@ -64,8 +75,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
 
   /** @internal */
   get machineInfo(): MachineInfo {
-    const { name, version, commands, queries } = this.#spec;
-    return { name, version, commands: [...commands.keys()], queries: [...queries.keys()] };
+    return infoOf(this.#spec);
   }
 
   /** @internal */
@@ -123,19 +133,15 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   }
 
   query(query: unknown, context: HandlerContext): Answer {
-    const { commands, queries } = this.#spec;
-    const checked = checkedBy(query);
-    if (checked !== undefined && commands.has(checked[0])) {
-      const call = callOf(commands, checked);
-      return encodeAnswer(call instanceof Rejection ? call : undefined);
-    }
+    const check = answerToCheck(this.#spec, query);
+    if (check !== undefined) return check;
     // The member keeps `time` up to date only for the queries that read it.
     const lazy = {
       get time(): number {
         return context.time;
       },
     };
-    return encodeAnswer(this.#run(callOf(queries, query), lazy));
+    return encodeAnswer(this.#run(callOf(this.#spec.queries, query), lazy));
   }
 
   /** Clocks show whole milliseconds, so a member would wait for a fraction without end. */

@@ -3,8 +3,10 @@
  *
  * - request: `[name]` or `[name, input]`
  * - check: `{ check: request }`, a query that only validates the input of a command
+ * - import: `{ import: [table, rows] }`, a command that sets rows, which are `[key, row]`
  * - answer: `[result]`, `[details, code]`, or `[message, code, true]` for a command that was
- *   applied and whose result cannot be sent
+ *   applied and whose result cannot be sent, or `[message, code, ms]` for an operation that has not
+ *   run, and is to be sent again after that time
  *
  * Input, result and details are bytes (values/cbor.ts).
  */
@@ -15,7 +17,7 @@ import { unorderedDigest } from './values/digest.ts';
 import { UnstorableError } from './values/storable.ts';
 
 export type Request = readonly [name: string, input?: Uint8Array];
-export type Answer = readonly [value: Uint8Array, code?: string, isApplied?: true];
+export type Answer = readonly [value: Uint8Array, code?: string, isAppliedOrDelay?: true | number];
 
 const UNSENDABLE = 'RESULT_UNSENDABLE';
 
@@ -44,6 +46,28 @@ export function checkedBy(query: unknown): Request | undefined {
   return isRequest(request) ? request : undefined;
 }
 
+export interface Import {
+  readonly table: string;
+  readonly rows: readonly (readonly [key: unknown, row: unknown])[];
+}
+
+/** Throws UnstorableError. */
+export function encodeImport({ table, rows }: Import): object {
+  return { import: encodeValue([table, rows], 'rows') };
+}
+
+/** The rows that a command sets, if it is an import. */
+export function importedBy(command: unknown): Import | Rejection | undefined {
+  const bytes = (command as { readonly import?: unknown } | null | undefined)?.import;
+  if (bytes === undefined) return undefined;
+  try {
+    const [table, rows] = decodeValue(bytes as Uint8Array, 'rows') as [string, Import['rows']];
+    return { table, rows: rows.map(([key, row]) => [key, row]) };
+  } catch {
+    return new Rejection('INVALID_INPUT', 'an import is the name of a table, and its rows');
+  }
+}
+
 /** Throws if the bytes hold no storable value. */
 export function inputOf([, input]: Request, mayEscape = true): unknown {
   return input === undefined ? undefined : decodeValue(input, 'input', mayEscape);
@@ -70,6 +94,15 @@ export function encodeAnswerOrFailure(returned: unknown): Answer {
     if (returned instanceof Rejection) return encodeAnswer(new Rejection(returned.code, message));
     return unsendable(message);
   }
+}
+
+export function tryAgain(delay: number, reason?: string): Answer {
+  return [encodeValue(reason, 'details'), 'TRY_AGAIN', delay];
+}
+
+/** After how many ms the operation is to be sent again, if it has not run. */
+export function retryDelayOf(answer: unknown): number | undefined {
+  return isAnswer(answer) && typeof answer[2] === 'number' ? answer[2] : undefined;
 }
 
 export function unsendable(reason: string): Answer {

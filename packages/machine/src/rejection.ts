@@ -14,8 +14,9 @@ export class Rejection<Code extends string = string, Details = unknown> {
 }
 
 /**
- * Turns down an operation: `return reject('TAKEN', { by: guest })`. The caller gets a
- * RejectedError with this code and these details. The handler must not have changed the state.
+ * Turns down an operation: `return reject('TAKEN', { by: guest })`. The caller gets a RejectedError
+ * with this code and these details. With tables, that undoes what the handler has changed; without,
+ * it must not have changed the state.
  */
 export function reject<const Code extends string, Details = undefined>(
   code: Code,
@@ -29,6 +30,14 @@ export function reject<const Code extends string, Details = undefined>(
 export type BuiltInRejection =
   | Rejection<'UNKNOWN_OPERATION', string>
   | Rejection<'INVALID_INPUT', string>;
+
+/** Rejections that a definition with tables has besides. Their details are a message. */
+export type TableRejection =
+  | Rejection<'MACHINE_ERROR', string>
+  | Rejection<'LIMIT_EXCEEDED', string>
+  | Rejection<'DUPLICATE_KEY', string>
+  | Rejection<'STATE_LIMIT', string>
+  | Rejection<'TRY_AGAIN', string | undefined>;
 
 /** An operation was rejected, and has changed nothing. */
 export class RejectedError<Code extends string = string, Details = unknown> extends Error {

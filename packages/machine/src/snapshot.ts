@@ -2,12 +2,15 @@
  * The snapshot of a defined machine. The first chunk is `['seedraft-machine', format, name,
  * version, heapBytes]`, and the others are the bytes of the state (values/cbor.ts).
  */
+import { HAS_NO_TABLES, HAS_TABLES, type MachineInfo } from 'seedraft/replica';
 import type { Spec } from './spec.ts';
 import { decodeState, encodeStateWithFormat } from './values/cbor.ts';
 import { unwrapReferences } from './values/wrapped-references.ts';
 
-const MARK = 'seedraft-machine';
-const FORMATS: readonly unknown[] = [1, 2];
+export const MARK = 'seedraft-machine';
+/** See tables/rows/snapshot.ts. */
+export const TABLES_FORMAT = 3;
+const FORMATS: readonly unknown[] = [1, 2, TABLES_FORMAT];
 const CHUNK_BYTES = 64 * 1024;
 
 /** A definition cannot open a snapshot that another one wrote. */
@@ -50,8 +53,14 @@ export function readSnapshot(
 }
 
 /** Throws AmbiguousReferences unless the state in these chunks can be restored. */
-export function assertRestorable([, ...parts]: Iterable<unknown>): void {
-  unwrapReferences(joined(parts as Uint8Array[]));
+export function assertRestorable(chunks: Iterable<unknown>): void {
+  const parts: unknown[] = [];
+  for (const chunk of chunks) {
+    // Tables may be larger than the memory, and have no such references.
+    if (parts.length === 0 && writerOf(chunk)?.hasTables) return;
+    parts.push(chunk);
+  }
+  unwrapReferences(joined(parts.slice(1) as Uint8Array[]));
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
@@ -65,14 +74,18 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /** The machine that wrote a snapshot with this first chunk, or null if it was no definition. */
-export function writerOf(head: unknown): Pick<Spec, 'name' | 'version'> | null {
-  const [mark, , name, version] = Array.isArray(head) ? head : [];
-  return mark === MARK ? { name, version } : null;
+export function writerOf(head: unknown): Writer | null {
+  const [mark, format, name, version] = Array.isArray(head) ? head : [];
+  return mark === MARK
+    ? { name, version, ...(format === TABLES_FORMAT && { hasTables: true }) }
+    : null;
 }
 
-/** Throws unless this definition can open a snapshot with this first chunk. */
-function versionIn(spec: Spec, head: unknown): number {
-  const [mark, format, name, version] = Array.isArray(head) ? head : [];
+type Writer = Pick<MachineInfo, 'name' | 'version' | 'hasTables'>;
+
+/** Throws unless a snapshot with this first chunk is of this machine, in any version. */
+export function assertOwnSnapshot(own: Omit<Writer, 'version'>, head: unknown): void {
+  const [mark, format, name] = Array.isArray(head) ? head : [];
   if (mark !== MARK) {
     throw new SnapshotError(
       'the snapshot is not of defineMachine: start the machine that wrote it',
@@ -80,10 +93,18 @@ function versionIn(spec: Spec, head: unknown): number {
   }
   if (!FORMATS.includes(format))
     throw new SnapshotError(`the snapshot has format ${format}: upgrade seedraft`);
-  if (name !== null && name !== spec.name) {
+  if (name !== null && name !== own.name) {
     throw new SnapshotError(`the snapshot is of the machine ${name}: start that machine`);
   }
+  if ((format === TABLES_FORMAT) !== (own.hasTables === true)) {
+    throw new SnapshotError(`the snapshot ${own.hasTables ? HAS_NO_TABLES : HAS_TABLES}`);
+  }
+}
 
+/** Throws unless this definition can open a snapshot with this first chunk. */
+function versionIn(spec: Spec, head: unknown): number {
+  assertOwnSnapshot(spec, head);
+  const { version } = writerOf(head)!;
   const versions = `the snapshot has version ${version}, and the machine ${spec.version}`;
   if (version > spec.version)
     throw new SnapshotError(`${versions}: start version ${version} or later`);

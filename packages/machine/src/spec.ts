@@ -1,6 +1,7 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
+import type { MachineInfo } from 'seedraft/replica';
 import type { Schema } from './schema.ts';
-import type { HandlerContext, MachineOptions, Timer } from './types.ts';
+import type { HandlerContext, Migration, Timer } from './types.ts';
 
 export interface Operation {
   readonly input: Schema | undefined;
@@ -12,7 +13,9 @@ export interface Operation {
 export interface Spec {
   readonly name: string | null;
   readonly version: number;
-  readonly migrate: MachineOptions<object>['migrate'];
+  readonly migrate: ((state: unknown, version: number) => object) | undefined;
+  /** In place of `migrate` for a definition with tables: by the name of a table or field. */
+  readonly migrations: ReadonlyMap<string, Migration>;
   readonly state: () => object;
   readonly commands: ReadonlyMap<string, Operation>;
   readonly queries: ReadonlyMap<string, Operation>;
@@ -34,6 +37,10 @@ export function specOf(definition: unknown, source = 'defineMachine'): Spec {
   } catch (thrown) {
     throw new TypeError(`${source}: ${(thrown as Error).message}`);
   }
+}
+
+export function infoOf({ name, version, commands, queries }: Spec): MachineInfo {
+  return { name, version, commands: [...commands.keys()], queries: [...queries.keys()] };
 }
 
 function validated(definition: unknown): Spec {
@@ -61,10 +68,12 @@ function validated(definition: unknown): Spec {
   }
   if (typeof state !== 'function') fail('state must be a function: state: () => ({ count: 0 })');
 
+  const isGroup = typeof migrate === 'object' && migrate !== null;
   const spec: Spec = {
     name: name ?? null,
     version: version as number,
-    migrate: migrate === undefined ? undefined : functionOf('migrate', migrate),
+    migrate: migrate === undefined || isGroup ? undefined : functionOf('migrate', migrate),
+    migrations: groupOf('migrate', isGroup ? migrate : undefined, functionOf<Migration>),
     state: state as () => object,
     commands: groupOf('commands', groups.commands, operationOf),
     queries: groupOf('queries', groups.queries, operationOf),

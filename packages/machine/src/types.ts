@@ -2,11 +2,13 @@
 import type { ReadMode } from 'seedraft/replica';
 import type { BuiltInRejection, RejectedError, Rejection } from './rejection.ts';
 import type { Schema } from './schema.ts';
+import type { Key } from './tables/rows/keys.ts';
+import type { Table } from './tables/table.ts';
 
 export interface HandlerContext {
   /**
-   * Cluster time: the milliseconds for which the cluster has run, counted from 0. It is no date. It
-   * is the same on every member, and never decreases.
+   * With tables: the leader's date, in milliseconds since 1970. Otherwise cluster time: the
+   * milliseconds for which the cluster has run, counted from 0. Neither ever decreases.
    */
   readonly time: number;
 }
@@ -18,7 +20,7 @@ type OutputOf<S> = S extends Schema<unknown, infer Output> ? Output : undefined;
 export interface Handler<State, S = unknown> {
   /** Any Standard Schema. Default: the operation takes no input. */
   readonly input?: S;
-  /** Must be deterministic and synchronous. A command changes `state` in place. */
+  /** Must be synchronous, and without tables deterministic. A command changes `state` in place. */
   readonly run: (state: State, input: OutputOf<S>, context: HandlerContext) => unknown;
   /** Inputs for the simulator, in place of those that it draws from the schema. */
   readonly examples?: readonly NoInfer<InputOf<S>>[];
@@ -41,14 +43,45 @@ export interface Timer<State> {
   readonly run: (state: State, context: HandlerContext) => void;
 }
 
+export interface MigrationContext {
+  /** The key of the row, or the name of the field. */
+  readonly key: Key;
+  /**
+   * Turns a stored `time` into a date. It changes only the cluster times of a definition that had
+   * no tables.
+   */
+  dateOf(time: number): number;
+}
+
+/** Converts a row or a field of an earlier version. It must depend on its arguments alone. */
+export type Migration<Value = unknown> = (
+  // biome-ignore lint/suspicious/noExplicitAny: the type of an earlier row is gone.
+  value: any,
+  version: number,
+  context: MigrationContext,
+) => Value;
+
+type Migrations<State> = {
+  readonly [Name in keyof State]?: Migration<
+    State[Name] extends AnyTable<infer Row> ? Row : State[Name]
+  >;
+};
+
+/** Matches a table whatever its keys and indexes are. */
+// biome-ignore lint/suspicious/noExplicitAny: keys are given and returned, so none other matches.
+export type AnyTable<Row = any> = Table<any, Row, any>;
+
 export interface MachineOptions<State> {
   /** With a name, a data directory or backup refuses to open under another machine. */
   readonly name?: string;
   /** Version of the state's shape, from 1. Default 1. */
   readonly version?: number;
-  /** Converts the state in a snapshot of an earlier version. */
+  /**
+   * With tables: a function for each table or field whose shape has changed. Otherwise one
+   * function, which converts the state in a snapshot of an earlier version.
+   */
   // biome-ignore lint/suspicious/noExplicitAny: the type of an earlier state is gone.
-  readonly migrate?: (state: any, version: number) => NoInfer<State>;
+  readonly migrate?: ((state: any, version: number) => NoInfer<State>) | NoInfer<Migrations<State>>;
   /** Creates the initial state, an object. */
   readonly state: () => State;
   readonly timers?: Readonly<Record<string, Timer<NoInfer<State>>>>;
@@ -72,7 +105,7 @@ export type Result<H> = Exclude<ReturnOf<H>, Rejection>;
 /** The rejections that a handler returns. */
 export type Rejections<H> = Extract<ReturnOf<H>, Rejection>;
 
-type ErrorOf<R> =
+export type ErrorOf<R> =
   R extends Rejection<infer Code, infer Details> ? RejectedError<Code, Details> : never;
 /** The errors with which these handlers reject operations. */
 export type Errors<All> = ErrorOf<ReturnOf<All[keyof All]> | BuiltInRejection>;

@@ -3,7 +3,14 @@
  * proposed it. So the log decides what is rejected, and not the code that replays it.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { inputOf, isRequest, type Request } from './protocol.ts';
+import {
+  type Answer,
+  checkedBy,
+  encodeAnswer,
+  inputOf,
+  isRequest,
+  type Request,
+} from './protocol.ts';
 import { type Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput } from './schema.ts';
 import type { Operation, Spec } from './spec.ts';
@@ -39,6 +46,14 @@ export function callOf(
   }
   const parsed = parseRequest(operation, request as Request, mayEscape);
   return parsed.ok ? { operation, input: parsed.value } : reject('INVALID_INPUT', parsed.message);
+}
+
+/** Answers a query that only validates the input of a command. Undefined for any other. */
+export function answerToCheck({ commands }: Spec, query: unknown): Answer | undefined {
+  const checked = checkedBy(query);
+  if (checked === undefined || !commands.has(checked[0])) return undefined;
+  const call = callOf(commands, checked);
+  return encodeAnswer('code' in call ? call : undefined);
 }
 
 function parseRequest({ input: schema }: Operation, request: Request, mayEscape: boolean): Parsed {

@@ -2,7 +2,7 @@
  * Encodes the values of users' machines with cbor-x. The bytes are opaque to the rest of seedraft,
  * and not canonical: equal values may differ in them.
  */
-import { Decoder, Encoder } from 'cbor-x/index-no-eval';
+import { clearSource, Decoder, Encoder } from 'cbor-x/index-no-eval';
 import { copyBytes } from 'seedraft/codec';
 import { isSafeCbor } from './scan.ts';
 import { assertStorable, type Traits, UnstorableError } from './storable.ts';
@@ -95,11 +95,33 @@ export function encodeStateWithFormat(
   if (traits.length >= MAX_STATE_LENGTH) {
     throw new UnstorableError('state', 'it is larger than 2 GiB. Delete data');
   }
+  return encodeChecked(state, traits, keepsOverlaps);
+}
+
+function encodeChecked(
+  state: unknown,
+  traits: Traits,
+  keepsOverlaps: boolean,
+): { bytes: Uint8Array; format: 1 | 2 } {
   const views = overlapping(keepsOverlaps ? traits.typedArrays : []);
   const format = traits.needsEscapes || views.size > 0 ? 2 : 1;
   const isPlain = format === 1 && traits.shared.size === 0;
   return { bytes: encode(isPlain ? state : withTags(state, traits.shared, views), traits), format };
 }
+
+/**
+ * Encodes a row of a table like a state; `decodeWritten` reads it. Returns null, without the work,
+ * if it would have more than `maxBytes`. Throws UnstorableError, whose path begins with `root()`.
+ */
+export function encodeRow(row: unknown, maxBytes: number, root: () => string): Uint8Array | null {
+  const traits = assertStorable(row, 'state', root);
+  return traits.length > maxBytes ? null : encodeChecked(row, traits, true).bytes;
+}
+
+/**
+ * A decoder that was interrupted would take each later call for a nested one, and copy its input.
+ */
+export const resetDecoder: () => void = clearSource;
 
 /**
  * Decodes what `encodeState` wrote; snapshots have checksums, so the bytes are trusted. Throws

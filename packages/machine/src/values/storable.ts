@@ -75,14 +75,17 @@ interface Problem {
 }
 
 /**
- * Throws UnstorableError, whose path begins with `root`, unless the value is storable. Anything but
- * a `state`, a `result` and `details` counts as an input.
+ * Throws UnstorableError, whose path begins with `shownRoot()` or `root`, unless the value is
+ * storable. Anything but a `state`, a `result` and `details` counts as an input.
  */
-export function assertStorable(value: unknown, root: string): Traits {
+export function assertStorable(value: unknown, root: string, shownRoot?: () => string): Traits {
   const walk = new Walk(root);
   const problem = walk.problemIn(value, 0);
   if (problem === null) return walk;
-  throw new UnstorableError(root + problem.steps.reverse().join(''), problem.reason);
+  throw new UnstorableError(
+    (shownRoot?.() ?? root) + problem.steps.reverse().join(''),
+    problem.reason,
+  );
 }
 
 const refuse = (reason: string): Problem => ({ reason, steps: [] });

@@ -1,0 +1,29 @@
+/** Sends an operation again while the cluster answers that it has not run it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { retryDelayOf } from './protocol.ts';
+import type { CallOptions } from './types.ts';
+
+/** For a call without a timeout of its own, in ms. */
+const DEFAULT_TIMEOUT = 10_000;
+
+/**
+ * Returns the first other answer, or the last one when the timeout is over. Each attempt is a new
+ * request, since a session would repeat its answer.
+ */
+export async function sendUntilRun<Options extends CallOptions>(
+  send: (options: Options | undefined) => Promise<unknown>,
+  options?: Options,
+): Promise<unknown> {
+  const began = performance.now();
+  let answer = await send(options);
+  for (let delay = retryDelayOf(answer); delay !== undefined; delay = retryDelayOf(answer)) {
+    const left = Math.floor(
+      (options?.timeout ?? DEFAULT_TIMEOUT) - (performance.now() - began) - delay,
+    );
+    // An attempt that ends by its timeout would turn a certain outcome into an unknown one.
+    if (left <= delay) break;
+    if (delay > 0) await sleep(delay);
+    answer = await send(options?.timeout === undefined ? options : { ...options, timeout: left });
+  }
+  return answer;
+}

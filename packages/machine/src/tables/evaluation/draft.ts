@@ -1,0 +1,261 @@
+/**
+ * One entry of the log while the leader evaluates it: the catalog if the code has changed it, the
+ * timers that are due, and the commands. An entry without commands migrates some rows instead.
+ *
+ * A timeout can end `fill` anywhere. Only `steps` is trusted afterwards: a step is listed before it
+ * runs, and gets its outcome by one assignment.
+ */
+import type { EvaluatedEntry } from 'seedraft/replica';
+import { type Answer, encodeAnswer, isRequest, tryAgain } from '../../protocol.ts';
+import { Rejection, reject } from '../../rejection.ts';
+import { AFTER } from '../rows/keys.ts';
+import type { Write } from '../rows/layout.ts';
+import type { Overlay } from '../rows/overlay.ts';
+import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
+import { changesTooMuch } from '../transactions/limits.ts';
+import { IndexNotBuilt } from '../transactions/table-rows.ts';
+import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
+import * as tasks from './tasks.ts';
+
+export interface Step {
+  readonly task: Task;
+  outcome?: Outcome;
+  milliseconds?: number;
+}
+
+export interface DraftContext extends Surroundings {
+  readonly view: Overlay;
+  readonly executor: Executor;
+  readonly time: number;
+  /** At the limit of the state, a command must not add to it. */
+  readonly isFull: boolean;
+  /** The date before which a timer or a table's migration that has failed is left alone. */
+  retryAt(task: Pick<Task, 'kind' | 'name'>): number;
+  now(): number;
+}
+
+/** A command that does not fit goes into another entry. */
+export class EntryFull extends Error {}
+
+/** No further step begins beyond these, since every member applies an entry without a pause. */
+const MAX_WRITES = 2000;
+const MAX_TIMER_RUNS = 200;
+const MAX_MIGRATED_ROWS = 500;
+const ENVELOPE_BYTES = 128;
+/** For the catalog with the key that a migration has reached. */
+const PROGRESS_BYTES = 32 * 1024;
+/** The answer of a command that has not run, or what CBOR adds to any other. */
+const ANSWER_BYTES = 32;
+const MAX_MESSAGE_LENGTH = 300;
+/** How long a caller waits for an index, in ms. */
+const INDEX_RETRY = 250;
+
+const STATE_LIMIT = reject(
+  'STATE_LIMIT',
+  'the state has reached its size limit, and the command would add to it. Delete rows, or raise --max-state on every member',
+);
+
+export class Draft {
+  readonly steps: Step[] = [];
+  /** When a timer is due next. -Infinity if that is not known. */
+  dueAt: number;
+  readonly #context: DraftContext;
+  readonly #commands: readonly unknown[];
+  #catalog: Catalog;
+  readonly #capacity: number;
+  #room: number;
+  #isEmpty = true;
+  #writes = 0;
+  #timerRuns = 0;
+  readonly #failedTimers = new Set<string>();
+  #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
+
+  /** `dueAt` is that of the entry before. */
+  constructor(context: DraftContext, commands: readonly unknown[], dueAt: number) {
+    this.#context = context;
+    this.#commands = commands;
+    this.dueAt = dueAt;
+    this.#catalog = context.executor.catalogOf(context.view);
+    const reserved = commands.length === 0 ? PROGRESS_BYTES : ANSWER_BYTES * commands.length;
+    this.#capacity = context.maxBytes - ENVELOPE_BYTES - Math.min(reserved, context.maxBytes / 2);
+    this.#room = this.#capacity;
+  }
+
+  get isMigrating(): boolean {
+    return this.#migrated !== null;
+  }
+
+  fill(): void {
+    const { executor, time } = this.#context;
+    if (!tasks.isRecorded(executor.declarations, this.#catalog)) {
+      if (this.#take(tasks.catalogTask(time)).failure !== null) return;
+      this.#catalog = executor.catalogOf(this.#context.view);
+    }
+    this.#runTimers();
+    for (const command of this.#commands) {
+      if (this.#writes >= MAX_WRITES) return;
+      const { failure } = this.#take(tasks.callTask(executor.spec, 'command', command, { time }));
+      if (failure?.thrown instanceof EntryFull) return;
+      this.#runTimers();
+    }
+    if (this.#commands.length === 0) this.#migrate();
+  }
+
+  #take(task: Task): Outcome {
+    const { now, view } = this.#context;
+    const step: Step = { task };
+    this.steps.push(step);
+    const began = now();
+    const outcome = this.judged(task, this.run(task));
+    step.outcome = outcome;
+    step.milliseconds = now() - began;
+
+    for (const write of outcome.writes) view.put(write);
+    this.#writes += outcome.writes.length;
+    const cost = costOf(task, outcome);
+    this.#room -= cost;
+    this.#isEmpty &&= cost === 0;
+    if (outcome.writes.length > 0) this.dueAt = -Infinity;
+    return outcome;
+  }
+
+  run(task: Task): Outcome {
+    return this.#context.executor.run(task, this.#context, this.#catalog);
+  }
+
+  /** Undoes a transaction that the entry or the state has no room for. */
+  judged(task: Task, outcome: Outcome): Outcome {
+    const { rowsRead, failure, writes } = outcome;
+    const refused = (thrown: unknown): Outcome => failed(thrown, rowsRead);
+    const cost = costOf(task, outcome);
+    const isTooLarge = failure === null && cost > this.#capacity;
+    if (isTooLarge) return this.judged(task, refused(changesTooMuch(this.#context.maxBytes)));
+    // The first step is never put off, or it would be for ever.
+    if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(new EntryFull());
+    if (failure !== null) return outcome;
+    if (task.kind === 'command' && this.#context.isFull && outcome.growth > 0)
+      return refused(STATE_LIMIT);
+    if (task.kind !== 'timer' || writes.length > 0) return outcome;
+    return refused(new Error('it stays due: its run must change what its at returns'));
+  }
+
+  #runTimers(): void {
+    const { executor, time } = this.#context;
+    const { timers } = executor.spec;
+    while (this.dueAt <= time) {
+      const name = this.#findDueTimer();
+      const isBusy = this.#timerRuns >= MAX_TIMER_RUNS || this.#writes >= MAX_WRITES / 2;
+      if (name === null || isBusy) return;
+      this.#timerRuns += 1;
+      const { failure } = this.#take(tasks.timerTask(name, timers.get(name)!, time));
+      if (failure?.thrown instanceof EntryFull) this.#timerRuns = MAX_TIMER_RUNS;
+      else if (failure !== null) this.#failedTimers.add(name);
+    }
+  }
+
+  /** Sets `dueAt`, and returns the timer with the earliest deadline if that has come. */
+  #findDueTimer(): string | null {
+    const { executor, time, retryAt } = this.#context;
+    let [first, dueAt]: [string | null, number] = [null, Infinity];
+    for (const [name, timer] of executor.spec.timers) {
+      if (this.#failedTimers.has(name)) continue;
+      let at = retryAt({ kind: 'timer', name });
+      if (at <= time) {
+        const { failure, returned } = this.#take(tasks.deadlineTask(name, timer, time));
+        if (failure !== null) this.#failedTimers.add(name);
+        at = failure === null ? (returned as number) : Infinity;
+      }
+      if (at < dueAt) [first, dueAt] = [name, at];
+    }
+    this.dueAt = dueAt;
+    return dueAt <= time ? first : null;
+  }
+
+  #migrate(): void {
+    const { executor, view, time, retryAt } = this.#context;
+    const isDue = (name: string): boolean =>
+      Boolean(recordOf(this.#catalog, name)?.migration) &&
+      retryAt({ kind: 'migration', name }) <= time;
+    const table = executor.declarations.tables.find(({ name }) => isDue(name));
+    if (table === undefined) return;
+    const record = recordOf(this.#catalog, table.name)!;
+    const migrated = { record, isAtEnd: false };
+    this.#migrated = migrated;
+
+    const { rows } = table.layout;
+    let from = rows + record.migration!.from;
+    for (let count = 0; count < MAX_MIGRATED_ROWS && this.#writes < MAX_WRITES; count += 1) {
+      const name = view.seek(from, rows + AFTER, false);
+      migrated.isAtEnd = name === undefined;
+      if (name === undefined) return;
+      if (this.#take(tasks.migrationTask(table, name.slice(rows.length), time)).failure) return;
+      from = `${name}\0`;
+    }
+  }
+
+  /** Runs none of the user's code, so it needs no timeout. */
+  finish(): void {
+    if (this.#migrated === null) return;
+    const { record, isAtEnd } = this.#migrated;
+    const done = this.steps.filter(
+      ({ task, outcome }) => task.kind === 'migration' && outcome?.failure === null,
+    );
+    if (done.length === 0 && !isAtEnd) return;
+    const from = `${done.at(-1)?.task.subject as string}\0`;
+    const migration = isAtEnd ? null : { from, done: record.migration!.done + done.length };
+    this.#migrated = null;
+    this.#room = this.#capacity;
+    this.#take(tasks.progressTask(record, migration, this.#context.time));
+  }
+
+  /** The last write of each row. */
+  get writes(): readonly Write[] {
+    const last = new Map<string, Write>();
+    for (const { outcome } of this.steps)
+      for (const write of outcome?.writes ?? []) last.set(write[0], write);
+    return [...last.values()];
+  }
+
+  toEntry(writes: readonly Write[]): EvaluatedEntry {
+    const ran = this.steps.filter(({ task }) => task.kind === 'command');
+    const blocked = this.steps.find(
+      ({ task, outcome }) => task.kind === 'catalog' && outcome!.failure,
+    );
+    const commands: unknown[] = [];
+    const results = this.#commands.map((command, at) => {
+      const outcome = (ran[at] ?? blocked)?.outcome;
+      const hasRun = outcome !== undefined && !(outcome.failure?.thrown instanceof EntryFull);
+      if (hasRun) commands.push(isRequest(command) ? command : null);
+      return hasRun ? answerOf(outcome) : tryAgain(0);
+    });
+    return { commands, results, change: [this.#context.time, ...writes.flat()] };
+  }
+}
+
+/** What a step adds to the entry: its writes, and a command's request and answer. */
+function costOf({ kind, subject }: Task, { bytes, answer, failure }: Outcome): number {
+  if (kind !== 'command') return bytes;
+  const request = isRequest(subject) ? 3 * subject[0].length + (subject[1]?.length ?? 0) : 0;
+  const result =
+    failure === null ? answer![0].length + 3 * (answer![1]?.length ?? 0) : 4 * MAX_MESSAGE_LENGTH;
+  return bytes + request + result;
+}
+
+/** A caller gets the message of an exception, but not its stack. */
+export function answerOf({ answer, failure }: Outcome): Answer {
+  if (failure === null) return answer!;
+  const { thrown } = failure;
+  if (thrown instanceof IndexNotBuilt) return tryAgain(INDEX_RETRY, thrown.message);
+  const { code, details } =
+    thrown instanceof Rejection ? thrown : reject('MACHINE_ERROR', describeThrown(thrown));
+  return encodeAnswer(reject(code, String(details).slice(0, MAX_MESSAGE_LENGTH)));
+}
+
+export function describeThrown(thrown: unknown): string {
+  if (thrown instanceof Rejection) return `${thrown.code}: ${String(thrown.details)}`;
+  try {
+    return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
+  } catch {
+    return 'a value that is no Error';
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * The leader's side of a definition with tables. It evaluates entries on the applied rows and an
+ * overlay of those that it has evaluated before, until these are applied or discarded.
+ */
+import type { EvaluatedEntry, EvaluationContext } from 'seedraft/replica';
+import type { AppliedRows } from '../rows/applied-rows.ts';
+import type { Write } from '../rows/layout.ts';
+import { Overlay } from '../rows/overlay.ts';
+import { recordOf } from '../transactions/catalog.ts';
+import { IndexNotBuilt } from '../transactions/table-rows.ts';
+import { Draft, type DraftContext, EntryFull, type Step } from './draft.ts';
+import type { Task } from './executor.ts';
+import type { Supervised } from './supervised.ts';
+
+/** In rows read and written. Further entries wait for the next turn, so that heartbeats go out. */
+const MAX_WORK = 5000;
+/** A timer or a migration that has failed is tried again after these ms, doubling. */
+const FIRST_RETRY = 1000;
+const LAST_RETRY = 60_000;
+
+interface Retry {
+  readonly task: Task;
+  readonly at: number;
+  readonly delay: number;
+}
+
+export class Leader {
+  readonly #supervised: Supervised;
+  readonly #applied: AppliedRows;
+  #overlay: Overlay;
+  /** The writes of each entry that is not applied, oldest first. */
+  readonly #pending: (readonly Write[])[] = [];
+  #time = 0;
+  /** When a timer is due next. -Infinity until an evaluation has computed it. */
+  #timersAt = -Infinity;
+  #migrationAt = Infinity;
+  readonly #retries = new Map<string, Retry>();
+
+  constructor(supervised: Supervised, applied: AppliedRows) {
+    this.#supervised = supervised;
+    this.#applied = applied;
+    this.#overlay = new Overlay(applied);
+  }
+
+  get dueAt(): number {
+    return Math.min(this.#timersAt, this.#migrationAt);
+  }
+
+  evaluate(
+    proposals: readonly (readonly unknown[])[],
+    { date, maxBytes, isFull }: EvaluationContext,
+    changedIndexes: ReadonlySet<string>,
+  ): { entries: EvaluatedEntry[]; hasTimedOut: boolean } {
+    const { executor, supervisor } = this.#supervised;
+    this.#time = Math.max(this.#time, this.#applied.head.date, date);
+    const context = {
+      view: this.#overlay,
+      maxBytes,
+      changedIndexes,
+      executor,
+      time: this.#time,
+      isFull,
+      retryAt: (task) => this.#retries.get(keyOf(task))?.at ?? -Infinity,
+      now: supervisor.now,
+    } satisfies DraftContext;
+
+    const drafts: Draft[] = [];
+    const fill = (): void => {
+      let work = 0;
+      for (const commands of proposals) {
+        const draft = new Draft(context, commands, drafts.at(-1)?.dueAt ?? this.#timersAt);
+        drafts.push(draft);
+        draft.fill();
+        for (const { outcome } of draft.steps)
+          work += 1 + outcome!.rowsRead + outcome!.writes.length;
+        // A migration notes its progress after the timeout, and no entry must come before that.
+        if (work >= MAX_WORK || draft.isMigrating) return;
+      }
+    };
+    const hasTimedOut = !this.#supervised.inTime(fill);
+    if (hasTimedOut) this.#recover(context, drafts);
+    drafts.at(-1)?.finish();
+
+    const entries = drafts.map((draft) => this.#close(draft));
+    this.#timersAt = hasTimedOut ? -Infinity : drafts.at(-1)!.dueAt;
+    this.#schedule(drafts);
+    return { entries, hasTimedOut };
+  }
+
+  /** The step that was running may only have been the last of many, so it runs again alone. */
+  #recover(context: { view: Overlay }, drafts: readonly Draft[]): void {
+    const rebuild = (): void => {
+      this.#rebuild([...this.#pending, ...drafts.map(({ writes }) => writes)]);
+      context.view = this.#overlay;
+    };
+    rebuild();
+    const draft = drafts.at(-1);
+    const step = draft?.steps.at(-1);
+    if (step === undefined || step.outcome !== undefined) return;
+    const outcome = this.#supervised.alone(() => draft!.run(step.task));
+    step.outcome = draft!.judged(step.task, outcome);
+    rebuild();
+  }
+
+  #rebuild(entries: readonly (readonly Write[])[]): void {
+    this.#overlay = new Overlay(this.#applied);
+    for (const writes of entries) for (const write of writes) this.#overlay.put(write);
+  }
+
+  #close(draft: Draft): EvaluatedEntry {
+    const { writes } = draft;
+    this.#pending.push(writes);
+    for (const step of draft.steps) this.#note(step);
+    return draft.toEntry(writes);
+  }
+
+  #note({ task, outcome, milliseconds = 0 }: Step): void {
+    const thrown = outcome!.failure?.thrown;
+    if (thrown instanceof EntryFull) return;
+    if (!(thrown instanceof IndexNotBuilt)) this.#supervised.report(task, outcome!, milliseconds);
+    if (task.kind === 'command') return;
+
+    const key = keyOf(task);
+    if (outcome!.failure === null) {
+      const isIdle = task.kind !== 'deadline' || (outcome!.returned as number) > this.#time;
+      if (isIdle && this.#retries.delete(key)) this.#supervised.recovered(task);
+      return;
+    }
+    const before = thrown instanceof IndexNotBuilt ? 0 : (this.#retries.get(key)?.delay ?? 0);
+    const delay = Math.min(Math.max(FIRST_RETRY, 2 * before), LAST_RETRY);
+    this.#retries.set(key, { task, at: this.#time + delay, delay });
+  }
+
+  #schedule(drafts: readonly Draft[]): void {
+    const { executor } = this.#supervised;
+    const retryAt = (task: Pick<Task, 'kind' | 'name'>): number =>
+      this.#retries.get(keyOf(task))?.at ?? -Infinity;
+    for (const { task, outcome } of drafts.flatMap(({ steps }) => steps)) {
+      if (outcome!.failure === null || task.kind === 'command' || task.kind === 'migration')
+        continue;
+      if (outcome!.failure.thrown instanceof EntryFull) continue;
+      // Without its catalog no timer runs, so only the retry is due.
+      this.#timersAt =
+        task.kind === 'catalog' ? retryAt(task) : Math.min(this.#timersAt, retryAt(task));
+    }
+
+    const catalog = executor.catalogOf(this.#overlay);
+    this.#migrationAt = Infinity;
+    for (const { name } of executor.declarations.tables) {
+      if (!recordOf(catalog, name)?.migration) continue;
+      this.#migrationAt = Math.min(this.#migrationAt, retryAt({ kind: 'migration', name }));
+    }
+  }
+
+  /** The oldest entry was applied. */
+  settle(): void {
+    this.#overlay.settle(this.#pending.shift()!);
+  }
+
+  /** Forgets all entries but the oldest `kept`. */
+  discard(kept: number): void {
+    this.#pending.length = kept;
+    this.#rebuild(this.#pending);
+    this.#timersAt = -Infinity;
+  }
+
+  /** The next leader has its own retries, and reports its own failures. */
+  resign(): void {
+    this.discard(0);
+    for (const { task } of this.#retries.values()) this.#supervised.recovered(task);
+    this.#retries.clear();
+  }
+}
+
+/** A timer's `at` and `run` share their retries. */
+function keyOf({ kind, name }: Pick<Task, 'kind' | 'name'>): string {
+  return `${kind === 'deadline' ? 'timer' : kind} ${name}`;
+}

@@ -1,0 +1,173 @@
+/**
+ * The transactions of a definition: its own functions, and those that keep the catalog up to date.
+ */
+import { importedBy } from '../../protocol.ts';
+import { Rejection, reject } from '../../rejection.ts';
+import type { Spec } from '../../spec.ts';
+import type { Timer } from '../../types.ts';
+import { callOf } from '../../validation.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import { type Catalog, recordOf, type TableRecord, withRecord } from '../transactions/catalog.ts';
+import {
+  type Declarations,
+  nameOfIndex,
+  type TableDeclaration,
+} from '../transactions/declarations.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+import type { Task } from './executor.ts';
+
+export function callTask(
+  spec: Spec,
+  kind: 'command' | 'query',
+  request: unknown,
+  context: { readonly time: number },
+): Task {
+  const operations = kind === 'command' ? spec.commands : spec.queries;
+  const given: unknown = Array.isArray(request) ? request[0] : undefined;
+  return {
+    kind,
+    name: typeof given === 'string' && operations.has(given) ? given : '',
+    subject: request,
+    // Reading the time of a query makes the member bring it up to date.
+    get time(): number {
+      return context.time;
+    },
+    mode: kind === 'command' ? 'write' : 'read',
+    run(state, transaction) {
+      const imported = kind === 'command' ? importedBy(request) : undefined;
+      if (imported !== undefined) return importRows(imported, transaction);
+      const call = callOf(operations, request);
+      return call instanceof Rejection ? call : call.operation.run(state, call.input, context);
+    },
+  };
+}
+
+function importRows(
+  imported: NonNullable<ReturnType<typeof importedBy>>,
+  transaction: Transaction,
+): unknown {
+  if (imported instanceof Rejection) return imported;
+  const { tables } = transaction.setting.declarations;
+  const table = tables.find(({ name }) => name === imported.table);
+  if (table === undefined) {
+    return reject(
+      'INVALID_INPUT',
+      `the machine has the tables: ${tables.map(({ name }) => name).join(', ')}`,
+    );
+  }
+  for (const [key, row] of imported.rows) transaction.table(table).set(key, row);
+  return imported.rows.length;
+}
+
+export function deadlineTask(name: string, { at }: Timer<object>, time: number): Task {
+  const run = (state: object): number => {
+    const deadline: unknown = at(state) ?? Infinity;
+    if (typeof deadline === 'number' && !Number.isNaN(deadline)) return deadline;
+    throw new TypeError(`timers.${name}.at must return milliseconds or undefined, not ${deadline}`);
+  };
+  return { kind: 'deadline', name, time, mode: 'read', run };
+}
+
+export function timerTask(name: string, { run }: Timer<object>, time: number): Task {
+  return { kind: 'timer', name, time, mode: 'write', run: (state) => run(state, { time }) };
+}
+
+/** Stores one row in the current version, and gives it its index entries. */
+export function migrationTask(table: TableDeclaration, id: string, time: number): Task {
+  const run: Task['run'] = (_, transaction) => {
+    const rows = transaction.table(table);
+    rows.rewrite(rows.cellAt(id));
+  };
+  return { kind: 'migration', name: table.name, subject: id, time, mode: 'write', run };
+}
+
+/** Whether the catalog has this version, all its fields and tables, and exactly their indexes. */
+export function isRecorded({ version, fields, tables }: Declarations, catalog: Catalog): boolean {
+  const hasIndexes = ({ name, indexes }: TableDeclaration): boolean => {
+    const recorded = recordOf(catalog, name)?.indexes;
+    const isRecorded = (index: (typeof indexes)[number]): boolean =>
+      recorded!.some((one) => one.name === index.name && one.isUnique === index.isUnique);
+    return recorded?.length === indexes.length && indexes.every(isRecorded);
+  };
+  return (
+    version === catalog.version &&
+    fields.every((name) => catalog.fields.includes(name)) &&
+    tables.every(hasIndexes)
+  );
+}
+
+/** Records what the leader's code declares. If its version is a later one, this is the switch. */
+export function catalogTask(time: number): Task {
+  const run: Task['run'] = (_, transaction) => {
+    const { declarations, catalog } = transaction.setting;
+    const { version, fields, tables } = declarations;
+    transaction.fields();
+    let next: Catalog = {
+      ...catalog,
+      version,
+      fields: [...new Set([...catalog.fields, ...fields])],
+    };
+    for (const record of catalog.tables) {
+      // Nothing migrates a table that the code has dropped.
+      if (record.version === catalog.version) next = withRecord(next, { ...record, version });
+    }
+    for (const table of tables) next = withRecord(next, recordFor(table, transaction));
+    transaction.writeCatalog(next);
+  };
+  return { kind: 'catalog', name: '', time, mode: 'write', run };
+}
+
+function recordFor(table: TableDeclaration, transaction: Transaction): TableRecord {
+  const { declarations, catalog, changedIndexes } = transaction.setting;
+  const { name } = table;
+  const rows = transaction.table(table);
+  const before = recordOf(catalog, name);
+  if (before === undefined) {
+    for (const [key, value] of table.initialRows) rows.set(key, decodeWritten(value));
+  }
+  const isNew = before === undefined || rows.size === 0;
+
+  const indexes = table.indexes.map((index) => {
+    const known = before?.indexes.find((one) => one.name === index.name);
+    const isSame =
+      known?.isUnique === index.isUnique && !changedIndexes.has(nameOfIndex(table, index));
+    const record = {
+      name: index.name,
+      isUnique: index.isUnique,
+      isBuilt: isNew || (isSame && known.isBuilt),
+    };
+    return { record, isSame };
+  });
+  const records = indexes.map(({ record }) => record);
+  if (isNew) return { name, version: declarations.version, indexes: records, migration: null };
+
+  const isSwitch = declarations.version > catalog.version;
+  const migrates =
+    before.version < catalog.version || (isSwitch && declarations.migrations.has(name));
+  const hasOtherIndexes =
+    indexes.length !== before.indexes.length || indexes.some(({ isSame }) => !isSame);
+  const begins = hasOtherIndexes || (isSwitch && migrates);
+  return {
+    name,
+    version: migrates ? before.version : declarations.version,
+    indexes: records,
+    migration: begins ? { from: '', done: 0 } : before.migration,
+  };
+}
+
+/** Records how far the migration of a table has come. With null it has ended. */
+export function progressTask(
+  record: TableRecord,
+  migration: TableRecord['migration'],
+  time: number,
+): Task {
+  const run: Task['run'] = (_, transaction) => {
+    const { catalog } = transaction.setting;
+    const indexes = record.indexes.map((index) => ({ ...index, isBuilt: true }));
+    const ended = { name: record.name, version: catalog.version, indexes, migration };
+    transaction.writeCatalog(
+      withRecord(catalog, migration === null ? ended : { ...record, migration }),
+    );
+  };
+  return { kind: 'catalog', name: record.name, time, mode: 'write', run };
+}

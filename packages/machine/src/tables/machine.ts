@@ -1,0 +1,235 @@
+/** The StateMachine of a definition with tables. README.md follows a command through it. */
+import { type Digest, decodeOrThrow } from 'seedraft/codec';
+import {
+  type Evaluation,
+  type MachineInfo,
+  type MachineOnDisk,
+  MemberStopped,
+  type StateMachine,
+  type TableStatus,
+} from 'seedraft/replica';
+import type { Answer } from '../protocol.ts';
+import { SnapshotError } from '../snapshot.ts';
+import { infoOf, type Spec } from '../spec.ts';
+import type { HandlerContext } from '../types.ts';
+import { answerToCheck } from '../validation.ts';
+import { answerOf } from './evaluation/draft.ts';
+import { DryRun } from './evaluation/dry-run.ts';
+import { Executor } from './evaluation/executor.ts';
+import { Leader } from './evaluation/leader.ts';
+import { Supervised } from './evaluation/supervised.ts';
+import { callTask } from './evaluation/tasks.ts';
+import { AppliedRows } from './rows/applied-rows.ts';
+import { AFTER, encodeKey } from './rows/keys.ts';
+import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
+import { MemoryStorage } from './rows/memory-storage.ts';
+import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
+import type { Storage } from './rows/tree.ts';
+import { decodeCatalog } from './transactions/catalog.ts';
+import { IndexNotBuilt } from './transactions/table-rows.ts';
+
+/** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
+const HEAP_PER_ROW = 260;
+const NO_INDEXES: ReadonlySet<string> = new Set();
+
+export class TableMachine implements StateMachine {
+  /** @internal */
+  readonly executor: Executor;
+  /** @internal */
+  readonly machineInfo: MachineInfo;
+  /** @internal */
+  readonly evaluation: Evaluation;
+  readonly disk: MachineOnDisk;
+  readonly #supervised: Supervised;
+  #storage!: Storage;
+  #applied!: AppliedRows;
+  #leader!: Leader;
+  /** Present while the rows have an earlier version than this code. */
+  #dryRun: DryRun | null = null;
+
+  /** @internal `initial` is what `state()` has returned. */
+  constructor(spec: Spec, initial: object) {
+    this.executor = new Executor(spec, initial);
+    this.machineInfo = { ...infoOf(spec), hasTables: true };
+    this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
+    this.#open(new MemoryStorage());
+    this.evaluation = this.#evaluation();
+    this.disk = {
+      open: (rows) => this.#open(rows),
+      save: () => this.#applied.save(),
+      ranges: () => [],
+      encoder: () => snapshotEncoder(spec.name, () => this.#applied.damaged(TOTALS)),
+      encodedAfter: (name) => (name < END ? `${name}\0` : AFTER),
+      restorer: () => this.#restorer(this.#storage),
+    };
+  }
+
+  /** @internal */
+  get spec(): Spec {
+    return this.executor.spec;
+  }
+
+  /** @internal The committed rows. */
+  get rows(): AppliedRows {
+    return this.#applied;
+  }
+
+  #open(storage: Storage): void {
+    this.#storage = storage;
+    this.#applied = new AppliedRows(storage);
+    this.#leader?.resign();
+    this.#leader = new Leader(this.#supervised, this.#applied);
+    this.#dryRun = null;
+  }
+
+  #evaluation(): Evaluation {
+    return {
+      head: () => this.#applied.head,
+      write: (change, index) => this.#write(change as readonly unknown[], index),
+      evaluate: (proposals, context) =>
+        this.#leader.evaluate(proposals, context, this.#changedIndexes()),
+      settle: () => this.#leader.settle(),
+      discard: (kept) => this.#leader.discard(kept),
+      resign: () => this.#leader.resign(),
+      dueAt: () => this.#leader.dueAt,
+      dryRun: () => this.#currentDryRun(),
+      restartDryRun: () => {
+        this.#dryRun = null;
+      },
+      tables: () => this.#tables(),
+      supervise: (supervisor) => {
+        this.#supervised.supervisor = supervisor;
+      },
+    };
+  }
+
+  /** A change is `[date, name, value, name, value, ...]`; a null value deletes its row. */
+  #write(change: readonly unknown[], index: number): void {
+    const applied = this.#applied;
+    let { version } = applied.head;
+    for (let at = 1; at < change.length; at += 2) {
+      const [name, value] = [change[at] as string, change[at + 1] as Uint8Array | null];
+      applied.put([name, value]);
+      this.#dryRun?.noteWrite(name);
+      if (name === CATALOG) ({ version } = decodeCatalog(value!));
+    }
+    if (version !== applied.head.version) this.#dryRun = null;
+    applied.head = { version, index, date: change[0] as number };
+  }
+
+  #currentDryRun(): DryRun | null {
+    const { version } = this.#applied.head;
+    if (version === 0 || version >= this.spec.version) return null;
+    this.#dryRun ??= new DryRun(this.#supervised, this.#applied);
+    return this.#dryRun;
+  }
+
+  #changedIndexes(): ReadonlySet<string> {
+    return this.#dryRun?.changedIndexes ?? NO_INDEXES;
+  }
+
+  #tables(): TableStatus[] {
+    const applied = this.#applied;
+    return this.executor.catalogOf(applied).tables.map(({ name, indexes, migration }) => {
+      const count = applied.get(layoutOf(name).count);
+      return {
+        name,
+        rows: count === undefined ? 0 : (decodeOrThrow(count) as number),
+        bytes: applied.bytesOf(encodeKey(name)),
+        migratedRows: migration?.done ?? null,
+        unbuiltIndexes: indexes.filter(({ isBuilt }) => !isBuilt).map((index) => index.name),
+      };
+    });
+  }
+
+  /** Members apply the rows of an entry, never its commands. */
+  apply(): never {
+    throw new TypeError(
+      'a definition with tables runs its commands only as the leader of a cluster',
+    );
+  }
+
+  query(query: unknown, context: HandlerContext): Answer {
+    const check = answerToCheck(this.spec, query);
+    if (check !== undefined) return check;
+
+    const applied = this.#applied;
+    const dated = {
+      get time(): number {
+        // The member brings the time up to date only for the queries that read it.
+        void context.time;
+        return applied.head.date;
+      },
+    };
+    const task = callTask(this.spec, 'query', query, dated);
+    const surroundings = {
+      view: applied,
+      maxBytes: Infinity,
+      changedIndexes: this.#changedIndexes(),
+    };
+    const { now } = this.#supervised.supervisor;
+    const began = now();
+    const outcome = this.#supervised.alone(() => this.executor.run(task, surroundings));
+    if (!(outcome.failure?.thrown instanceof IndexNotBuilt))
+      this.#supervised.report(task, outcome, now() - began);
+    return answerOf(outcome);
+  }
+
+  snapshot(): Iterator<unknown> {
+    const storage = this.#storage;
+    if (!(storage instanceof MemoryStorage)) throw new TypeError('a state on disk has an encoder');
+    this.#applied.save();
+    return chunksOfFrozen(this.spec.name, storage.freeze());
+  }
+
+  restore(chunks: Iterable<unknown>): void {
+    const restorer = this.#restorer(new MemoryStorage());
+    for (const chunk of chunks) restorer.take(chunk);
+    restorer.end();
+  }
+
+  #restorer(storage: Storage): ReturnType<MachineOnDisk['restorer']> {
+    this.#open(storage);
+    const { take, end } = snapshotRestorer(this.spec.name, this.#applied);
+    return {
+      take: (chunk) => stopping(() => take(chunk)),
+      end: () =>
+        stopping(() => {
+          end();
+          this.#dryRun = null;
+        }),
+    };
+  }
+
+  digest(): Digest {
+    return this.#applied.digest();
+  }
+
+  size(): number {
+    return this.#applied.bytes;
+  }
+
+  heapBytes(): number {
+    return this.#storage instanceof MemoryStorage ? HEAP_PER_ROW * this.#applied.count : 0;
+  }
+
+  heapBytesOfChunk(chunk: unknown): number {
+    return (HEAP_PER_ROW * (chunk as readonly unknown[]).length) / 2;
+  }
+
+  /**
+   * Every command may be proposed: the leader rejects those that turn out to add to a full state.
+   */
+  neverGrows(): boolean {
+    return true;
+  }
+}
+
+function stopping(restore: () => void): void {
+  try {
+    restore();
+  } catch (thrown) {
+    if (!(thrown instanceof SnapshotError)) throw thrown;
+    throw new MemberStopped('IDENTITY_MISMATCH', `${thrown.message}. The data is unchanged.`);
+  }
+}

@@ -1,0 +1,136 @@
+/** The committed rows of one member, on disk or in memory. No code of the user's runs here. */
+import { type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
+import { MemberStopped, type Rows } from 'seedraft/replica';
+import { EMPTY, END, ownerOf, type RowView, TOTALS, type Write } from './layout.ts';
+import { NO_ROOT, type Root, type Storage, type Summary, Tree } from './tree.ts';
+
+/** What a snapshot holds besides the rows. */
+export interface Head {
+  /** The `version` of the definition that the rows have; 0 before the first change. */
+  readonly version: number;
+  /** The index and the date of the last change. */
+  readonly index: number;
+  readonly date: number;
+}
+
+/** The sum of the rows' hashes, which does not depend on their order. */
+export class RowSum {
+  hi = 0;
+  lo = 0;
+
+  add([hi, lo]: Summary, sign: 1 | -1 = 1): void {
+    this.hi = (this.hi + sign * hi) | 0;
+    this.lo = (this.lo + sign * lo) | 0;
+  }
+}
+
+export interface Totals extends Head, Digest {
+  readonly root: Root;
+  readonly count: number;
+  /** By `ownerOf`. */
+  readonly bytes: readonly (readonly [string, number])[];
+}
+
+const NO_TOTALS: Totals = {
+  version: 0,
+  index: 0,
+  date: 0,
+  hi: 0,
+  lo: 0,
+  root: NO_ROOT,
+  count: 0,
+  bytes: [],
+};
+
+export function decodeTotals(bytes: Uint8Array | undefined): Totals {
+  return bytes === undefined ? NO_TOTALS : (decodeOrThrow(bytes) as Totals);
+}
+
+const hash = new Hash64();
+
+export function summaryOf(name: string, value: Uint8Array): Summary {
+  hash.reset().text(name).bytes(value);
+  return [hash.hi | 0, hash.lo | 0, name.length + value.length];
+}
+
+export class AppliedRows implements RowView {
+  head: Head;
+  readonly sum = new RowSum();
+  /** The number of all replicated rows, and their bytes. */
+  count: number;
+  bytes = 0;
+  readonly #bytesByOwner: Map<string, number>;
+  readonly #storage: Storage & Pick<Rows, 'damaged' | 'clearCache'>;
+  readonly #tree: Tree;
+
+  constructor(storage: Storage) {
+    this.#storage = storage;
+    const { version, index, date, hi, lo, root, count, bytes } = decodeTotals(storage.get(TOTALS));
+    this.head = { version, index, date };
+    this.sum.add([hi, lo, 0]);
+    this.count = count;
+    this.#bytesByOwner = new Map(bytes);
+    for (const [, owned] of bytes) this.bytes += owned;
+    this.#tree = new Tree(storage, root, (name) => this.damaged(name));
+  }
+
+  /** Throws MemberStopped for a row that is old, missing or damaged. */
+  get(name: string): Uint8Array | undefined {
+    const expected = this.#tree.find(name);
+    if (expected === undefined) return undefined;
+    const value = this.#storage.get(name);
+    const found = value && summaryOf(name, value);
+    if (found?.[0] !== expected[0] || found[1] !== expected[1]) throw this.damaged(name);
+    return value;
+  }
+
+  seek(from: string, before: string, isReverse: boolean): string | undefined {
+    const name = isReverse ? this.#tree.last(before) : this.#tree.first(from);
+    return name !== undefined && name >= from && name < before ? name : undefined;
+  }
+
+  put([name, value]: Write): void {
+    const summary = value && summaryOf(name, value);
+    const previous = this.#tree.put(name, summary);
+    if (previous !== undefined) this.#count(name, previous, -1);
+    if (summary !== null) this.#count(name, summary, 1);
+    if (value === null) this.#storage.delete(name);
+    else this.#storage.put(name, value);
+  }
+
+  #count(name: string, summary: Summary, sign: 1 | -1): void {
+    const owner = ownerOf(name);
+    this.sum.add(summary, sign);
+    this.count += sign;
+    this.bytes += sign * summary[2];
+    this.#bytesByOwner.set(owner, this.bytesOf(owner) + sign * summary[2]);
+  }
+
+  bytesOf(owner: string): number {
+    return this.#bytesByOwner.get(owner) ?? 0;
+  }
+
+  digest(): Digest {
+    const { version, index, date } = this.head;
+    return hash.reset(this.sum.hi, this.sum.lo).number(version).number(index).number(date).digest();
+  }
+
+  /** Writes what is kept in memory, so that the storage alone holds the state. */
+  save(): void {
+    const { head, sum, count } = this;
+    const bytes = [...this.#bytesByOwner];
+    const totals: Totals = { root: this.#tree.save(), count, bytes, ...head, ...sum };
+    this.#storage.put(TOTALS, encode(totals));
+    this.#storage.put(END, EMPTY);
+  }
+
+  clearCaches(): void {
+    this.#tree.clearCache();
+    this.#storage.clearCache?.();
+  }
+
+  damaged(name: string): MemberStopped {
+    const message = `the state is damaged (row ${JSON.stringify(name)} fails its checksum)`;
+    return this.#storage.damaged?.(name) ?? new MemberStopped('STATE_DAMAGED', message);
+  }
+}

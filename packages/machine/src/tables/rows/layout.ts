@@ -1,0 +1,57 @@
+/**
+ * The names of all rows, in their order. Those from CATALOG up to END are replicated: they are in
+ * the log, in snapshots and in the digest. The others belong to one member.
+ */
+import { decodeKey, encodeKey } from './keys.ts';
+
+/** The digest, the last change and the root of the tree. It comes first, like a snapshot's head. */
+export const TOTALS = 'a';
+/** The version of the rows, and the tables with their indexes (catalog.ts). */
+export const CATALOG = 'c';
+/** The fields of the state that are no tables, as one object. */
+export const FIELDS = 'f';
+const COUNT = 'n';
+const ROW = 't';
+const INDEX_ENTRY = 'x';
+/** An empty row, by which a reader of the disk knows that it has seen all replicated ones. */
+export const END = 'y';
+export const PAGE = 'z';
+
+/** The names of one table's rows. */
+export interface TableLayout {
+  /** The row that holds the number of its rows. */
+  readonly count: string;
+  /** Followed by the key. */
+  readonly rows: string;
+  /** Followed by the name of the index, the key in it, and the key of the row. */
+  readonly entries: string;
+}
+
+export function layoutOf(table: string): TableLayout {
+  const name = encodeKey(table);
+  return { count: COUNT + name, rows: ROW + name, entries: INDEX_ENTRY + name };
+}
+
+/** The encoded name of the table to which a row or an index entry belongs, or ''. */
+export function ownerOf(name: string): string {
+  const isOwned = name[0] === ROW || name[0] === INDEX_ENTRY;
+  return isOwned ? name.slice(1, name.indexOf('\0') + 1) : '';
+}
+
+/** The table of a row. Null for an index entry, and for what belongs to no table. */
+export function tableOfRow(name: string): string | null {
+  return name[0] === ROW ? (decodeKey(name, 1) as string) : null;
+}
+
+/** The value of an index entry. */
+export const EMPTY = new Uint8Array(0);
+
+/** Replicated rows in the order of their names. */
+export interface RowView {
+  get(name: string): Uint8Array | undefined;
+  /** The first name from `from` (included) to `before` (excluded), or the last one. */
+  seek(from: string, before: string, isReverse: boolean): string | undefined;
+}
+
+/** Null deletes the row. */
+export type Write = readonly [name: string, value: Uint8Array | null];

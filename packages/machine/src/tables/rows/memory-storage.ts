@@ -1,0 +1,63 @@
+/** Rows in memory, with frozen views for snapshots. */
+import type { Storage } from './tree.ts';
+
+/** Pages are kept as bytes, and this much of the heap holds decoded ones. */
+const CACHE_BYTES = 32 << 20;
+/** One Map holds at most 2^24 entries, and pauses for longer each time that it doubles. */
+const SHARDS = 64;
+
+type Replaced = Map<string, Uint8Array | undefined>;
+
+export interface FrozenStorage extends Storage {
+  release(): void;
+}
+
+export class MemoryStorage implements Storage {
+  readonly cacheBytes = CACHE_BYTES;
+  readonly #shards: (Map<string, Uint8Array> | undefined)[] = [];
+  /** For each frozen view, the values that have changed since. */
+  readonly #views = new Set<Replaced>();
+
+  get(name: string): Uint8Array | undefined {
+    return this.#shards[shardOf(name)]?.get(name);
+  }
+
+  put(name: string, value: Uint8Array): void {
+    this.#change(name).set(name, value);
+  }
+
+  delete(name: string): void {
+    this.#change(name).delete(name);
+  }
+
+  #change(name: string): Map<string, Uint8Array> {
+    for (const replaced of this.#views) if (!replaced.has(name)) replaced.set(name, this.get(name));
+    const at = shardOf(name);
+    this.#shards[at] ??= new Map();
+    return this.#shards[at];
+  }
+
+  freeze(): FrozenStorage {
+    const replaced: Replaced = new Map();
+    this.#views.add(replaced);
+    const refuse = (): never => {
+      throw new Error('a frozen view cannot be changed');
+    };
+    return {
+      // A snapshot reads each page once.
+      cacheBytes: 1 << 20,
+      get: (name) => (replaced.has(name) ? replaced.get(name) : this.get(name)),
+      put: refuse,
+      delete: refuse,
+      release: () => void this.#views.delete(replaced),
+    };
+  }
+}
+
+function shardOf(name: string): number {
+  let sum = 0;
+  for (let at = Math.max(0, name.length - 12); at < name.length; at += 1) {
+    sum = (31 * sum + name.charCodeAt(at)) | 0;
+  }
+  return sum & (SHARDS - 1);
+}

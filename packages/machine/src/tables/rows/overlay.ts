@@ -1,0 +1,97 @@
+/**
+ * Writes on top of other rows: those of the leader's entries that are not applied, or a command's.
+ */
+import { firstFrom } from 'seedraft/codec';
+import type { RowView, Write } from './layout.ts';
+
+/** A range without rows. */
+interface Gap {
+  readonly from: string;
+  readonly before: string;
+}
+
+/** Enough for the few queues that one command takes rows from. */
+const KEPT_GAPS = 8;
+
+export class Overlay implements RowView {
+  readonly #below: RowView;
+  readonly #writes = new Map<string, Write>();
+  /** The names of the writes. Null until a range is read, which most commands never do. */
+  #sorted: string[] | null = null;
+  /** Without these, taking the first row of a queue would pass all that were deleted before. */
+  #gaps: Gap[] = [];
+
+  constructor(below: RowView) {
+    this.#below = below;
+  }
+
+  get(name: string): Uint8Array | undefined {
+    const write = this.#writes.get(name);
+    return write === undefined ? this.#below.get(name) : (write[1] ?? undefined);
+  }
+
+  put(write: Write): void {
+    const [name, value] = write;
+    if (!this.#writes.has(name)) this.#sorted?.splice(this.#positionOf(name), 0, name);
+    this.#writes.set(name, write);
+    if (value === null || this.#gaps.length === 0) return;
+    this.#gaps = this.#gaps.filter(({ from, before }) => name < from || name >= before);
+  }
+
+  /** Forgets writes that the rows below now hold. Later writes of the same rows stay. */
+  settle(writes: readonly Write[]): void {
+    for (const write of writes) {
+      const [name] = write;
+      if (this.#writes.get(name) !== write) continue;
+      this.#writes.delete(name);
+      this.#sorted?.splice(this.#positionOf(name), 1);
+    }
+    if (this.#writes.size > 0) return;
+    this.#sorted = null;
+    this.#gaps = [];
+  }
+
+  seek(from: string, before: string, isReverse: boolean): string | undefined {
+    if (this.#writes.size === 0) return this.#below.seek(from, before, isReverse);
+    let [low, high] = [from, before];
+    const gap = this.#gaps.find((one) =>
+      isReverse ? one.from < before && before <= one.before : one.from <= from && from < one.before,
+    );
+    if (gap !== undefined) [low, high] = isReverse ? [from, gap.from] : [gap.before, before];
+
+    let name = this.#nearest(low, high, isReverse);
+    if (!this.#isDeleted(name)) return name;
+    do {
+      if (isReverse) high = name!;
+      else low = `${name}\0`;
+      name = this.#nearest(low, high, isReverse);
+    } while (this.#isDeleted(name));
+
+    const passed = isReverse ? { from: high, before } : { from, before: low };
+    this.#gaps = [passed, ...this.#gaps.filter((one) => one !== gap)].slice(0, KEPT_GAPS);
+    return name;
+  }
+
+  #isDeleted(name: string | undefined): boolean {
+    return name !== undefined && this.#writes.get(name)?.[1] === null;
+  }
+
+  /** Like `seek`, but it may return a deleted row. */
+  #nearest(from: string, before: string, isReverse: boolean): string | undefined {
+    if (from >= before) return undefined;
+    this.#sorted ??= [...this.#writes.keys()].sort();
+    const own = this.#sorted[isReverse ? this.#positionOf(before) - 1 : this.#positionOf(from)];
+    if (own === undefined || own < from || own >= before) {
+      return this.#below.seek(from, before, isReverse);
+    }
+    const nearer = isReverse
+      ? this.#below.seek(own, before, true)
+      : this.#below.seek(from, own, false);
+    return nearer ?? own;
+  }
+
+  #positionOf(name: string): number {
+    const sorted = this.#sorted!;
+    return firstFrom(sorted.length, (at) => sorted[at]! < name);
+  }
+}

@@ -1,0 +1,68 @@
+/** From what `state()` returns to the declarations, and to the state that handlers get. */
+import type { Spec } from '../spec.ts';
+import { encodeRow } from '../values/cbor.ts';
+import { propertyStep } from '../values/storable.ts';
+import { layoutOf } from './rows/layout.ts';
+import { Table } from './table.ts';
+import type { Declarations, TableDeclaration } from './transactions/declarations.ts';
+import type { Transaction } from './transactions/transaction.ts';
+
+export function hasTables(state: unknown): state is object {
+  if (typeof state !== 'object' || state === null) return false;
+  // A getter is refused later, and must not run.
+  const properties = Object.values(Object.getOwnPropertyDescriptors(state));
+  return properties.some(({ value }) => value instanceof Table);
+}
+
+/** Throws TypeError. */
+export function declarationsOf(
+  { version, migrate, migrations }: Spec,
+  state: object,
+): Declarations {
+  if (migrate !== undefined) {
+    throw new TypeError(
+      'with tables, migrate has a function for each table or field that changes: migrate: { accounts: (row, version) => ... }',
+    );
+  }
+  const unknown = [...migrations.keys()].find((name) => !Object.hasOwn(state, name));
+  if (unknown !== undefined) {
+    throw new TypeError(
+      `migrate.${unknown} is not in the state; use ${Object.keys(state).join(', ')}`,
+    );
+  }
+
+  const all = Object.entries(state);
+  const fields = all.filter(([, value]) => !(value instanceof Table));
+  const tables = all.flatMap(([name, value]) =>
+    value instanceof Table ? declare(name, value) : [],
+  );
+  const initialFields = encodeRow(Object.fromEntries(fields), Infinity, () => 'state')!;
+  return { version, tables, fields: fields.map(([name]) => name), initialFields, migrations };
+}
+
+function declare(name: string, { indexes, initialRows }: Table): TableDeclaration {
+  const encoded = initialRows.map(([key, row]) => {
+    const path = (): string => `state${propertyStep(name)}.get(${JSON.stringify(key)})`;
+    return [key, encodeRow(row, Infinity, path)!] as const;
+  });
+  return { name, layout: layoutOf(name), indexes: [...indexes], initialRows: encoded };
+}
+
+/** One object serves all transactions. It cannot take further fields, which would be lost. */
+export function stateFor({ tables, fields }: Declarations, running: () => Transaction): object {
+  const state = {};
+  for (const table of tables) {
+    const value = new Table(() => running().table(table), table.indexes);
+    Object.defineProperty(state, table.name, { enumerable: true, value });
+  }
+  for (const name of fields) {
+    Object.defineProperty(state, name, {
+      enumerable: true,
+      get: () => running().fields()[name],
+      set: (value: unknown) => {
+        running().fields()[name] = value;
+      },
+    });
+  }
+  return Object.preventExtensions(state);
+}

@@ -1,0 +1,215 @@
+/** `table()`: what a definition declares in its state, and what its handlers get. */
+import { decodeKey, encodeKey, isKey, type Key } from './rows/keys.ts';
+import type { IndexDeclaration } from './transactions/declarations.ts';
+import { assertKey, type Range } from './transactions/range.ts';
+import type { Cell, TableRows } from './transactions/table-rows.ts';
+
+/** Rows in the order of the keys `Order`. */
+abstract class Ordered<Order extends Key, K extends Key, Row> implements Iterable<[K, Row]> {
+  /** @internal The table in the running transaction. */
+  protected abstract rows(): TableRows;
+  /** @internal */
+  protected abstract cells(range: Range | undefined): Iterable<Cell>;
+
+  /** The keys of the rows, in the table. */
+  keys(range?: Range<Order>): IterableIterator<K> {
+    return mapped(this.cells(range as Range), ({ id }) => decodeKey(id) as K);
+  }
+
+  values(range?: Range<Order>): IterableIterator<Row> {
+    const rows = this.rows();
+    return mapped(this.cells(range as Range), (cell) => rows.valueOf(cell) as Row);
+  }
+
+  entries(range?: Range<Order>): IterableIterator<[K, Row]> {
+    const rows = this.rows();
+    return mapped(this.cells(range as Range), (cell) => [
+      decodeKey(cell.id) as K,
+      rows.valueOf(cell) as Row,
+    ]);
+  }
+
+  /** The first row of a range. With `reverse`, that is the last one. */
+  first(range?: Range<Order>): Row | undefined {
+    return this.values(range).next().value as Row | undefined;
+  }
+
+  [Symbol.iterator](): IterableIterator<[K, Row]> {
+    return this.entries();
+  }
+}
+
+function* mapped<T>(cells: Iterable<Cell>, map: (cell: Cell) => T): Generator<T, undefined> {
+  for (const cell of cells) yield map(cell);
+}
+
+/** The rows of a table in another order. Rows with equal keys are in the order of the table. */
+export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order, K, Row> {
+  readonly #rows: () => TableRows;
+  readonly #declaration: IndexDeclaration;
+
+  /** @internal */
+  constructor(rows: () => TableRows, declaration: IndexDeclaration) {
+    super();
+    this.#rows = rows;
+    this.#declaration = declaration;
+  }
+
+  /** @internal */
+  protected rows(): TableRows {
+    return this.#rows();
+  }
+
+  /** @internal */
+  protected cells(range: Range | undefined): Iterable<Cell> {
+    return this.#rows().scanIndex(this.#declaration, range);
+  }
+
+  /** The first row with this key in the index. */
+  get(key: Order): Row | undefined {
+    return this.first(only(key));
+  }
+
+  /** All rows with this key in the index. */
+  getAll(key: Order): Row[] {
+    return [...this.values(only(key))];
+  }
+
+  has(key: Order): boolean {
+    return this.keys(only(key)).next().done !== true;
+  }
+}
+
+/** No row has what is not a key, and a range without bounds would have all. */
+function only<Order extends Key>(key: Order): Range<Order> {
+  return (isKey(key) ? { from: key, to: key } : { limit: 0 }) as Range<Order>;
+}
+
+type KeyOf<K, Row, Order> = (row: Row, key: K) => Order | undefined | null;
+
+/**
+ * Like a Map in the order of its keys. A row that a command gets from it is changed in place. The
+ * object counts only until that command returns.
+ */
+export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extends Ordered<
+  K,
+  K,
+  Row
+> {
+  /** The indexes, by name. */
+  readonly by: { readonly [Name in keyof Indexes]: Index<Extract<Indexes[Name], Key>, K, Row> };
+  /** @internal */
+  readonly indexes: IndexDeclaration[];
+  /** @internal The rows that `state()` has set. */
+  readonly initialRows: [Key, unknown][] = [];
+  /** Null in the table that `state()` returns, which only declares one. */
+  readonly #rows: (() => TableRows) | null;
+
+  /** @internal */
+  constructor(rows: (() => TableRows) | null = null, indexes: readonly IndexDeclaration[] = []) {
+    super();
+    this.#rows = rows;
+    this.indexes = [...indexes];
+    const by = indexes.map((index) => [index.name, new Index(() => this.rows(), index)]);
+    this.by = Object.freeze(Object.fromEntries(by));
+  }
+
+  /**
+   * Declares an index, which handlers read as `by[name]`. `keyOf` must depend on its arguments
+   * alone. A row for which it returns undefined or null is left out.
+   */
+  index<const Name extends string, const Order extends Key>(
+    name: Name,
+    keyOf: KeyOf<K, Row, Order>,
+  ): Table<K, Row, Indexes & Record<Name, Order>> {
+    return this.#declare(name, keyOf, false);
+  }
+
+  /** Like `index`. A command that gives two rows one key is rejected with `DUPLICATE_KEY`. */
+  unique<const Name extends string, const Order extends Key>(
+    name: Name,
+    keyOf: KeyOf<K, Row, Order>,
+  ): Table<K, Row, Indexes & Record<Name, Order>> {
+    return this.#declare(name, keyOf, true);
+  }
+
+  #declare(name: unknown, keyOf: unknown, isUnique: boolean): never {
+    if (this.#rows !== null)
+      throw new TypeError('indexes are declared in state(), not in handlers');
+    if (typeof name !== 'string' || typeof keyOf !== 'function') {
+      throw new TypeError("an index needs a name and a function: .index('end', (row) => row.end)");
+    }
+    if (this.indexes.some((index) => index.name === name)) {
+      throw new TypeError(`a table has two indexes named ${name}: rename one of them`);
+    }
+    const prefix = encodeKey(name);
+    this.indexes.push({ name, prefix, keyOf: keyOf as IndexDeclaration['keyOf'], isUnique });
+    return this as never;
+  }
+
+  /** @internal */
+  protected rows(): TableRows {
+    if (this.#rows !== null) return this.#rows();
+    throw new TypeError(
+      'this table holds no rows: make it a field of what state() returns, and take it from the first argument of a handler',
+    );
+  }
+
+  /** @internal */
+  protected cells(range: Range | undefined): Iterable<Cell> {
+    return this.rows().scan(range);
+  }
+
+  get size(): number {
+    return this.rows().size;
+  }
+
+  get(key: K): Row | undefined {
+    const rows = this.rows();
+    const cell = rows.find(key);
+    return cell && (rows.valueOf(cell) as Row);
+  }
+
+  has(key: K): boolean {
+    return this.rows().find(key) !== undefined;
+  }
+
+  /** In `state()`, this gives the table an initial row. */
+  set(key: K, row: Row): this {
+    if (this.#rows !== null) this.#rows().set(key, row);
+    else this.initialRows.push([assertKey(key, 'the key of a row'), row]);
+    return this;
+  }
+
+  delete(key: K): boolean {
+    const rows = this.rows();
+    const cell = rows.find(key);
+    if (cell !== undefined) rows.delete(cell);
+    return cell !== undefined;
+  }
+
+  clear(): void {
+    const rows = this.rows();
+    for (const cell of rows.scan()) rows.delete(cell);
+  }
+
+  forEach(visit: (row: Row, key: K, table: this) => void): void {
+    for (const [key, row] of this) visit(row, key, this);
+  }
+}
+
+/**
+ * Declares a table, as a field of what `state()` returns. A definition with a table is
+ * transactional: only the leader runs its commands, and the log holds the rows that they changed.
+ *
+ * @example
+ * ```ts
+ * state: () => ({ holds: table<string, Hold>().index('end', (hold) => hold.end) })
+ * ```
+ */
+export function table<K extends Key = Key, Row = unknown>(...none: never[]): Table<K, Row> {
+  if (none.length === 0) return new Table();
+  throw new TypeError(
+    "table() takes no argument. An index is table().index('end', (row) => row.end)",
+  );
+}

@@ -1,0 +1,36 @@
+/** What `state()` of a definition declares: its tables with their indexes, and its other fields. */
+import type { Migration, MigrationContext } from '../../types.ts';
+import type { Key } from '../rows/keys.ts';
+import type { TableLayout } from '../rows/layout.ts';
+
+export interface IndexDeclaration {
+  readonly name: string;
+  /** The encoded name, with which its entries begin. */
+  readonly prefix: string;
+  readonly keyOf: (row: unknown, key: Key) => unknown;
+  readonly isUnique: boolean;
+}
+
+export interface TableDeclaration {
+  readonly name: string;
+  readonly layout: TableLayout;
+  readonly indexes: readonly IndexDeclaration[];
+  /** Written when the cluster first meets the table. */
+  readonly initialRows: readonly (readonly [Key, Uint8Array])[];
+}
+
+export interface Declarations {
+  readonly version: number;
+  readonly tables: readonly TableDeclaration[];
+  readonly fields: readonly string[];
+  /** The initial values of the fields, as one encoded object. */
+  readonly initialFields: Uint8Array;
+  /** By the name of a table or field. */
+  readonly migrations: ReadonlyMap<string, Migration>;
+}
+
+export const nameOfIndex = (table: TableDeclaration, index: IndexDeclaration): string =>
+  `${table.name}.${index.name}`;
+
+/** The times in stored rows are dates already. */
+export const contextOf = (key: Key): MigrationContext => ({ key, dateOf: (time) => time });

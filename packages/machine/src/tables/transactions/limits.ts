@@ -1,0 +1,27 @@
+/** What one command, query, timer or migration of a row may do. docs/tables.md states these. */
+import { type Rejection, reject } from '../../rejection.ts';
+
+export const MAX_KEY_LENGTH = 1000;
+export const MAX_ROWS_READ = 50_000;
+export const MAX_BYTES_READ = 32 << 20;
+export const MAX_ROWS_CHANGED = 10_000;
+
+export const exceeded = (message: string): Rejection<'LIMIT_EXCEEDED', string> =>
+  reject('LIMIT_EXCEEDED', message);
+
+export const SMALLER_STEPS = 'Do the work in several calls, each with a range or a limit';
+export const READS_TOO_MANY = exceeded(`it reads more than 50,000 rows. ${SMALLER_STEPS}`);
+export const READS_TOO_MUCH = exceeded(`it reads more than 32 MiB. ${SMALLER_STEPS}`);
+export const CHANGES_TOO_MANY = exceeded(`it changes more than 10,000 rows. ${SMALLER_STEPS}`);
+
+export function changesTooMuch(maxBytes: number): Rejection {
+  return exceeded(
+    `its input, changed rows and result have more than ${maxBytes} bytes. ${SMALLER_STEPS}`,
+  );
+}
+
+export function keyTooLong(owner: string): Rejection {
+  return exceeded(
+    `a key of ${owner} has more than 1,000 characters. Limit its length in the input`,
+  );
+}

@@ -1,0 +1,77 @@
+/** From a user's range of keys to the names of the rows in it. */
+import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
+
+/** A key, or the first parts of a tuple. */
+type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
+
+/** Selects the keys that meet all of its conditions. */
+export interface Range<K extends Key = Key> {
+  /** Keys from this one on. */
+  readonly from?: Bound<K> | undefined;
+  /** Keys after this one, as for the next page. */
+  readonly after?: Bound<K> | undefined;
+  /** Keys up to and including this one. */
+  readonly to?: Bound<K> | undefined;
+  /** Keys before this one. */
+  readonly before?: Bound<K> | undefined;
+  /** Strings that begin with this string, or tuples that begin with these parts. */
+  readonly prefix?: (K extends string ? string : K extends number ? never : Bound<K>) | undefined;
+  /** Begins with the last key. */
+  readonly reverse?: boolean | undefined;
+  /** The most rows. */
+  readonly limit?: number | undefined;
+}
+
+export interface Scan {
+  readonly from: string;
+  readonly before: string;
+  readonly isReverse: boolean;
+  readonly limit: number;
+}
+
+const OPTIONS = ['from', 'after', 'to', 'before', 'prefix', 'reverse', 'limit'];
+
+/** `space` is what the names begin with. Throws TypeError. */
+export function scanOf(space: string, range: Range = {}): Scan {
+  if (typeof range !== 'object' || range === null) {
+    throw new TypeError('a range must be an object, such as { from: 1, limit: 10 }');
+  }
+  const unknown = Object.keys(range).find((option) => !OPTIONS.includes(option));
+  if (unknown !== undefined) {
+    throw new TypeError(`a range has no option ${unknown}; use ${OPTIONS.join(', ')}`);
+  }
+  const { limit = Infinity, reverse } = range;
+  if (!(limit >= 0)) throw new TypeError(`the limit of a range must be 0 or more, not ${limit}`);
+
+  let [from, before] = ['', AFTER];
+  const narrow = (low: string, high: string): void => {
+    if (low > from) from = low;
+    if (high < before) before = high;
+  };
+  if (range.from !== undefined) narrow(encodeKey(boundOf(range, 'from')), AFTER);
+  if (range.after !== undefined) narrow(encodeKey(boundOf(range, 'after')) + AFTER, AFTER);
+  if (range.to !== undefined) narrow('', encodeKey(boundOf(range, 'to')) + AFTER);
+  if (range.before !== undefined) narrow('', encodeKey(boundOf(range, 'before')));
+  if (range.prefix !== undefined) {
+    const prefix = boundOf(range, 'prefix');
+    if (typeof prefix === 'number') throw new TypeError('a prefix must be a string or a tuple');
+    narrow(encodePrefix(prefix), encodePrefix(prefix) + AFTER);
+  }
+  return { from: space + from, before: space + before, isReverse: reverse === true, limit };
+}
+
+function boundOf(range: Range, option: keyof Range): Key {
+  return assertKey(range[option], `\`${option}\` of a range`);
+}
+
+export function assertKey(key: unknown, what: string): Key {
+  if (isKey(key)) return key;
+  const hint = key instanceof Date ? '. Use getTime() of a Date' : '';
+  const kind = Array.isArray(key) ? 'a list with another value' : describeType(key);
+  throw new TypeError(`${what} must be a string, a number or a list of them, not ${kind}${hint}`);
+}
+
+function describeType(value: unknown): string {
+  if (value == null || typeof value === 'number') return String(value);
+  return typeof value === 'object' ? 'an object' : `a ${typeof value}`;
+}

@@ -1,0 +1,350 @@
+/**
+ * One table as one transaction sees it: the rows that it has read or set, and their index entries.
+ */
+import { decodeOrThrow, encode } from 'seedraft/codec';
+import { type Rejection, reject } from '../../rejection.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import { propertyStep } from '../../values/storable.ts';
+import {
+  AFTER,
+  decodeKey,
+  encodeKey,
+  endOfKey,
+  isKey,
+  type Key,
+  lengthOfKey,
+} from '../rows/keys.ts';
+import { EMPTY } from '../rows/layout.ts';
+import { recordOf, type TableRecord } from './catalog.ts';
+import {
+  contextOf,
+  type IndexDeclaration,
+  nameOfIndex,
+  type TableDeclaration,
+} from './declarations.ts';
+import { keyTooLong, MAX_KEY_LENGTH } from './limits.ts';
+import { assertKey, type Range, type Scan, scanOf } from './range.ts';
+import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
+import type { Transaction } from './transaction.ts';
+
+/** The transaction needs an index that is still being built. Its message says which. */
+export class IndexNotBuilt extends Error {}
+
+export interface Cell {
+  /** The encoded key. */
+  readonly id: string;
+  /** Decoded when an index needs it. */
+  key: Key | null;
+  readonly stored: StoredRow | undefined;
+  readonly storedBytes: number | undefined;
+  isThere: boolean;
+  /** Whether `value` holds the row. Until then the handler cannot have changed it. */
+  isDecoded: boolean;
+  value: unknown;
+  /** A row is unchanged if it encodes to this. Undefined for one that is to be migrated. */
+  original: Uint8Array | undefined;
+  /** The entries that `seek` finds for it, and what the indexes' functions returned for those. */
+  entries: readonly string[];
+  indexKeys: readonly unknown[] | null;
+}
+
+export class TableRows {
+  readonly #transaction: Transaction;
+  readonly #table: TableDeclaration;
+  /** Undefined until the leader has the table too. */
+  readonly #record: TableRecord | undefined;
+  readonly #cells = new Map<string, Cell>();
+  /** Rows that may have other index keys than when an index was last read. */
+  readonly #movable = new Set<Cell>();
+  /** The row that the background migration has reached. */
+  #rewritten: Cell | null = null;
+  #added = 0;
+
+  constructor(transaction: Transaction, table: TableDeclaration) {
+    this.#transaction = transaction;
+    this.#table = table;
+    this.#record = recordOf(transaction.setting.catalog, table.name);
+  }
+
+  get size(): number {
+    const count = this.#transaction.read(this.#table.layout.count);
+    return (count === undefined ? 0 : (decodeOrThrow(count) as number)) + this.#added;
+  }
+
+  /** Undefined if there is no such row. */
+  find(key: unknown): Cell | undefined {
+    if (!isKey(key) || lengthOfKey(key) > MAX_KEY_LENGTH) return undefined;
+    const cell = this.cellAt(encodeKey(key));
+    return cell.isThere ? cell : undefined;
+  }
+
+  set(key: unknown, value: unknown): void {
+    this.#assertWritable();
+    const cell = this.cellAt(this.#encodeKey(key, this.#table.name));
+    cell.value = value;
+    this.#setThere(cell, true);
+  }
+
+  delete(cell: Cell): void {
+    this.#assertWritable();
+    cell.value = undefined;
+    this.#setThere(cell, false);
+  }
+
+  #assertWritable(): void {
+    if (this.#transaction.setting.mode === 'write') return;
+    throw new TypeError(`only commands and timers' run can change ${this.#table.name}`);
+  }
+
+  #setThere(cell: Cell, isThere: boolean): void {
+    if (cell.isThere !== isThere) {
+      this.#added += isThere ? 1 : -1;
+      this.#transaction.setVisible(this.#table.layout.rows + cell.id, isThere);
+    }
+    cell.isThere = isThere;
+    cell.isDecoded = true;
+    if (this.#table.indexes.length > 0) this.#movable.add(cell);
+  }
+
+  cellAt(id: string): Cell {
+    const known = this.#cells.get(id);
+    if (known !== undefined) return known;
+    const bytes = this.#transaction.read(this.#table.layout.rows + id);
+    const stored = bytes && decodeStored(bytes);
+    const cell: Cell = {
+      id,
+      key: null,
+      stored,
+      storedBytes: bytes?.length,
+      isThere: stored !== undefined,
+      isDecoded: false,
+      value: undefined,
+      original: stored && !this.#isEarlier(stored) ? stored.value : undefined,
+      entries: stored?.entries ?? [],
+      indexKeys: null,
+    };
+    this.#cells.set(id, cell);
+    return cell;
+  }
+
+  valueOf(cell: Cell): unknown {
+    if (cell.isDecoded) return cell.value;
+    const isWritable = this.#transaction.setting.mode === 'write';
+    cell.value = this.#decode(cell);
+    // Reading does not write the migrated row, or a scan would exceed the limit of changes.
+    if (isWritable) cell.original ??= this.encodeValue(cell);
+    cell.isDecoded = true;
+    if (isWritable && this.#table.indexes.length > 0) this.#movable.add(cell);
+    return cell.value;
+  }
+
+  #isEarlier({ version }: StoredRow): boolean {
+    const { declarations, catalog } = this.#transaction.setting;
+    const shape = Math.max(version, this.#record?.version ?? 0);
+    return shape < (declarations.migrations.has(this.#table.name) ? declarations : catalog).version;
+  }
+
+  #decode({ id, stored }: Cell): unknown {
+    const value = decodeWritten(stored!.value);
+    if (!this.#isEarlier(stored!)) return value;
+    const { name } = this.#table;
+    const version = Math.max(stored!.version, this.#record!.version);
+    const migrate = this.#transaction.setting.declarations.migrations.get(name);
+    if (migrate === undefined) {
+      throw new Error(`${name} still has rows of version ${version}: keep migrate.${name}`);
+    }
+    const migrated = migrate(value, version, contextOf(decodeKey(id)));
+    if (migrated !== undefined) return migrated;
+    throw new TypeError(`migrate.${name} must return the row`);
+  }
+
+  encodeValue(cell: Cell): Uint8Array {
+    return this.#transaction.encode(cell.value, () => this.pathOf(cell.id));
+  }
+
+  /** Such as `state.accounts.get("ada")`. */
+  pathOf(id: string): string {
+    return `state${propertyStep(this.#table.name)}.get(${JSON.stringify(decodeKey(id))})`;
+  }
+
+  #encodeKey(key: unknown, owner: string): string {
+    const valid = assertKey(key, `a key of ${owner}`);
+    if (lengthOfKey(valid) > MAX_KEY_LENGTH) this.#transaction.fail(keyTooLong(owner));
+    return encodeKey(valid);
+  }
+
+  // --- ranges
+
+  /** Like a Map, it sees the rows that are set or deleted meanwhile. */
+  scan(range?: Range): Generator<Cell, undefined> {
+    const { rows } = this.#table.layout;
+    return this.#cellsIn(scanOf(rows, range), (name) => name.slice(rows.length));
+  }
+
+  /** Visits a row once, even if the handler moves it further along the index. */
+  scanIndex(index: IndexDeclaration, range?: Range): Generator<Cell, undefined> {
+    const space = this.#table.layout.entries + index.prefix;
+    const scan = scanOf(space, range);
+    if (!this.#isBuilt(index)) this.#waitFor(index);
+    this.#moveEntries();
+    return this.#cellsIn(scan, (name) => name.slice(endOfKey(name, space.length)), new Set());
+  }
+
+  *#cellsIn(
+    { from, before, isReverse, limit }: Scan,
+    idOf: (name: string) => string,
+    visited?: Set<Cell>,
+  ): Generator<Cell, undefined> {
+    let [low, high] = [from, before];
+    for (let left = limit; left >= 1; ) {
+      const name = this.#transaction.seek(low, high, isReverse);
+      if (name === undefined) return;
+      if (isReverse) high = name;
+      else low = `${name}\0`;
+      const cell = this.cellAt(idOf(name));
+      if (!cell.isThere || visited?.has(cell)) continue;
+      visited?.add(cell);
+      left -= 1;
+      yield cell;
+    }
+  }
+
+  // --- indexes
+
+  #isBuilt(index: IndexDeclaration): boolean {
+    if (this.#record === undefined) return true;
+    const { changedIndexes } = this.#transaction.setting;
+    const record = this.#record.indexes.find(({ name }) => name === index.name);
+    return record?.isBuilt === true && !changedIndexes.has(nameOfIndex(this.#table, index));
+  }
+
+  #waitFor(index: IndexDeclaration): never {
+    const done = this.#record!.migration?.done ?? 0;
+    const progress = `${done} of ${this.size} rows are done`;
+    const message = `the index ${nameOfIndex(this.#table, index)} is being built: ${progress}`;
+    return this.#transaction.fail(new IndexNotBuilt(message));
+  }
+
+  /** Nothing tells when an object is changed in place, so each is asked for its keys again. */
+  #moveEntries(): void {
+    const { layout } = this.#table;
+    for (const cell of this.#movable) {
+      if (typeof cell.value !== 'object') this.#movable.delete(cell);
+      const { indexKeys: known } = cell;
+      const keys = cell.isThere ? this.#indexKeysOf(cell, cell.value) : [];
+      if (known?.length === keys.length && keys.every((key, at) => isSameKey(key, known[at])))
+        continue;
+
+      const entries = this.#entriesOf(keys);
+      const setVisible = (entry: string, isVisible: boolean): void =>
+        this.#transaction.setVisible(layout.entries + entry + cell.id, isVisible);
+      for (const entry of cell.entries) if (!entries.includes(entry)) setVisible(entry, false);
+      for (const entry of entries) if (!cell.entries.includes(entry)) setVisible(entry, true);
+      cell.entries = entries;
+      // A tuple may be a part of the row, and change with it.
+      cell.indexKeys = keys.map((key) => (Array.isArray(key) ? [...key] : key));
+    }
+  }
+
+  #indexKeysOf(cell: Cell, value: unknown): unknown[] {
+    cell.key ??= decodeKey(cell.id);
+    return this.#table.indexes.map(({ keyOf }) => keyOf(value, cell.key!));
+  }
+
+  #entriesOf(keys: readonly unknown[]): string[] {
+    return keys.flatMap((key, at) => {
+      if (key === undefined || key === null) return [];
+      const index = this.#table.indexes[at]!;
+      return index.prefix + this.#encodeKey(key, `the index ${nameOfIndex(this.#table, index)}`);
+    });
+  }
+
+  /** The entries that the row should have now. */
+  entriesOf(cell: Cell): readonly string[] {
+    if (!cell.isThere || this.#table.indexes.length === 0) return [];
+    return this.#entriesOf(this.#indexKeysOf(cell, this.valueOf(cell)));
+  }
+
+  // --- the commit
+
+  /** Has the row stored in the current version, with the entries of the current indexes. */
+  rewrite(cell: Cell): void {
+    this.valueOf(cell);
+    this.#rewritten = cell;
+  }
+
+  commit(): void {
+    const claimed = new Map<string, Cell>();
+    // Checking a unique index reads further rows.
+    for (const cell of [...this.#cells.values()]) if (cell.isDecoded) this.#commit(cell, claimed);
+    if (this.#added === 0) return;
+    const { count } = this.#table.layout;
+    this.#transaction.write(count, encode(this.size), this.#transaction.read(count)?.length);
+  }
+
+  #commit(cell: Cell, claimed: Map<string, Cell>): void {
+    const transaction = this.#transaction;
+    const { id, stored, isThere } = cell;
+    const value = isThere ? this.encodeValue(cell) : undefined;
+    const isRewritten = cell === this.#rewritten;
+    if (isThere ? !isRewritten && isSameBytes(value, cell.original) : stored === undefined) return;
+
+    const [before, entries] = [stored?.entries ?? [], this.entriesOf(cell)];
+    for (const entry of entries) this.#assertUnique(cell, entry, claimed);
+    const added = entries.filter((entry) => !before.includes(entry));
+    const removed = before.filter((entry) => !entries.includes(entry));
+    if (isRewritten && isSameBytes(value, stored!.value) && added.length + removed.length === 0)
+      return;
+
+    const { layout } = this.#table;
+    const { version } = transaction.setting.declarations;
+    transaction.countChangedRow();
+    const row = value === undefined ? null : encodeStored({ version, value, entries });
+    transaction.write(layout.rows + id, row, cell.storedBytes);
+    for (const entry of removed) transaction.write(layout.entries + entry + id, null, 0);
+    for (const entry of added) transaction.write(layout.entries + entry + id, EMPTY);
+  }
+
+  /** Checked at the commit, so that a command can swap the keys of two rows. */
+  #assertUnique(cell: Cell, entry: string, claimed: Map<string, Cell>): void {
+    const index = this.#table.indexes.find(({ prefix }) => entry.startsWith(prefix))!;
+    if (!index.isUnique) return;
+    if (cell !== this.#rewritten) {
+      if (!this.#isBuilt(index)) {
+        // A row that the index has not reached could have this key.
+        if (!this.#hadEntry(cell, entry)) this.#waitFor(index);
+      } else if (cell.stored?.entries.includes(entry)) return;
+    }
+
+    const other = claimed.get(entry) ?? this.#otherWith(entry, cell);
+    if (other !== undefined) this.#transaction.fail(this.duplicate(entry));
+    claimed.set(entry, cell);
+  }
+
+  #hadEntry(cell: Cell, entry: string): boolean {
+    if (cell.stored === undefined) return false;
+    return this.#entriesOf(this.#indexKeysOf(cell, this.#decode(cell))).includes(entry);
+  }
+
+  /** An entry may be outdated: by this transaction, or because its row awaits the migration. */
+  #otherWith(entry: string, own: Cell): Cell | undefined {
+    const space = this.#table.layout.entries + entry;
+    const scan = { from: space, before: space + AFTER, isReverse: false, limit: Infinity };
+    for (const cell of this.#cellsIn(scan, (name) => name.slice(space.length))) {
+      if (cell !== own && this.entriesOf(cell).includes(entry)) return cell;
+    }
+    return undefined;
+  }
+
+  /** Names the key, but not the other row, which the caller may have no right to know. */
+  duplicate(entry: string): Rejection {
+    const index = `${this.#table.name}.${decodeKey(entry) as string}`;
+    const key = JSON.stringify(decodeKey(entry, endOfKey(entry, 0)));
+    return reject('DUPLICATE_KEY', `the unique index ${index} already has the key ${key}`);
+  }
+}
+
+function isSameKey(one: unknown, other: unknown): boolean {
+  if (!Array.isArray(one) || !Array.isArray(other)) return one === other;
+  return one.length === other.length && one.every((part, at) => part === other[at]);
+}

@@ -1,0 +1,174 @@
+/**
+ * One run of a handler. It decodes each row that it reads once, and keeps the object. `commit`
+ * encodes those objects again and returns the ones that differ, so rows are changed in place
+ * without proxies, and a transaction is undone by not committing it.
+ */
+import { decodeWritten, encodeRow } from '../../values/cbor.ts';
+import { CATALOG, EMPTY, FIELDS, type RowView, type Write } from '../rows/layout.ts';
+import { Overlay } from '../rows/overlay.ts';
+import { type Catalog, encodeCatalog } from './catalog.ts';
+import { contextOf, type Declarations, type TableDeclaration } from './declarations.ts';
+import * as limits from './limits.ts';
+import { decodeStored, encodeStored, isSameBytes } from './stored-row.ts';
+import { TableRows } from './table-rows.ts';
+
+export interface Setting {
+  readonly declarations: Declarations;
+  readonly view: RowView;
+  readonly catalog: Catalog;
+  /** `write` may change rows. `inspect` may not, and has no limits. */
+  readonly mode: 'write' | 'read' | 'inspect';
+  /** The most bytes that it may write. */
+  readonly maxBytes: number;
+  /** While the rows have an earlier version: the indexes that this one computes differently. */
+  readonly changedIndexes: ReadonlySet<string>;
+}
+
+export interface Change {
+  readonly writes: readonly Write[];
+  /** The size of the writes in an entry of the log. */
+  readonly bytes: number;
+  /** What they add to the size of the state. */
+  readonly growth: number;
+}
+
+type Fields = Record<string, unknown>;
+
+/** What CBOR adds to the name and the value of a write, at most. */
+const WRITE_OVERHEAD = 8;
+
+export class Transaction {
+  readonly setting: Setting;
+  /** The first error of a table. It counts even if the handler catches it. */
+  failure: { readonly thrown: unknown } | null = null;
+  rowsRead = 0;
+  #bytesRead = 0;
+  #rowsChanged = 0;
+  #isOpen = true;
+  #scratch: Overlay | null = null;
+  readonly #tables = new Map<TableDeclaration, TableRows>();
+  #fields: { readonly value: Fields; readonly before: Uint8Array | undefined } | null = null;
+  readonly #change = { writes: [] as Write[], bytes: 0, growth: 0 };
+
+  constructor(setting: Setting) {
+    this.setting = setting;
+  }
+
+  table(declaration: TableDeclaration): TableRows {
+    this.assertOpen();
+    let rows = this.#tables.get(declaration);
+    if (rows === undefined) {
+      rows = new TableRows(this, declaration);
+      this.#tables.set(declaration, rows);
+    }
+    return rows;
+  }
+
+  /** The fields of the state that are no tables. One that is not stored has its initial value. */
+  fields(): Fields {
+    this.assertOpen();
+    if (this.#fields !== null) return this.#fields.value;
+    const { version, migrations, fields, initialFields } = this.setting.declarations;
+    const bytes = this.read(FIELDS);
+    const stored = bytes && decodeStored(bytes);
+    const value = (stored ? decodeWritten(stored.value) : {}) as Fields;
+
+    const isEarlier = stored !== undefined && stored.version < version;
+    let initial: Fields | undefined;
+    for (const name of fields) {
+      const migrate = isEarlier ? migrations.get(name) : undefined;
+      if (!Object.hasOwn(value, name)) {
+        initial ??= decodeWritten(initialFields) as Fields;
+        value[name] = initial[name];
+      } else if (migrate) value[name] = migrate(value[name], stored!.version, contextOf(name));
+    }
+    this.#fields = { value, before: bytes };
+    return value;
+  }
+
+  /** Reads a row as it was before this transaction. */
+  read(name: string): Uint8Array | undefined {
+    const value = this.#guarded(() => this.setting.view.get(name));
+    this.rowsRead += 1;
+    this.#bytesRead += value?.length ?? 0;
+    if (this.setting.mode === 'inspect') return value;
+    if (this.rowsRead > limits.MAX_ROWS_READ) this.fail(limits.READS_TOO_MANY);
+    if (this.#bytesRead > limits.MAX_BYTES_READ) this.fail(limits.READS_TOO_MUCH);
+    return value;
+  }
+
+  /** Makes `seek` find a name, or with false pass it. */
+  setVisible(name: string, isVisible: boolean): void {
+    this.#scratch ??= new Overlay(this.setting.view);
+    this.#scratch.put([name, isVisible ? EMPTY : null]);
+  }
+
+  seek(from: string, before: string, isReverse: boolean): string | undefined {
+    this.assertOpen();
+    return this.#guarded(() => (this.#scratch ?? this.setting.view).seek(from, before, isReverse));
+  }
+
+  #guarded<T>(read: () => T): T {
+    try {
+      return read();
+    } catch (thrown) {
+      return this.fail(thrown);
+    }
+  }
+
+  fail(thrown: unknown): never {
+    this.failure ??= { thrown };
+    throw thrown;
+  }
+
+  assertOpen(): void {
+    if (this.failure !== null) throw this.failure.thrown;
+    if (!this.#isOpen) throw new Error('this iterator belongs to a handler that has returned');
+  }
+
+  close(): void {
+    this.#isOpen = false;
+  }
+
+  /** Encodes a value that is to be stored. `path` names it in an error. */
+  encode(value: unknown, path: () => string): Uint8Array {
+    const { maxBytes } = this.setting;
+    return encodeRow(value, maxBytes, path) ?? this.fail(limits.changesTooMuch(maxBytes));
+  }
+
+  /** Adds a write to the change. `replaced` is the length of the value before, if there was one. */
+  write(name: string, value: Uint8Array | null, replaced?: number): void {
+    const change = this.#change;
+    change.writes.push([name, value]);
+    change.bytes += WRITE_OVERHEAD + name.length + (value?.length ?? 0);
+    if (value !== null) change.growth += name.length + value.length;
+    if (replaced !== undefined) change.growth -= name.length + replaced;
+    const { maxBytes } = this.setting;
+    if (change.bytes > maxBytes) this.fail(limits.changesTooMuch(maxBytes));
+  }
+
+  countChangedRow(): void {
+    this.#rowsChanged += 1;
+    if (this.#rowsChanged > limits.MAX_ROWS_CHANGED) this.fail(limits.CHANGES_TOO_MANY);
+  }
+
+  writeCatalog(catalog: Catalog): void {
+    this.write(CATALOG, encodeCatalog(catalog), this.read(CATALOG)?.length);
+  }
+
+  commit(): Change {
+    this.assertOpen();
+    for (const rows of this.#tables.values()) rows.commit();
+    if (this.#fields !== null) {
+      const { value: fields, before } = this.#fields;
+      const { version } = this.setting.declarations;
+      const bytes = encodeStored({
+        version,
+        value: this.encode(fields, () => 'state'),
+        entries: [],
+      });
+      if (!isSameBytes(bytes, before)) this.write(FIELDS, bytes, before?.length);
+    }
+    return this.#change;
+  }
+}

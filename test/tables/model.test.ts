@@ -1,0 +1,207 @@
+/**
+ * Proves that tables and indexes agree with a plain sorted list: within a command, over unapplied
+ * entries, and through rejections, exceptions, discarded entries, restarts and restores.
+ */
+import fc from 'fast-check';
+import { defineMachine, reject, table } from 'seedraft';
+import { expect, test } from 'vitest';
+import { Alone, compareKeys, Disk, handlers } from './alone.ts';
+
+const INDEXES = {
+  rank: (row) => row.rank,
+  pair: (row, key) => [row.tag, typeof key],
+  code: (row) => row.code,
+};
+
+/** What one command does, to a table or to the model. Returns what it has seen. */
+function perform(rows, actions) {
+  return actions.map(({ type, key, row, order, range }) => {
+    if (type === 'set') return rows.set(key, { ...row }).size;
+    if (type === 'delete') return rows.delete(key);
+    if (type === 'has') return rows.has(key);
+    if (type === 'change')
+      return structuredClone(rows.get(key) && Object.assign(rows.get(key), row));
+    const found = [...(order === 'key' ? rows : rows.by[order]).entries(range)];
+    if (type === 'take') for (const [one] of found) rows.delete(one);
+    return structuredClone(found);
+  });
+}
+
+const machine = defineMachine({
+  state: () => ({
+    rows: table()
+      .index('rank', INDEXES.rank)
+      .index('pair', INDEXES.pair)
+      .unique('code', INDEXES.code),
+    commands: 0,
+  }),
+  commands: handlers({
+    run(state, { actions, end }) {
+      const seen = [perform(state.rows, actions), state.commands++];
+      if (end === 'throw') throw new Error('thrown');
+      return end === 'reject' ? reject('NO', seen) : seen;
+    },
+  }),
+  queries: handlers({ read: ({ rows }, actions) => perform(rows, actions) }),
+});
+
+class Model {
+  list = [];
+  commands = 0;
+  by = Object.fromEntries(
+    Object.entries(INDEXES).map(([name, keyOf]) => [
+      name,
+      { entries: (range) => this.entries(range, keyOf) },
+    ]),
+  );
+
+  copy() {
+    return Object.assign(
+      new Model(),
+      structuredClone({ list: this.list, commands: this.commands }),
+    );
+  }
+  get size() {
+    return this.list.length;
+  }
+  get = (key) => this.list.find(([one]) => compareKeys(one, key) === 0)?.[1];
+  has = (key) => this.get(key) !== undefined;
+  delete(key) {
+    const had = this.has(key);
+    this.list = this.list.filter(([one]) => compareKeys(one, key) !== 0);
+    return had;
+  }
+  set(key, row) {
+    this.delete(key);
+    this.list = [...this.list, [key, row]].sort(([a], [b]) => compareKeys(a, b));
+    return this;
+  }
+  entries({ from, after, to, before, prefix, reverse, limit }, keyOf = (_, key) => key) {
+    const order = ([key, row]) => keyOf(row, key);
+    const begins = (key) =>
+      typeof key === typeof prefix && compareKeys(key.slice(0, prefix.length), prefix) === 0;
+    const isIn = (key) =>
+      key !== undefined &&
+      (from === undefined || compareKeys(key, from) >= 0) &&
+      (after === undefined || compareKeys(key, after) > 0) &&
+      (to === undefined || compareKeys(key, to) <= 0) &&
+      (before === undefined || compareKeys(key, before) < 0) &&
+      (prefix === undefined || begins(key));
+    const found = this.list
+      .filter((one) => isIn(order(one)))
+      .sort((a, b) => compareKeys(order(a), order(b)));
+    return (reverse ? found.reverse() : found).slice(0, limit);
+  }
+
+  /** Returns the result, and the model afterwards. */
+  run({ actions, end }) {
+    const next = this.copy();
+    const seen = [perform(next, actions), next.commands++];
+    if (end === 'throw') return [{ rejected: 'MACHINE_ERROR', details: 'Error: thrown' }, this];
+    if (end === 'reject') return [{ rejected: 'NO', details: seen }, this];
+    const codes = next.list.flatMap(([, { code }]) => code ?? []);
+    if (new Set(codes).size === codes.length) return [seen, next];
+    return [{ rejected: 'DUPLICATE_KEY', details: expect.stringContaining('rows.code') }, this];
+  }
+}
+
+const small = fc.integer({ min: -2, max: 4 });
+const text = fc.constantFrom('', 'a', 'a\0', 'ab', 'b', 'é');
+const tuple = fc.array(fc.oneof(text, fc.constantFrom('string', 1)), { maxLength: 2 });
+const key = fc.oneof(small, text, tuple);
+const sometimes = (arbitrary) =>
+  fc.oneof({ weight: 5, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary });
+const row = fc.record(
+  { rank: fc.option(small, { nil: undefined }), tag: text, code: sometimes(small) },
+  { noNullPrototype: true },
+);
+const range = fc.record(
+  {
+    from: sometimes(key),
+    after: sometimes(key),
+    to: sometimes(key),
+    before: sometimes(key),
+    prefix: sometimes(fc.oneof(text, tuple)),
+    reverse: fc.boolean(),
+    limit: fc.option(fc.nat(3), { nil: undefined }),
+  },
+  { noNullPrototype: true },
+);
+const actions = (...types) =>
+  fc.array(
+    fc.record(
+      {
+        type: fc.constantFrom(...types),
+        key,
+        row,
+        order: fc.constantFrom('key', ...Object.keys(INDEXES)),
+        range,
+      },
+      { noNullPrototype: true },
+    ),
+    { minLength: 1, maxLength: 6 },
+  );
+const command = fc.record(
+  {
+    actions: actions(
+      'set',
+      'set',
+      'set',
+      'change',
+      'change',
+      'delete',
+      'has',
+      'scan',
+      'scan',
+      'take',
+    ),
+    end: fc.constantFrom('ok', 'ok', 'ok', 'ok', 'reject', 'throw'),
+  },
+  { noNullPrototype: true },
+);
+const step = fc.record({
+  type: fc.constantFrom(
+    ...'entry entry entry entry entry apply apply query discard restart restore'.split(' '),
+  ),
+  batch: fc.array(command, { minLength: 1, maxLength: 3 }),
+  reads: actions('has', 'scan'),
+  count: fc.nat(3),
+});
+
+test.each(['memory', 'disk'])('tables in %s agree with a sorted list', (place) => {
+  const seen = new Set();
+  const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), (steps) => {
+    const alone = new Alone(machine, place === 'disk' ? new Disk() : null);
+    // The applied state, and that after each unapplied entry.
+    let models = [new Model()];
+    for (const { type, batch, reads, count } of steps) {
+      const some = Math.min(count, models.length - 1);
+      if (type === 'entry') {
+        let model = models.at(-1);
+        for (const [at, result] of alone.evaluate(batch.map((one) => ['run', one]))[0].entries()) {
+          const [expected, next] = model.run(batch[at]);
+          expect(result).toEqual(expected);
+          seen.add(result.rejected);
+          model = next;
+        }
+        models.push(model);
+      } else if (type === 'query')
+        expect(alone.query('read', reads)).toEqual(perform(models[0], reads));
+      else if (type === 'apply') {
+        alone.apply(some);
+        models = models.slice(some);
+      } else if (type === 'discard') {
+        alone.discard(some);
+        models.length = some + 1;
+      } else {
+        const digest = alone.machine.digest();
+        if (type === 'restart') alone.restart();
+        else alone.restore(alone.chunks());
+        expect(alone.machine.digest()).toEqual(digest);
+        models.length = 1;
+      }
+    }
+  });
+  fc.assert(property, { numRuns: 60 });
+  expect(seen).toEqual(new Set([undefined, 'NO', 'MACHINE_ERROR', 'DUPLICATE_KEY']));
+});
