@@ -8,6 +8,7 @@ import {
   DefinedMachine,
   fromJson,
   RejectedError,
+  TableMachine,
   toJson,
   UnsendableResult,
   UnstorableError,
@@ -46,18 +47,26 @@ export function machineHttp(
   { gateway, ...context }: HttpContext & { readonly gateway: Gateway },
 ): Dialect {
   const routes =
-    machine instanceof DefinedMachine ? definitionRoutes(machine, gateway) : classRoutes(gateway);
+    machine instanceof DefinedMachine || machine instanceof TableMachine
+      ? definitionRoutes(machine, gateway)
+      : classRoutes(gateway);
   const known = [...Object.keys(routes.write), ...Object.keys(routes.read)].join(', ');
   const route = router(routes, (status, message) =>
     error(status, ROUTE_ERRORS[status], status === 404 ? `${message} Use ${known}` : message),
   );
   return new HttpDialect(context, {
-    answer: (request) => route(request, null).catch(answerToThrown),
+    answer: (request) =>
+      route(request, null).catch((thrown) =>
+        answerToThrown(thrown, machine instanceof TableMachine),
+      ),
     error,
   });
 }
 
-function definitionRoutes({ spec, machineInfo }: DefinedMachine, gateway: Gateway): Routes<null> {
+function definitionRoutes(
+  { spec, machineInfo }: DefinedMachine | TableMachine,
+  gateway: Gateway,
+): Routes<null> {
   const calls = callsOf(spec, {
     command: (command) => ask(gateway, { type: 'Command', command }),
     query: (query, { mode = 'linearizable' } = {}) => ask(gateway, { type: 'Query', mode, query }),
@@ -124,7 +133,15 @@ function success(result: unknown): HttpAnswer {
   return json(200, result === undefined ? {} : { result: toJson(result) });
 }
 
-function answerToThrown(thrown: unknown): HttpAnswer {
+/** Without tables, these codes are the user's. */
+const TABLE_STATUSES: ReadonlyMap<string, number> = new Map([
+  ['LIMIT_EXCEEDED', 422],
+  ['MACHINE_ERROR', 500],
+  ['TRY_AGAIN', 503],
+  ['STATE_LIMIT', 507],
+]);
+
+function answerToThrown(thrown: unknown, hasTables: boolean): HttpAnswer {
   if (thrown instanceof Failure) return error(thrown.status, thrown.code, thrown.message);
   if (thrown instanceof UnstorableError) return error(400, 'INVALID_INPUT', thrown.message);
   if (thrown instanceof UnsendableResult) {
@@ -134,7 +151,8 @@ function answerToThrown(thrown: unknown): HttpAnswer {
   if (!(thrown instanceof RejectedError)) throw thrown;
 
   const { code, message, details } = thrown as RejectedError;
-  return error(code === 'INVALID_INPUT' ? 400 : 409, code, message, details);
+  const status = hasTables ? TABLE_STATUSES.get(code) : undefined;
+  return error(code === 'INVALID_INPUT' ? 400 : (status ?? 409), code, message, details);
 }
 
 function error(status: number, code: string, message: string, details?: unknown): HttpAnswer {

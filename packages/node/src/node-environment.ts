@@ -7,6 +7,7 @@ import type { StateMachine } from 'seedraft/replica';
 import { encodeClient, encodeRefusal } from 'seedraft/wire';
 import type { ReplicaDriver } from './driver/driver.ts';
 import { StoreInbox } from './driver/store-inbox.ts';
+import { TableSupervisor } from './driver/supervisor.ts';
 import { askMember } from './join/ask-member.ts';
 import type { Joining } from './join/join.ts';
 import { formatAddress } from './net/address.ts';
@@ -28,6 +29,7 @@ import { limitsOfDefinition } from './settings/memory-limits.ts';
 import {
   type JoinRequest,
   joinRequestOf,
+  maxStateBytesOf,
   type NodeOptions,
   type Settings,
 } from './settings/options.ts';
@@ -50,6 +52,8 @@ export class NodeEnvironment {
   readonly problems: Problems;
   readonly storage: Storage;
   readonly machine: StateMachine;
+  /** Present for a definition with tables. */
+  readonly supervisor: TableSupervisor | null;
   readonly inbox = new StoreInbox();
   readonly peerSockets = emptyMetrics();
   readonly clientSockets = emptyMetrics();
@@ -67,14 +71,20 @@ export class NodeEnvironment {
   onPeer: (socket: Socket) => void = (socket) => socket.destroy();
   onClient: (socket: Socket) => void = (socket) => socket.destroy();
 
-  constructor(options: NodeOptions, settings: Settings) {
+  constructor(given: NodeOptions, settings: Settings) {
+    this.machine = typeof given.machine === 'function' ? given.machine() : given.machine;
+    const evaluation = this.machine?.evaluation;
+    const options: NodeOptions = evaluation ? { ...given, state: given.state ?? 'disk' } : given;
     this.options = options;
-    this.machine = typeof options.machine === 'function' ? options.machine() : options.machine;
-    this.settings = this.machine?.machineInfo
+    this.settings = this.machine?.definedMachine
       ? { ...settings, ...limitsOfDefinition(settings) }
-      : settings;
+      : { ...settings, maxStateBytes: maxStateBytesOf(options, settings) };
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
+    this.supervisor = evaluation
+      ? new TableSupervisor(settings.raft.electionTimeoutMin, this.problems, this.log)
+      : null;
+    if (this.supervisor !== null) evaluation?.supervise(this.supervisor);
     const { directory, durability = 'default', state = 'memory' } = options;
     this.storage =
       options.storage ?? levelStorage(directory, durability, state, this.machine?.machineInfo);

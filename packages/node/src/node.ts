@@ -341,10 +341,11 @@ export class Member implements RunningNode {
    * runs it.
    */
   #takesLastSnapshot(): boolean {
-    const { isKeyValueStore, definedMachine, machineInfo } = this.#environment.machine;
+    const { isKeyValueStore, evaluation, definedMachine, machineInfo } = this.#environment.machine;
     const { raft, peers } = this.#replica;
     const hasNewSnapshot = raft.snapshot?.id !== this.#storage.recovered.core.snapshot?.id;
-    if (isKeyValueStore || (definedMachine?.isUpgraded() && !hasNewSnapshot)) return false;
+    if (isKeyValueStore || evaluation || (definedMachine?.isUpgraded() && !hasNewSnapshot))
+      return false;
     // Members before 0.4.0 do not announce their version.
     const versionOf = (id: MemberId): number => peers.get(id)?.machine?.version ?? 1;
     return raft.configuration.members.every(

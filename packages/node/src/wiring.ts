@@ -120,7 +120,7 @@ export class Wiring {
     environment,
     storage: { identity, recovered },
   }: WiringContext): Pick<ReplicaDriverOptions, 'replayLog' | 'watched'> {
-    if (environment.machine.isKeyValueStore) return {};
+    if (environment.machine.isKeyValueStore || environment.machine.evaluation) return {};
     startWatchdog();
     const snapshotIndex = recovered.core.snapshot?.lastIncludedIndex ?? 0;
     return {
@@ -174,6 +174,7 @@ function replicaOptions(
     seed,
     machine: servedMachine(environment),
     comparesStates: true,
+    wallClock: () => Date.now(),
     skipEntries: options.skipEntries ?? [],
     store,
     ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),

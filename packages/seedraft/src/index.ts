@@ -20,7 +20,16 @@ export {
   type ProtocolRule,
   violation,
 } from 'seedraft/sim';
-export { defineMachine, type MachineDefinition, RejectedError, reject } from '#machine';
+export {
+  defineMachine,
+  type Index,
+  type MachineDefinition,
+  type Range,
+  RejectedError,
+  reject,
+  type Table,
+  table,
+} from '#machine';
 export {
   type RaftifyConfig,
   type RaftifyOptions,

@@ -20,7 +20,7 @@ interface Context {
 }
 
 export function servedMachine({ machine, settings, problems, log }: Context): StateMachine {
-  if (machine.machineInfo === undefined) return machine;
+  if (machine.definedMachine === undefined) return machine;
   const defined = machine as Defined;
   const growth = new GrowthWatch(defined, settings.maxStateBytes, settings.maxHeapBytes);
 

@@ -18,7 +18,7 @@ const CAUSES =
   'Likely causes: other code, another version of Node, time zone or locale (`npx seedraft status` compares them), or a query that changes the state.';
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {
-  if (machine.machineInfo === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
+  if (machine.definedMachine === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
   return 'The state has more than 5 MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.';
 }
 

@@ -14,6 +14,7 @@ import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
 import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
+import { describeOutdated } from './tables.ts';
 import { describeTooOld } from './upgrade.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
@@ -54,6 +55,8 @@ export class Monitor {
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica));
     problems.watch('STATE_LARGE', () => describeLargeState(environment));
+    if (environment.supervisor !== null)
+      problems.watch('MACHINE_OUTDATED', () => describeOutdated(environment));
     problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
 
     this.#scheduleCheckpoint();

@@ -28,7 +28,7 @@ export class StatusDigest {
     const began = performance.now();
     this.#owed = Math.max(0, this.#owed - (began - this.#at) * SHARE_OF_TIME);
     this.#at = began;
-    const isDue = machine.machineInfo === undefined || this.#owed <= BURST;
+    const isDue = machine.definedMachine === undefined || this.#owed <= BURST;
     if (!isDue || describeLargeState(this.#environment) !== null) return '';
 
     try {

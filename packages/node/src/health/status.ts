@@ -11,6 +11,7 @@ import type { Peers } from '../peers/peers.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
 import type { ResourceMetrics } from './resources.ts';
+import { rowsStatus } from './tables.ts';
 import { describeUpgrade } from './upgrade.ts';
 
 export function statusOf(
@@ -51,6 +52,7 @@ export function statusOf(
     stateDigest,
     stateBytes: machine.size?.() ?? 0,
     ...(machineInfo && { machine: machineInfo }),
+    ...(machine.evaluation && { rows: rowsStatus(machine.evaluation) }),
     comparedIndex: replica.comparedIndex,
     host: hostFacts(),
     damaged,

@@ -16,7 +16,12 @@ import { HIGHEST_LEVEL, type MachineInfo, refusalMessage } from 'seedraft/replic
 import { isConfigurationCommitted, type MemberStatus, type RequestFrame } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
-import { describeMachine, GIVE_MACHINE, mayContinue } from '../storage/machine-match.ts';
+import {
+  describeMachine,
+  GIVE_MACHINE,
+  mayContinue,
+  tablesMismatch,
+} from '../storage/machine-match.ts';
 import type { Identity, JoinFailure, Storage, StorageRefusal } from '../storage/storage.ts';
 import type { Answer } from './ask-member.ts';
 
@@ -174,10 +179,14 @@ function refusalIfOtherMachine(
 ): StorageRefusal | null {
   const machine = status.machine ?? null;
   if (mayContinue(machine, own)) return null;
+  const ofTables = tablesMismatch(machine, own);
   return {
     outcome: 'refused',
     code: 'IDENTITY_MISMATCH',
-    sentence: `The cluster at ${address} runs ${describeMachine(machine)}, and this member ${describeMachine(own)}. Start it with the machine of the cluster (${GIVE_MACHINE}).`,
+    sentence:
+      ofTables !== null
+        ? `The state of the cluster at ${address} ${ofTables}.`
+        : `The cluster at ${address} runs ${describeMachine(machine)}, and this member ${describeMachine(own)}. Start it with the machine of the cluster (${GIVE_MACHINE}).`,
   };
 }
 

@@ -88,6 +88,9 @@ export const PROBLEMS = {
     patience: 1000,
   },
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
+  MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
+  MIGRATION_FAILS: { level: 'error', meaning: 'rows cannot be migrated or indexed' },
+  TIMER_FAILS: { level: 'error', meaning: 'a timer of a definition with tables keeps failing' },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },
   // Members that start together find each other within a second.
   FOUNDING: {

@@ -236,9 +236,8 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
   }
   if (errors.length > 0) return errors;
 
-  const { state, stateCacheBytes = 128 * 1024 * 1024 } = options;
-  const defaultMaxState = state === 'disk' ? Number.MAX_SAFE_INTEGER : fallback.maxStateBytes;
-  const maxStateBytes = options.maxStateBytes ?? defaultMaxState;
+  const { stateCacheBytes = 128 * 1024 * 1024 } = options;
+  const maxStateBytes = maxStateBytesOf(options, fallback);
   const { maxHeapBytes } = fallback;
   const { maxOpenRequests = 65_536, raiseLevelAfter = Infinity } = options;
   return {
@@ -252,6 +251,13 @@ export function resolveOptions(options: NodeOptions): Settings | readonly string
     raiseLevelAfter,
     stateCacheBytes,
   };
+}
+
+export function maxStateBytesOf(
+  { maxStateBytes, state }: NodeOptions,
+  inMemory: Pick<Settings, 'maxStateBytes'>,
+): number {
+  return maxStateBytes ?? (state === 'disk' ? Number.MAX_SAFE_INTEGER : inMemory.maxStateBytes);
 }
 
 function validate(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {

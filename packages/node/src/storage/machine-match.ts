@@ -2,7 +2,7 @@
  * Keeps a machine away from the data of another one. It would apply the log as unknown commands,
  * and its next snapshot would replace the state.
  */
-import { describeCommand, type RecoveredMember } from 'seedraft/replica';
+import { describeCommand, HAS_NO_TABLES, HAS_TABLES, type RecoveredMember } from 'seedraft/replica';
 import {
   type MachineMark,
   machineMarkFile,
@@ -18,7 +18,14 @@ type Machine = MachineMark | null;
 /** Whether `own` may continue with the data of `owner`. An unnamed machine may get a name. */
 export function mayContinue(owner: Machine, own: Machine): boolean {
   if (owner === null || own === null) return owner === own;
-  return owner.name === null || owner.name === own.name;
+  return owner.hasTables === own.hasTables && (owner.name === null || owner.name === own.name);
+}
+
+/** Completes a sentence about the data of `owner`, if the two differ only in having tables. */
+export function tablesMismatch(owner: Machine, own: Machine): string | null {
+  if (owner === null || own === null || owner.hasTables === own.hasTables) return null;
+  if (owner.name !== null && owner.name !== own.name) return null;
+  return owner.hasTables ? HAS_TABLES : HAS_NO_TABLES;
 }
 
 export function describeMachine(machine: Machine): string {
@@ -42,6 +49,8 @@ export async function openFor(
   } catch (thrown) {
     return refusalOf(thrown, directory);
   }
+  const ofTables = tablesMismatch(owner, own);
+  if (ofTables !== null) return mismatch(`The data in ${directory} ${ofTables}.`);
   if (owner !== null && !mayContinue(owner, own)) {
     return mismatch(
       `${directory} belongs to ${describeMachine(owner)}, not to ${describeMachine(own)}. Start it with its machine (${GIVE_MACHINE}), or name another directory.`,

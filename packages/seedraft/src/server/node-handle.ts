@@ -26,7 +26,7 @@ import {
   refusalMessage,
   type StateMachine,
 } from 'seedraft/replica';
-import { callsOf, DefinedMachine, type Transport } from '#machine';
+import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
 import type { Probes } from './serve/probes.ts';
@@ -90,7 +90,7 @@ export class NodeHandle implements RunningNode {
       within: TIMEOUT_MS,
       leaderless: TIMEOUT_MS,
     });
-    if (stateMachine instanceof DefinedMachine) {
+    if (stateMachine instanceof DefinedMachine || stateMachine instanceof TableMachine) {
       Object.assign(this, callsOf(stateMachine.spec, this.#transport()));
     }
   }
