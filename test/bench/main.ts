@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns` takes minutes, and runs only if it is named.
+ * fails for being slow. `campaigns` and `tables` take minutes, and run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -14,6 +14,7 @@ import { benchPrograms } from './programs.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
+import { benchTransfers } from './tables/transfers.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -38,6 +39,7 @@ const method =
   positionals.join() === 'campaigns' ? '' : `; medians of ${rounds} interleaved rounds`;
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
+if (positionals.includes('tables')) report.tables = await benchTransfers(rounds, say);
 if (wants('core')) {
   say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
   report.core = [1, 64].map((batch) => {

@@ -1,0 +1,72 @@
+/**
+ * The definition that the benchmark and the soak test of tables serve. BANK_VERSION=2 stores cents
+ * and indexes the owners. With BANK_PAUSES, a member writes its longest pause into that file, in
+ * ms.
+ */
+import { writeFileSync } from 'node:fs';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { defineMachine, reject, table } from 'seedraft';
+import { z } from 'zod';
+
+export const OPENING_BALANCE = 1_000_000;
+const { BANK_VERSION = '1', BANK_PAUSES } = process.env;
+const version = Number(BANK_VERSION);
+const unit = version === 1 ? 1 : 100;
+
+if (BANK_PAUSES !== undefined) {
+  const delays = monitorEventLoopDelay({ resolution: 5 });
+  // Loading the modules is no pause of the member.
+  setTimeout(() => delays.enable(), 1000).unref();
+  setInterval(() => writeFileSync(BANK_PAUSES, String(Math.round(delays.max / 1e6))), 500).unref();
+}
+
+export interface Account {
+  balance: number;
+  readonly owner: string;
+}
+
+const accounts = () => table<number, Account>();
+
+export default defineMachine({
+  name: 'bank',
+  version,
+  state: () => ({
+    accounts: version === 1 ? accounts() : accounts().index('owner', ({ owner }) => owner),
+  }),
+  migrate:
+    version === 1 ? {} : { accounts: (row: Account) => ({ ...row, balance: unit * row.balance }) },
+  commands: {
+    open: {
+      input: z.object({ from: z.int(), count: z.int() }),
+      run({ accounts }, { from, count }) {
+        for (let id = from; id < from + count; id += 1) {
+          accounts.set(id, { balance: unit * OPENING_BALANCE, owner: `owner ${id}` });
+        }
+      },
+    },
+    transfer: {
+      input: z.object({ from: z.int(), to: z.int() }),
+      run({ accounts }, { from, to }) {
+        const [payer, payee] = [accounts.get(from), accounts.get(to)];
+        if (!payer || !payee) return reject('NO_ACCOUNT');
+        if (payer.balance < unit) return reject('FUNDS');
+        payer.balance -= unit;
+        payee.balance += unit;
+        return payer.balance;
+      },
+    },
+  },
+  queries: {
+    /** The number and the sum of the next accounts, in units of version 1. */
+    page: {
+      input: z.int(),
+      run({ accounts }, from) {
+        const rows = [...accounts.values({ from, limit: 2000 })];
+        return {
+          count: rows.length,
+          sum: rows.reduce((sum, { balance }) => sum + balance / unit, 0),
+        };
+      },
+    },
+  },
+});

@@ -1,0 +1,129 @@
+/** Members of the bank as processes of `seedraft serve`, and load on them. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { connect } from 'seedraft/client';
+import type { MemberStatus } from 'seedraft/wire';
+import { ROOT } from '../../mutants/root.ts';
+import { freePorts } from '../../node/free-ports.ts';
+import { MemberProcess } from '../node/processes.ts';
+import bank from './bank.ts';
+
+export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
+export const MACHINE = fileURLToPath(new URL('bank.js', import.meta.url));
+export const CALLERS = 64;
+const ROWS_PER_COMMAND = 1000;
+
+export class BankMember {
+  readonly peer: string;
+  readonly client: string;
+  readonly folder: string;
+  process!: MemberProcess;
+  readonly #http: string;
+  readonly #nodeFlags: readonly string[];
+
+  constructor(folder: string, port: number, nodeFlags: readonly string[] = []) {
+    [this.peer, this.client, this.#http] = [0, 1, 2].map((n) => `127.0.0.1:${port + n}`) as [
+      string,
+      string,
+      string,
+    ];
+    this.folder = folder;
+    this.#nodeFlags = nodeFlags;
+  }
+
+  get data(): string {
+    return path.join(this.folder, 'data');
+  }
+
+  start(flags: readonly string[], version = 1): void {
+    const variables = [`BANK_VERSION=${version}`, `BANK_PAUSES=${path.join(this.folder, 'pause')}`];
+    const listening = [
+      '--peer-listen',
+      this.peer,
+      '--client-listen',
+      this.client,
+      '--http-listen',
+      this.#http,
+    ];
+    const serve = [BIN, 'serve', '--machine', MACHINE, '--data', this.data, ...listening, ...flags];
+    const args = [...variables, process.execPath, ...this.#nodeFlags, ...serve];
+    this.process = new MemberProcess(this.client, { file: 'env', args }, this.folder);
+    this.process.start();
+  }
+
+  /** The longest pause since its last start, in ms. */
+  get longestPause(): number {
+    return Number(readFileSync(path.join(this.folder, 'pause'), 'utf8'));
+  }
+
+  async status(): Promise<MemberStatus | null> {
+    if (!this.process.isRunning)
+      throw new Error(`a member has ended: ${readFileSync(this.process.log, 'utf8').slice(-2000)}`);
+    const response = await fetch(`http://${this.#http}/status`).catch(() => null);
+    return response?.ok ? ((await response.json()) as MemberStatus) : null;
+  }
+
+  async until(holds: (status: MemberStatus) => boolean): Promise<MemberStatus> {
+    for (;;) {
+      const status = await this.status();
+      if (status !== null && holds(status)) return status;
+      await sleep(200);
+    }
+  }
+}
+
+export async function startBank(folder: string, nodeFlags: readonly string[] = []) {
+  const port = await freePorts(9);
+  const members = [0, 1, 2].map(
+    (n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags),
+  );
+  const list = members.map(({ peer, client }, n) => `${n + 1}=${peer}/${client}`).join();
+  for (const [n, member] of members.entries()) {
+    member.start(['--bootstrap', '--cluster', 'bank', '--id', `${n + 1}`, '--members', list]);
+  }
+  await Promise.all(members.map((member) => member.until(({ leader }) => leader !== 0)));
+  return { members, client: await connectTo(members) };
+}
+
+export const connectTo = (members: readonly BankMember[]) =>
+  connect({ endpoints: members.map(({ client }) => client), machine: bank });
+export type BankClient = Awaited<ReturnType<typeof connectTo>>;
+
+/** Opens the accounts from `from` (included) to `before` (excluded). */
+export async function openAccounts(
+  client: BankClient,
+  from: number,
+  before: number,
+): Promise<void> {
+  let next = from;
+  const caller = async (): Promise<void> => {
+    while (next < before) {
+      const input = { from: next, count: Math.min(ROWS_PER_COMMAND, before - next) };
+      next += ROWS_PER_COMMAND;
+      await client.commands.open(input, { timeout: 60_000 });
+    }
+  };
+  await Promise.all([caller(), caller()]);
+}
+
+/** The payer is in the upper half and the payee in the lower, so PostgreSQL meets no deadlock. */
+export function drawTransfer(accounts: number, isHot = false): { from: number; to: number } {
+  const inHalf = (): number => Math.floor((Math.random() * accounts) / 2);
+  return { from: accounts / 2 + inHalf(), to: isHot ? 0 : inHalf() };
+}
+
+/** Calls a second, while each caller waits for its answer. */
+export async function rateOf(
+  call: (caller: number) => Promise<unknown>,
+  milliseconds: number,
+): Promise<number> {
+  let calls = 0;
+  const began = performance.now();
+  const caller = async (_: unknown, number: number): Promise<void> => {
+    for (; performance.now() - began < milliseconds; calls += 1) await call(number);
+  };
+  await Promise.all(Array.from({ length: CALLERS }, caller));
+  return (1000 * calls) / (performance.now() - began);
+}

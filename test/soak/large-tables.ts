@@ -1,0 +1,146 @@
+/**
+ * `npm run soak -- large-tables [--rows N]`: members with a heap of 160 MB load a table, answer
+ * queries on it, back it up, send it to a new member and migrate it; the backup is restored. It
+ * fails for a wrong sum, an election that nobody asked for, or a pause above 250 ms.
+ */
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs, promisify } from 'node:util';
+import type { MemberStatus } from 'seedraft/wire';
+import { OPENING_BALANCE } from '../bench/tables/bank.ts';
+import {
+  type BankClient,
+  BankMember,
+  BIN,
+  connectTo,
+  drawTransfer,
+  MACHINE,
+  openAccounts,
+  rateOf,
+  startBank,
+} from '../bench/tables/members.ts';
+import { freePorts } from '../node/free-ports.ts';
+
+const { values } = parseArgs({ options: { rows: { type: 'string', default: '1000000' } } });
+const ROWS = Number(values.rows);
+const HEAP = ['--max-old-space-size=160'];
+const MAX_PAUSE = 250;
+
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
+const backup = path.join(folder, 'bank.backup');
+const { members, client } = await startBank(folder, HEAP);
+const endpoints = members.map((member) => member.client).join();
+const failures: string[] = [];
+
+const seedraft = (...words: string[]) => promisify(execFile)(process.execPath, [...HEAP, BIN, ...words]);
+const termOf = async (): Promise<number> => (await members[0]!.until(() => true)).term;
+
+async function phase(name: string, work: () => Promise<unknown>, mayElect = false): Promise<void> {
+  const [began, term] = [performance.now(), await termOf()];
+  await work();
+  const seconds = ((performance.now() - began) / 1000).toFixed(0);
+  const pause = Math.max(...members.map((member) => member.longestPause));
+  console.log(`${name}: ${seconds} s; the longest pause so far is ${pause} ms`);
+  if (pause > MAX_PAUSE) failures.push(`${name}: a pause of ${pause} ms`);
+  if (!mayElect && (await termOf()) !== term) failures.push(`${name}: an election`);
+}
+
+/** The members' CPU time for one transfer, in µs. The first round fills the caches. */
+async function costOf(accounts: number): Promise<number> {
+  const cpu = (): number => members.reduce((sum, member) => sum + member.process.cpuSeconds(), 0);
+  let calls = 0;
+  const transfer = () => {
+    calls += 1;
+    return client.commands.transfer(drawTransfer(accounts));
+  };
+  await rateOf(transfer, 8000);
+  const [before, earlier] = [cpu(), calls];
+  await rateOf(transfer, 10_000);
+  const cost = (1e6 * (cpu() - before)) / (calls - earlier);
+  console.log(`a transfer among ${accounts} accounts costs the members ${cost.toFixed(0)} µs of CPU`);
+  return cost;
+}
+
+async function checkSum(caller: BankClient): Promise<void> {
+  let [count, sum] = [0, 0];
+  for (let page = { count: 1, sum: 0 }; page.count > 0; count += page.count, sum += page.sum) {
+    page = await caller.queries.page(count);
+  }
+  if (count !== ROWS || sum !== ROWS * OPENING_BALANCE) failures.push(`${count} accounts hold ${sum}`);
+}
+
+/** A few transfers go on meanwhile, and none may fail. */
+async function underLoad(work: () => Promise<unknown>): Promise<void> {
+  let [isDone, longest] = [false, 0];
+  const load = async (): Promise<void> => {
+    while (!isDone) {
+      const began = performance.now();
+      await client.commands.transfer(drawTransfer(ROWS));
+      longest = Math.max(longest, performance.now() - began);
+    }
+  };
+  const done = work().finally(() => {
+    isDone = true;
+  });
+  await Promise.all([done, load()]);
+  console.log(`  the slowest transfer meanwhile took ${longest.toFixed(0)} ms`);
+}
+
+async function addMember(): Promise<void> {
+  const added = new BankMember(path.join(folder, 'n4'), await freePorts(3), HEAP);
+  const { appliedIndex } = await members[0]!.until(() => true);
+  added.start(['--join', endpoints]);
+  members.push(added);
+  await added.until((status) => status.appliedIndex >= appliedIndex);
+}
+
+async function migrate(): Promise<void> {
+  const canServe = ({ rows, leader }: MemberStatus): boolean =>
+    leader !== 0 && (rows?.dryRun?.status === 'passed' || rows?.version === 2);
+  for (const member of members) {
+    await member.process.end('SIGTERM');
+    member.start([], 2);
+    await member.until(canServe);
+  }
+  const isMigrated = ({ rows }: MemberStatus): boolean => rows?.version === 2 && rows.tables[0]!.migratedRows === null;
+  await Promise.all(members.map((member) => member.until(isMigrated)));
+}
+
+async function restore(): Promise<void> {
+  const restored = new BankMember(path.join(folder, 'restored'), await freePorts(3), HEAP);
+  const addresses = ['--members', `1=${restored.peer}/${restored.client}`, '--id', '1'];
+  await seedraft('restore', backup, '--machine', MACHINE, '--data', restored.data, ...addresses);
+  restored.start([]);
+  members.push(restored);
+  await restored.until(({ rows, leader }) => leader !== 0 && rows?.tables[0]?.rows === ROWS && rows.version === 1);
+  const caller = await connectTo([restored]);
+  await checkSum(caller);
+  await caller.close();
+}
+
+try {
+  let small = 0;
+  await phase('load a tenth', () => openAccounts(client, 0, ROWS / 10));
+  await phase('transfers', async () => {
+    small = await costOf(ROWS / 10);
+  });
+  await phase('load the rest', () => openAccounts(client, ROWS / 10, ROWS));
+  await phase('transfers', async () => {
+    console.log(`ten times the rows cost ${((await costOf(ROWS)) / small).toFixed(2)} times as much`);
+  });
+  await phase('query all rows', () => checkSum(client));
+  await phase('back up', () => underLoad(() => seedraft('backup', backup, '--endpoints', endpoints)));
+  await phase('add a member', () => underLoad(addMember));
+  // Stopping a leader, and the switch, hand the leadership over.
+  await phase('upgrade and migrate', () => underLoad(migrate), true);
+  await phase('query all rows', () => checkSum(client));
+  await phase('restore', restore);
+} finally {
+  await client.close();
+  await Promise.all(members.map((member) => member.process.end('SIGKILL')));
+  rmSync(folder, { recursive: true, force: true });
+}
+for (const failure of failures) console.error(`FAIL ${failure}`);
+process.exitCode = Math.min(1, failures.length);
