@@ -34,7 +34,8 @@ const { members, client } = await startBank(folder, HEAP);
 const endpoints = members.map((member) => member.client).join();
 const failures: string[] = [];
 
-const seedraft = (...words: string[]) => promisify(execFile)(process.execPath, [...HEAP, BIN, ...words]);
+const seedraft = (...words: string[]) =>
+  promisify(execFile)(process.execPath, [...HEAP, BIN, ...words]);
 const termOf = async (): Promise<number> => (await members[0]!.until(() => true)).term;
 
 async function phase(name: string, work: () => Promise<unknown>, mayElect = false): Promise<void> {
@@ -59,7 +60,9 @@ async function costOf(accounts: number): Promise<number> {
   const [before, earlier] = [cpu(), calls];
   await rateOf(transfer, 10_000);
   const cost = (1e6 * (cpu() - before)) / (calls - earlier);
-  console.log(`a transfer among ${accounts} accounts costs the members ${cost.toFixed(0)} µs of CPU`);
+  console.log(
+    `a transfer among ${accounts} accounts costs the members ${cost.toFixed(0)} µs of CPU`,
+  );
   return cost;
 }
 
@@ -68,7 +71,8 @@ async function checkSum(caller: BankClient): Promise<void> {
   for (let page = { count: 1, sum: 0 }; page.count > 0; count += page.count, sum += page.sum) {
     page = await caller.queries.page(count);
   }
-  if (count !== ROWS || sum !== ROWS * OPENING_BALANCE) failures.push(`${count} accounts hold ${sum}`);
+  if (count !== ROWS || sum !== ROWS * OPENING_BALANCE)
+    failures.push(`${count} accounts hold ${sum}`);
 }
 
 /** A few transfers go on meanwhile, and none may fail. */
@@ -104,7 +108,8 @@ async function migrate(): Promise<void> {
     member.start([], 2);
     await member.until(canServe);
   }
-  const isMigrated = ({ rows }: MemberStatus): boolean => rows?.version === 2 && rows.tables[0]!.migratedRows === null;
+  const isMigrated = ({ rows }: MemberStatus): boolean =>
+    rows?.version === 2 && rows.tables[0]!.migratedRows === null;
   await Promise.all(members.map((member) => member.until(isMigrated)));
 }
 
@@ -114,7 +119,9 @@ async function restore(): Promise<void> {
   await seedraft('restore', backup, '--machine', MACHINE, '--data', restored.data, ...addresses);
   restored.start([]);
   members.push(restored);
-  await restored.until(({ rows, leader }) => leader !== 0 && rows?.tables[0]?.rows === ROWS && rows.version === 1);
+  await restored.until(
+    ({ rows, leader }) => leader !== 0 && rows?.tables[0]?.rows === ROWS && rows.version === 1,
+  );
   const caller = await connectTo([restored]);
   await checkSum(caller);
   await caller.close();
@@ -128,10 +135,14 @@ try {
   });
   await phase('load the rest', () => openAccounts(client, ROWS / 10, ROWS));
   await phase('transfers', async () => {
-    console.log(`ten times the rows cost ${((await costOf(ROWS)) / small).toFixed(2)} times as much`);
+    console.log(
+      `ten times the rows cost ${((await costOf(ROWS)) / small).toFixed(2)} times as much`,
+    );
   });
   await phase('query all rows', () => checkSum(client));
-  await phase('back up', () => underLoad(() => seedraft('backup', backup, '--endpoints', endpoints)));
+  await phase('back up', () =>
+    underLoad(() => seedraft('backup', backup, '--endpoints', endpoints)),
+  );
   await phase('add a member', () => underLoad(addMember));
   // Stopping a leader, and the switch, hand the leadership over.
   await phase('upgrade and migrate', () => underLoad(migrate), true);

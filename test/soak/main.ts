@@ -81,7 +81,11 @@ const tests: readonly (readonly [name: string, title: string, ...args: string[]]
   ['protocols', 'every other protocol under attack', protocols],
   ['snapshot-gap', 'heartbeats while 500 MB are snapshotted and sent', snapshotGap],
   ['join', 'new members and restarts with a large state on disk', join],
-  ['large-tables', 'a million rows with a small heap', path.join(ROOT, 'test/dist/soak/large-tables.js')],
+  [
+    'large-tables',
+    'a million rows with a small heap',
+    path.join(ROOT, 'test/dist/soak/large-tables.js'),
+  ],
   ['endurance', 'ten minutes of writes at full speed', endurance],
 ];
 

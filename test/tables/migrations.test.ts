@@ -188,6 +188,17 @@ test('new tables, fields and indexes need no version, and survive a rollback', (
   ]);
 });
 
+test('a field cannot become a table, which would seem to be empty', () => {
+  const alone = filled();
+  alone.restart(version(2, () => ({ users: users(), fee: table() })));
+  expect([alone.dryRun(), alone.failures[0]]).toEqual([
+    'failed',
+    expect.stringContaining('state.fee cannot change'),
+  ]);
+  alone.restart(version(1, () => ({ users: users(), fee: table() })));
+  expect(alone.command('remove', 1).details).toContain('state.fee cannot change');
+});
+
 test('no handler runs on rows of a later version', () => {
   const alone = filled();
   alone.restart(second());

@@ -80,11 +80,13 @@ class Model {
     const order = ([key, row]) => keyOf(row, key);
     const begins = (key) =>
       typeof key === typeof prefix && compareKeys(key.slice(0, prefix.length), prefix) === 0;
+    const cut = (key, bound) =>
+      Array.isArray(key) && Array.isArray(bound) ? key.slice(0, bound.length) : key;
     const isIn = (key) =>
       key !== undefined &&
       (from === undefined || compareKeys(key, from) >= 0) &&
-      (after === undefined || compareKeys(key, after) > 0) &&
-      (to === undefined || compareKeys(key, to) <= 0) &&
+      (after === undefined || compareKeys(cut(key, after), after) > 0) &&
+      (to === undefined || compareKeys(cut(key, to), to) <= 0) &&
       (before === undefined || compareKeys(key, before) < 0) &&
       (prefix === undefined || begins(key));
     const found = this.list

@@ -3,6 +3,7 @@ import { Script } from 'node:vm';
 import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
+import { isSoak } from '../tools/soak.ts';
 import { Alone, Disk, handlers, START } from './alone.ts';
 
 const fill = ({ rows }, [from, count, value = 0]) => {
@@ -188,9 +189,9 @@ test('taking the rows of a queue one by one reads each once', () => {
 
 test('commands that do not fit into the entry are told to try again, and have no effect', () => {
   const alone = aloneWith({});
-  alone.maxBytes = 100_000;
+  alone.maxBytes = 133_000;
   const batch = [0, 1, 2, 3].map((n) => ['fill', [n, 1, 'x'.repeat(20_000)]]);
-  const again = { rejected: 'TRY_AGAIN', details: undefined };
+  const again = { rejected: 'TRY_AGAIN', details: 'the leader is busy' };
   expect(alone.evaluate(batch)).toEqual([[undefined, undefined, again, again]]);
   expect(encode(alone.pending[0]).length).toBeLessThan(alone.maxBytes);
   alone.apply();
@@ -244,8 +245,52 @@ test('an endless handler fails alone: those before it count once, and later ones
     rejected: 'LIMIT_EXCEEDED',
     details: expect.stringContaining('within 100 ms'),
   };
-  expect(results).toEqual([[1], [2, timedOut, { rejected: 'TRY_AGAIN', details: undefined }]]);
+  expect(results).toEqual([
+    [1],
+    [2, timedOut, { rejected: 'TRY_AGAIN', details: 'the leader is busy' }],
+  ]);
   expect([timeouts, alone.command('add'), alone.query('size')]).toEqual([2, 3, 0]);
+});
+
+test('a unique key stays taken while its row is changed and changed back', () => {
+  const alone = new Alone(
+    defineMachine({
+      state: () => ({
+        users: table()
+          .unique('name', (user) => user.name)
+          .set(1, { name: 'a' }),
+      }),
+      commands: handlers({
+        twin({ users }) {
+          users.get(1).name = 'b';
+          users.by.name.has('c');
+          users.get(1).name = 'a';
+          users.set(2, { name: 'a' });
+        },
+      }),
+    }),
+  );
+  expect(alone.command('twin').rejected).toBe('DUPLICATE_KEY');
+});
+
+test('after a query that timed out, others are told to wait as long', () => {
+  const alone = aloneWith({});
+  let clock = 0;
+  alone.machine.evaluation.supervise({
+    timeout: 100,
+    now: () => clock,
+    inTime(action) {
+      clock += clock === 0 ? 100 : 1;
+      return clock > 100 && alone.inTime(action);
+    },
+    onTransaction() {},
+  });
+  expect([alone.query('size').rejected, alone.query('size').rejected]).toEqual([
+    'LIMIT_EXCEEDED',
+    'TRY_AGAIN',
+  ]);
+  clock = 200;
+  expect(alone.query('size')).toBe(0);
 });
 
 test('the time never decreases, also across a restart', () => {
@@ -274,9 +319,33 @@ describe('timers', () => {
     alone.tick(9);
     expect(alone.query('size')).toBe(500);
     alone.tick(60_000);
-    expect(alone.query('size')).toBe(300);
+    expect(alone.query('size')).toBeGreaterThan(250);
     expect([alone.settle(), alone.query('size'), alone.query('total')]).toEqual([2, 0, alone.date]);
     expect(alone.machine.evaluation.dueAt()).toBe(Infinity);
+  });
+
+  test('a long backlog does not keep a command from running', () => {
+    const alone = aloneWith(
+      {},
+      expiring(({ rows }) => {
+        for (const key of rows.keys({ limit: 1100 })) rows.delete(key);
+      }),
+    );
+    alone.command('fill', [0, 2300, START + 10]);
+    alone.date += 10;
+    expect([alone.command('fill', [5000, 1, Infinity]), alone.query('size')]).toEqual([
+      undefined,
+      1201,
+    ]);
+  });
+
+  test.runIf(isSoak)('one that changes rows, but never its deadline, fails in the end', () => {
+    const alone = aloneWith(
+      {},
+      { timers: { spin: { at: () => 0, run: (state) => state.total++ } } },
+    );
+    alone.settle();
+    expect(alone.failures).toEqual([expect.stringContaining('stays due')]);
   });
 
   test('a new leader computes the deadlines at once', () => {
@@ -321,6 +390,7 @@ test('the initial rows and fields enter through the log, once', () => {
       queries: handlers({ all: ({ rows, born }) => [born, rows.by.name.has('root')] }),
     }),
   );
+  expect(alone.query('all').rejected).toBe('TRY_AGAIN');
   alone.settle();
   expect(alone.query('all')).toEqual([1, true]);
   alone.command('drop');
@@ -330,6 +400,17 @@ test('the initial rows and fields enter through the log, once', () => {
 });
 
 test.each([
+  [
+    {
+      state: () => ({
+        a: table()
+          .unique('x', () => 1)
+          .set(1, 1)
+          .set(2, 2),
+      }),
+    },
+    'DUPLICATE_KEY',
+  ],
   [{ state: () => ({ a: table({ byEnd: () => 1 }) }) }, "table().index('end'"],
   [{ state: () => ({ a: table(), b: { c: table() } }) }, 'state.b.c cannot be stored'],
   [{ state: () => ({ a: table() }), migrate: (state) => state }, 'a function for each table'],

@@ -5,6 +5,7 @@ import type { CallOptions } from './types.ts';
 
 /** For a call without a timeout of its own, in ms. */
 const DEFAULT_TIMEOUT = 10_000;
+const MIN_ATTEMPT = 250;
 
 /**
  * Returns the first other answer, or the last one when the timeout is over. Each attempt is a new
@@ -21,8 +22,9 @@ export async function sendUntilRun<Options extends CallOptions>(
       (options?.timeout ?? DEFAULT_TIMEOUT) - (performance.now() - began) - delay,
     );
     // An attempt that ends by its timeout would turn a certain outcome into an unknown one.
-    if (left <= delay) break;
-    if (delay > 0) await sleep(delay);
+    if (left < MIN_ATTEMPT) break;
+    // The next attempt throws the error for an aborted call.
+    if (delay > 0) await sleep(delay, null, { signal: options?.signal }).catch(() => {});
     answer = await send(options?.timeout === undefined ? options : { ...options, timeout: left });
   }
   return answer;

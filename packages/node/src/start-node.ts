@@ -67,6 +67,9 @@ class StartingNode {
     if (typeof environment.machine?.apply !== 'function') return NOT_A_MACHINE;
     if (state === 'disk' && environment.machine.disk === undefined) return NOT_FOR_DISKS;
 
+    if (environment.supervisor !== null && environment.options.skipEntries?.length)
+      return NOTHING_TO_SKIP;
+
     const opened = await this.#open();
     if (opened.outcome === 'refused') return signal?.aborted ? INTERRUPTED : opened;
     this.#opened = opened;
@@ -115,6 +118,14 @@ class StartingNode {
     return refusal ?? joiningOf(this.#environment);
   }
 }
+
+/** Every later entry would fail its base check. */
+const NOTHING_TO_SKIP: StorageRefusal = {
+  outcome: 'refused',
+  code: 'INVALID_OPTIONS',
+  sentence:
+    'Entries of a definition with tables hold rows, and cannot be skipped: leave out --skip-entries (skipEntries of createNode).',
+};
 
 const NOT_A_MACHINE: StorageRefusal = {
   outcome: 'refused',

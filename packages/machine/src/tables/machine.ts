@@ -8,17 +8,18 @@ import {
   type StateMachine,
   type TableStatus,
 } from 'seedraft/replica';
-import type { Answer } from '../protocol.ts';
+import { type Answer, checkedBy, tryAgain } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
 import { answerToCheck } from '../validation.ts';
-import { answerOf } from './evaluation/draft.ts';
+import { answerOf, describeThrown } from './evaluation/answers.ts';
+import { capacityOf } from './evaluation/draft.ts';
 import { DryRun } from './evaluation/dry-run.ts';
-import { Executor } from './evaluation/executor.ts';
+import { Executor, NO_CHANGE, type Outcome } from './evaluation/executor.ts';
 import { Leader } from './evaluation/leader.ts';
 import { Supervised } from './evaluation/supervised.ts';
-import { callTask } from './evaluation/tasks.ts';
+import { callTask, catalogTask } from './evaluation/tasks.ts';
 import { AppliedRows } from './rows/applied-rows.ts';
 import { AFTER, encodeKey } from './rows/keys.ts';
 import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
@@ -30,6 +31,7 @@ import { IndexNotBuilt } from './transactions/table-rows.ts';
 
 /** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
 const HEAP_PER_ROW = 260;
+const DEFAULT_ENTRY_BYTES = 4 << 20;
 const NO_INDEXES: ReadonlySet<string> = new Set();
 
 export class TableMachine implements StateMachine {
@@ -46,6 +48,8 @@ export class TableMachine implements StateMachine {
   #leader!: Leader;
   /** Present while the rows have an earlier version than this code. */
   #dryRun: DryRun | null = null;
+  /** After a query that timed out, others wait until the supervisor's clock shows this. */
+  #queriesAt = -Infinity;
 
   /** @internal `initial` is what `state()` has returned. */
   constructor(spec: Spec, initial: object) {
@@ -53,6 +57,7 @@ export class TableMachine implements StateMachine {
     this.machineInfo = { ...infoOf(spec), hasTables: true };
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
     this.#open(new MemoryStorage());
+    this.#assertInitialRows();
     this.evaluation = this.#evaluation();
     this.disk = {
       open: (rows) => this.#open(rows),
@@ -72,6 +77,22 @@ export class TableMachine implements StateMachine {
   /** @internal The committed rows. */
   get rows(): AppliedRows {
     return this.#applied;
+  }
+
+  /** They are written by one transaction, and no command could run if that failed. */
+  #assertInitialRows(): void {
+    if (this.executor.declarations.tables.every(({ initialRows }) => initialRows.length === 0))
+      return;
+    const maxBytes = capacityOf(DEFAULT_ENTRY_BYTES, 0);
+    const { failure } = this.executor.run(catalogTask(0), {
+      view: this.#applied,
+      maxBytes,
+      changedIndexes: NO_INDEXES,
+    });
+    if (failure === null) return;
+    throw new TypeError(
+      `the rows that state() sets cannot be stored: ${describeThrown(failure.thrown)}`,
+    );
   }
 
   #open(storage: Storage): void {
@@ -113,7 +134,10 @@ export class TableMachine implements StateMachine {
       this.#dryRun?.noteWrite(name);
       if (name === CATALOG) ({ version } = decodeCatalog(value!));
     }
-    if (version !== applied.head.version) this.#dryRun = null;
+    if (version !== applied.head.version) {
+      this.#dryRun = null;
+      this.#supervised.recovered({ kind: 'dry run', name: '' });
+    }
     applied.head = { version, index, date: change[0] as number };
   }
 
@@ -150,8 +174,10 @@ export class TableMachine implements StateMachine {
   }
 
   query(query: unknown, context: HandlerContext): Answer {
-    const check = answerToCheck(this.spec, query);
-    if (check !== undefined) return check;
+    const { now, timeout } = this.#supervised.supervisor;
+    const began = now();
+    if (began < this.#queriesAt)
+      return tryAgain(Math.ceil(this.#queriesAt - began), 'the member is busy');
 
     const applied = this.#applied;
     const dated = {
@@ -167,11 +193,17 @@ export class TableMachine implements StateMachine {
       maxBytes: Infinity,
       changedIndexes: this.#changedIndexes(),
     };
-    const { now } = this.#supervised.supervisor;
-    const began = now();
-    const outcome = this.#supervised.alone(() => this.executor.run(task, surroundings));
-    if (!(outcome.failure?.thrown instanceof IndexNotBuilt))
-      this.#supervised.report(task, outcome, now() - began);
+    const outcome = this.#supervised.alone(() => {
+      const answer = answerToCheck(this.spec, query);
+      return answer === undefined ? this.executor.run(task, surroundings) : checked(answer);
+    });
+    const milliseconds = now() - began;
+    // Several endless queries in a row would keep the member from everything else.
+    if (outcome.failure !== null && milliseconds >= timeout / 2)
+      this.#queriesAt = began + 2 * milliseconds;
+    const hasRun =
+      checkedBy(query) === undefined && !(outcome.failure?.thrown instanceof IndexNotBuilt);
+    if (hasRun) this.#supervised.report(task, outcome, milliseconds);
     return answerOf(outcome);
   }
 
@@ -233,3 +265,11 @@ function stopping(restore: () => void): void {
     throw new MemberStopped('IDENTITY_MISMATCH', `${thrown.message}. The data is unchanged.`);
   }
 }
+
+const checked = (answer: Answer): Outcome => ({
+  returned: undefined,
+  answer,
+  failure: null,
+  rowsRead: 0,
+  ...NO_CHANGE,
+});

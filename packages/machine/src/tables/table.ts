@@ -82,7 +82,10 @@ export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order,
 
 /** No row has what is not a key, and a range without bounds would have all. */
 function only<Order extends Key>(key: Order): Range<Order> {
-  return (isKey(key) ? { from: key, to: key } : { limit: 0 }) as Range<Order>;
+  if (!isKey(key)) return { limit: 0 };
+  // This is the first of the longer tuples.
+  const end: Range = typeof key === 'object' ? { before: [...key, -Infinity] } : { to: key };
+  return { from: key, ...end } as Range<Order>;
 }
 
 type KeyOf<K, Row, Order> = (row: Row, key: K) => Order | undefined | null;

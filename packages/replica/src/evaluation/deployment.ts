@@ -39,9 +39,16 @@ export class Deployment {
     return this.#machine.dryRun()?.status === 'passed';
   }
 
-  /** The first evaluation of a later version is the switch. */
+  get #maySwitch(): boolean {
+    return this.hasPassed && this.#isOfMajority(this.#version);
+  }
+
+  /**
+   * The first evaluation of a later version is the switch. It waits until the dry run has tried the
+   * last rows that the earlier leader wrote.
+   */
   get mayEvaluate(): boolean {
-    return this.#fits || (this.hasPassed && this.#isOfMajority(this.#version));
+    return this.#fits || (this.#maySwitch && !this.#machine.dryRun()!.hasWork);
   }
 
   /** Null if it answers them. A later version does so by migrating the rows that it reads. */
@@ -64,7 +71,7 @@ export class Deployment {
   /** The voters that should lead instead: one that can make the switch, or else one that fits. */
   #successors(): Voter[] {
     const { version } = this.#machine.head();
-    if (!this.#fits && this.mayEvaluate) return [];
+    if (this.#maySwitch) return [];
     const { voters } = this.#announcements;
     const switching = voters.filter(
       (one) => one.version > version && one.isReady && this.#isOfMajority(one.version),

@@ -55,9 +55,11 @@ export class Evaluator {
   #pendingBytes = 0;
   /** The term in which the machine has evaluated, or 0. */
   #term = 0;
-  /** After much work, proposals wait for this time. Null: for a while from the next input on. */
-  #resumeAt: number | null = 0;
-  #pause = 0;
+  /**
+   * After much work, proposals wait for some ms. The clock was last read before that work, so
+   * `until` is set by the next input.
+   */
+  #pause: { readonly milliseconds: number; until?: number } | null = null;
 
   constructor(member: Member, machine: Evaluation, conditions: Conditions) {
     this.#member = member;
@@ -78,8 +80,7 @@ export class Evaluator {
     const first = this.#waiting[0];
     if (first === undefined) return Infinity;
     const { now, config } = this.#member;
-    const resumeAt = this.#resumeAt ?? now;
-    return resumeAt >= now && this.#pause > 0 ? resumeAt : first.at + config.electionTimeoutMin;
+    return this.#pause === null ? first.at + config.electionTimeoutMin : (this.#pause.until ?? now);
   }
 
   /** Passes on the proposals that can be evaluated, forwarded or refused now. */
@@ -90,9 +91,10 @@ export class Evaluator {
       this.#discard(0);
       this.#machine.resign();
     }
-    // The clock was last read before the work, so the pause counts from this input.
-    this.#resumeAt ??= member.now + this.#pause;
-    if (member.now >= this.#resumeAt) this.#pause = 0;
+    if (this.#pause !== null) {
+      this.#pause.until ??= member.now + this.#pause.milliseconds;
+      if (member.now >= this.#pause.until) this.#pause = null;
+    }
 
     for (let input = this.#waiting[0]; input !== undefined; input = this.#waiting[0]) {
       if (!member.isLeader) {
@@ -100,7 +102,7 @@ export class Evaluator {
         output.step(this.#renewed(input));
         continue;
       }
-      if (this.#pause > 0) return;
+      if (this.#pause !== null) return;
       const date = this.#pendingBytes < MAX_PENDING_BYTES ? this.#conditions.date() : null;
       if (date === null && member.now < input.at + member.config.electionTimeoutMin) return;
       this.#waiting.shift();
@@ -183,7 +185,7 @@ export class Evaluator {
       // A damaged proposal stays as it is.
       evaluated.push(data === null ? proposal : { id: proposal.id, data, checksum: crc32c(data) });
     }
-    if (evaluated.length < proposals.length && this.#pause === 0) this.#pauseFor(1);
+    if (evaluated.length < proposals.length) this.#pause ??= { milliseconds: 1 };
     return evaluated;
   }
 
@@ -193,13 +195,8 @@ export class Evaluator {
     const context = { date, maxBytes: config.maxEntryBytes, isFull: this.#conditions.isFull() };
     const { entries, hasTimedOut } = this.#machine.evaluate(proposals, context);
     // Several endless handlers in a row would keep the heartbeats from going out.
-    if (hasTimedOut) this.#pauseFor(config.heartbeatInterval);
+    if (hasTimedOut) this.#pause = { milliseconds: config.heartbeatInterval };
     return entries;
-  }
-
-  #pauseFor(milliseconds: number): void {
-    this.#pause = milliseconds;
-    this.#resumeAt = null;
   }
 
   /** Null for other kinds of entries, and for a request that its session will answer or refuse. */

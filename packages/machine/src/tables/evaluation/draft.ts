@@ -6,14 +6,14 @@
  * runs, and gets its outcome by one assignment.
  */
 import type { EvaluatedEntry } from 'seedraft/replica';
-import { type Answer, encodeAnswer, isRequest, tryAgain } from '../../protocol.ts';
-import { Rejection, reject } from '../../rejection.ts';
+import { isRequest, tryAgain } from '../../protocol.ts';
+import { reject } from '../../rejection.ts';
 import { AFTER } from '../rows/keys.ts';
 import type { Write } from '../rows/layout.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
+import { answerOf, MAX_MESSAGE_LENGTH } from './answers.ts';
 import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
 import * as tasks from './tasks.ts';
 
@@ -39,16 +39,25 @@ export class EntryFull extends Error {}
 
 /** No further step begins beyond these, since every member applies an entry without a pause. */
 const MAX_WRITES = 2000;
-const MAX_TIMER_RUNS = 200;
+/** In rows read and written; a run counts as ten more. Timers leave time for the commands. */
+const MAX_TIMER_WORK = 3000;
 const MAX_MIGRATED_ROWS = 500;
 const ENVELOPE_BYTES = 128;
 /** For the catalog with the key that a migration has reached. */
 const PROGRESS_BYTES = 32 * 1024;
 /** The answer of a command that has not run, or what CBOR adds to any other. */
-const ANSWER_BYTES = 32;
-const MAX_MESSAGE_LENGTH = 300;
-/** How long a caller waits for an index, in ms. */
-const INDEX_RETRY = 250;
+const ANSWER_BYTES = 48;
+
+/**
+ * What the steps of an entry may take of its bytes. A migration can rewrite whatever a command can.
+ */
+export function capacityOf(maxBytes: number, commands: number): number {
+  return (
+    maxBytes - ENVELOPE_BYTES - Math.min(PROGRESS_BYTES + ANSWER_BYTES * commands, maxBytes / 2)
+  );
+}
+
+export const STAYS_DUE = 'it stays due: its run must change what its at returns';
 
 const STATE_LIMIT = reject(
   'STATE_LIMIT',
@@ -66,7 +75,7 @@ export class Draft {
   #room: number;
   #isEmpty = true;
   #writes = 0;
-  #timerRuns = 0;
+  #timerWork = 0;
   readonly #failedTimers = new Set<string>();
   #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
 
@@ -76,8 +85,7 @@ export class Draft {
     this.#commands = commands;
     this.dueAt = dueAt;
     this.#catalog = context.executor.catalogOf(context.view);
-    const reserved = commands.length === 0 ? PROGRESS_BYTES : ANSWER_BYTES * commands.length;
-    this.#capacity = context.maxBytes - ENVELOPE_BYTES - Math.min(reserved, context.maxBytes / 2);
+    this.#capacity = capacityOf(context.maxBytes, commands.length);
     this.#room = this.#capacity;
   }
 
@@ -93,10 +101,10 @@ export class Draft {
     }
     this.#runTimers();
     for (const command of this.#commands) {
-      if (this.#writes >= MAX_WRITES) return;
       const { failure } = this.#take(tasks.callTask(executor.spec, 'command', command, { time }));
       if (failure?.thrown instanceof EntryFull) return;
       this.#runTimers();
+      if (this.#writes >= MAX_WRITES) return;
     }
     if (this.#commands.length === 0) this.#migrate();
   }
@@ -136,7 +144,7 @@ export class Draft {
     if (task.kind === 'command' && this.#context.isFull && outcome.growth > 0)
       return refused(STATE_LIMIT);
     if (task.kind !== 'timer' || writes.length > 0) return outcome;
-    return refused(new Error('it stays due: its run must change what its at returns'));
+    return refused(new Error(STAYS_DUE));
   }
 
   #runTimers(): void {
@@ -144,11 +152,12 @@ export class Draft {
     const { timers } = executor.spec;
     while (this.dueAt <= time) {
       const name = this.#findDueTimer();
-      const isBusy = this.#timerRuns >= MAX_TIMER_RUNS || this.#writes >= MAX_WRITES / 2;
-      if (name === null || isBusy) return;
-      this.#timerRuns += 1;
-      const { failure } = this.#take(tasks.timerTask(name, timers.get(name)!, time));
-      if (failure?.thrown instanceof EntryFull) this.#timerRuns = MAX_TIMER_RUNS;
+      if (name === null || this.#timerWork >= MAX_TIMER_WORK) return;
+      const { failure, rowsRead, writes } = this.#take(
+        tasks.timerTask(name, timers.get(name)!, time),
+      );
+      this.#timerWork += 10 + rowsRead + writes.length;
+      if (failure?.thrown instanceof EntryFull) this.#timerWork = MAX_TIMER_WORK;
       else if (failure !== null) this.#failedTimers.add(name);
     }
   }
@@ -226,7 +235,7 @@ export class Draft {
       const outcome = (ran[at] ?? blocked)?.outcome;
       const hasRun = outcome !== undefined && !(outcome.failure?.thrown instanceof EntryFull);
       if (hasRun) commands.push(isRequest(command) ? command : null);
-      return hasRun ? answerOf(outcome) : tryAgain(0);
+      return hasRun ? answerOf(outcome) : tryAgain(0, 'the leader is busy');
     });
     return { commands, results, change: [this.#context.time, ...writes.flat()] };
   }
@@ -239,23 +248,4 @@ function costOf({ kind, subject }: Task, { bytes, answer, failure }: Outcome): n
   const result =
     failure === null ? answer![0].length + 3 * (answer![1]?.length ?? 0) : 4 * MAX_MESSAGE_LENGTH;
   return bytes + request + result;
-}
-
-/** A caller gets the message of an exception, but not its stack. */
-export function answerOf({ answer, failure }: Outcome): Answer {
-  if (failure === null) return answer!;
-  const { thrown } = failure;
-  if (thrown instanceof IndexNotBuilt) return tryAgain(INDEX_RETRY, thrown.message);
-  const { code, details } =
-    thrown instanceof Rejection ? thrown : reject('MACHINE_ERROR', describeThrown(thrown));
-  return encodeAnswer(reject(code, String(details).slice(0, MAX_MESSAGE_LENGTH)));
-}
-
-export function describeThrown(thrown: unknown): string {
-  if (thrown instanceof Rejection) return `${thrown.code}: ${String(thrown.details)}`;
-  try {
-    return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
-  } catch {
-    return 'a value that is no Error';
-  }
 }

@@ -10,6 +10,7 @@ import { FIELDS } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
 import type { TableRows } from '../transactions/table-rows.ts';
+import { capacityOf } from './draft.ts';
 import type { Outcome, Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 
@@ -71,6 +72,8 @@ export class DryRun {
   readonly #positions: Position[];
   /** Rows that were written after they were tried. */
   readonly #written = new Set([FIELDS]);
+  /** The one that ran last. */
+  #task: Task | null = null;
 
   constructor(supervised: Supervised, applied: AppliedRows) {
     this.#supervised = supervised;
@@ -108,7 +111,7 @@ export class DryRun {
 
   /** Tries some rows. Trying one twice does no harm, so a timeout loses nothing. */
   step(maxBytes: number): void {
-    const next = (): Outcome | null => this.#tryNext(maxBytes);
+    const next = (): Outcome | null => this.#tryNext(capacityOf(maxBytes, 1));
     let outcome: Outcome | null = null;
     const isInTime = this.#supervised.inTime(() => {
       for (let count = 0; count < ROWS_PER_STEP && this.hasWork && !outcome?.failure; count += 1) {
@@ -125,9 +128,6 @@ export class DryRun {
       this.#supervised.recovered({ kind: 'dry run', name: '' });
     }
   }
-
-  /** The one that ran last. */
-  #task: Task | null = null;
 
   /** The scan comes first: under load, the written rows may never end. */
   #tryNext(maxBytes: number): Outcome | null {

@@ -91,6 +91,7 @@ export class Executor {
   #transact(task: Task, transaction: Transaction): Outcome {
     this.#running = transaction;
     try {
+      assertSameKinds(transaction.setting);
       const returned = this.#call(task, transaction);
 
       const answer = isCall(task) ? encodeAnswer(returned) : null;
@@ -128,6 +129,17 @@ export class Executor {
     this.#running?.close();
     this.#running = null;
   }
+}
+
+/** The data would seem to be gone. */
+function assertSameKinds({ declarations, catalog }: Setting): void {
+  const name =
+    declarations.tables.find(({ name }) => catalog.fields.includes(name))?.name ??
+    catalog.tables.find(({ name }) => declarations.fields.includes(name))?.name;
+  if (name === undefined) return;
+  throw new TypeError(
+    `state.${name} cannot change between a table and another field: give the new one another name, and move the data by a command`,
+  );
 }
 
 const isCall = ({ kind }: Task): boolean => kind === 'command' || kind === 'query';

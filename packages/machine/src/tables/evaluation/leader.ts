@@ -8,8 +8,8 @@ import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
-import { Draft, type DraftContext, EntryFull, type Step } from './draft.ts';
-import type { Task } from './executor.ts';
+import { Draft, type DraftContext, EntryFull, STAYS_DUE, type Step } from './draft.ts';
+import { failed, type Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 
 /** In rows read and written. Further entries wait for the next turn, so that heartbeats go out. */
@@ -17,6 +17,9 @@ const MAX_WORK = 5000;
 /** A timer or a migration that has failed is tried again after these ms, doubling. */
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 60_000;
+
+/** A timer that has run this often without a later deadline counts as failed. */
+const MAX_RUNS_AT_ONE_TIME = 100_000;
 
 interface Retry {
   readonly task: Task;
@@ -35,6 +38,8 @@ export class Leader {
   #timersAt = -Infinity;
   #migrationAt = Infinity;
   readonly #retries = new Map<string, Retry>();
+  /** For each timer that is due: its latest deadline, and its runs since that moved. */
+  readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
 
   constructor(supervised: Supervised, applied: AppliedRows) {
     this.#supervised = supervised;
@@ -110,7 +115,11 @@ export class Leader {
   #close(draft: Draft): EvaluatedEntry {
     const { writes } = draft;
     this.#pending.push(writes);
-    for (const step of draft.steps) this.#note(step);
+    for (const step of draft.steps) {
+      this.#note(step);
+      if (this.#staysDue(step))
+        this.#note({ task: step.task, outcome: failed(new Error(STAYS_DUE)) });
+    }
     return draft.toEntry(writes);
   }
 
@@ -122,13 +131,31 @@ export class Leader {
 
     const key = keyOf(task);
     if (outcome!.failure === null) {
-      const isIdle = task.kind !== 'deadline' || (outcome!.returned as number) > this.#time;
+      // A timer has recovered once it has caught up.
+      const isIdle =
+        task.kind === 'deadline'
+          ? (outcome!.returned as number) > this.#time
+          : task.kind !== 'timer';
       if (isIdle && this.#retries.delete(key)) this.#supervised.recovered(task);
       return;
     }
     const before = thrown instanceof IndexNotBuilt ? 0 : (this.#retries.get(key)?.delay ?? 0);
     const delay = Math.min(Math.max(FIRST_RETRY, 2 * before), LAST_RETRY);
     this.#retries.set(key, { task, at: this.#time + delay, delay });
+  }
+
+  #staysDue({ task: { kind, name }, outcome }: Step): boolean {
+    const overdue = this.#overdue.get(name);
+    if (kind === 'timer' && overdue !== undefined) overdue.runs += 1;
+    if (kind !== 'deadline' || outcome!.failure !== null) return false;
+    const at = outcome!.returned as number;
+    if (at > this.#time) this.#overdue.delete(name);
+    else if (overdue === undefined || at > overdue.at) this.#overdue.set(name, { at, runs: 0 });
+    else if (overdue.runs >= MAX_RUNS_AT_ONE_TIME) {
+      overdue.runs = 0;
+      return true;
+    }
+    return false;
   }
 
   #schedule(drafts: readonly Draft[]): void {

@@ -6,7 +6,7 @@ import { Rejection } from '../../rejection.ts';
 import { resetDecoder } from '../../values/cbor.ts';
 import { decodeKey } from '../rows/keys.ts';
 import { exceeded, SMALLER_STEPS } from '../transactions/limits.ts';
-import { describeThrown } from './draft.ts';
+import { describeThrown } from './answers.ts';
 import { type Executor, failed, type Outcome, type Task } from './executor.ts';
 
 /** In the simulator and in tools nothing is timed. */

@@ -1,7 +1,7 @@
 /** From a user's range of keys to the names of the rows in it. */
 import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
 
-/** A key, or the first parts of a tuple. */
+/** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */
 type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
 
 /** Selects the keys that meet all of its conditions. */
@@ -40,7 +40,7 @@ export function scanOf(space: string, range: Range = {}): Scan {
   if (unknown !== undefined) {
     throw new TypeError(`a range has no option ${unknown}; use ${OPTIONS.join(', ')}`);
   }
-  const { limit = Infinity, reverse } = range;
+  const limit = range.limit ?? Infinity;
   if (!(limit >= 0)) throw new TypeError(`the limit of a range must be 0 or more, not ${limit}`);
 
   let [from, before] = ['', AFTER];
@@ -49,15 +49,20 @@ export function scanOf(space: string, range: Range = {}): Scan {
     if (high < before) before = high;
   };
   if (range.from !== undefined) narrow(encodeKey(boundOf(range, 'from')), AFTER);
-  if (range.after !== undefined) narrow(encodeKey(boundOf(range, 'after')) + AFTER, AFTER);
-  if (range.to !== undefined) narrow('', encodeKey(boundOf(range, 'to')) + AFTER);
+  if (range.after !== undefined) narrow(behind(boundOf(range, 'after')), AFTER);
+  if (range.to !== undefined) narrow('', behind(boundOf(range, 'to')));
   if (range.before !== undefined) narrow('', encodeKey(boundOf(range, 'before')));
   if (range.prefix !== undefined) {
     const prefix = boundOf(range, 'prefix');
     if (typeof prefix === 'number') throw new TypeError('a prefix must be a string or a tuple');
     narrow(encodePrefix(prefix), encodePrefix(prefix) + AFTER);
   }
-  return { from: space + from, before: space + before, isReverse: reverse === true, limit };
+  return { from: space + from, before: space + before, isReverse: Boolean(range.reverse), limit };
+}
+
+/** The first parts of a tuple stand for all tuples that begin with them. */
+function behind(key: Key): string {
+  return (typeof key === 'object' ? encodePrefix(key) : encodeKey(key)) + AFTER;
 }
 
 function boundOf(range: Range, option: keyof Range): Key {

@@ -27,7 +27,9 @@ import { assertKey, type Range, type Scan, scanOf } from './range.ts';
 import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './stored-row.ts';
 import type { Transaction } from './transaction.ts';
 
-/** The transaction needs an index that is still being built. Its message says which. */
+/**
+ * The transaction needs an index that is not built yet, or initial rows. Its message says which.
+ */
 export class IndexNotBuilt extends Error {}
 
 export interface Cell {
@@ -64,6 +66,13 @@ export class TableRows {
     this.#transaction = transaction;
     this.#table = table;
     this.#record = recordOf(transaction.setting.catalog, table.name);
+    if (
+      this.#record === undefined &&
+      table.initialRows.length > 0 &&
+      transaction.setting.mode === 'read'
+    ) {
+      transaction.fail(new IndexNotBuilt(`the leader has not created ${table.name} yet`));
+    }
   }
 
   get size(): number {
@@ -141,7 +150,9 @@ export class TableRows {
   #isEarlier({ version }: StoredRow): boolean {
     const { declarations, catalog } = this.#transaction.setting;
     const shape = Math.max(version, this.#record?.version ?? 0);
-    return shape < (declarations.migrations.has(this.#table.name) ? declarations : catalog).version;
+    if (declarations.migrations.has(this.#table.name)) return shape < declarations.version;
+    // The switch to this version leaves the rows as they are, but an earlier one may be unfinished.
+    return shape < catalog.version;
   }
 
   #decode({ id, stored }: Cell): unknown {
@@ -219,8 +230,10 @@ export class TableRows {
   }
 
   #waitFor(index: IndexDeclaration): never {
-    const done = this.#record!.migration?.done ?? 0;
-    const progress = `${done} of ${this.size} rows are done`;
+    const { migration } = this.#record!;
+    const progress = migration
+      ? `${migration.done} of ${this.size} rows are done`
+      : 'that begins once the leader has it too';
     const message = `the index ${nameOfIndex(this.#table, index)} is being built: ${progress}`;
     return this.#transaction.fail(new IndexNotBuilt(message));
   }
@@ -329,8 +342,10 @@ export class TableRows {
   /** An entry may be outdated: by this transaction, or because its row awaits the migration. */
   #otherWith(entry: string, own: Cell): Cell | undefined {
     const space = this.#table.layout.entries + entry;
-    const scan = { from: space, before: space + AFTER, isReverse: false, limit: Infinity };
-    for (const cell of this.#cellsIn(scan, (name) => name.slice(space.length))) {
+    const next = (from: string): string | undefined =>
+      this.#transaction.seekStored(from, space + AFTER);
+    for (let name = next(space); name !== undefined; name = next(`${name}\0`)) {
+      const cell = this.cellAt(name.slice(space.length));
       if (cell !== own && this.entriesOf(cell).includes(entry)) return cell;
     }
     return undefined;

@@ -108,6 +108,11 @@ export class Transaction {
     return this.#guarded(() => (this.#scratch ?? this.setting.view).seek(from, before, isReverse));
   }
 
+  /** The first name in a range as it was before this transaction. */
+  seekStored(from: string, before: string): string | undefined {
+    return this.#guarded(() => this.setting.view.seek(from, before, false));
+  }
+
   #guarded<T>(read: () => T): T {
     try {
       return read();
