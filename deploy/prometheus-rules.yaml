@@ -61,7 +61,7 @@ groups:
           description: The first line of its /readyz says what it waits for.
       - alert: SeedraftProblem
         expr: |
-          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|STATE_DIVERGED"}
+          seedraft_problem{code!~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|MIGRATION_FAILS|STATE_DIVERGED"}
             * on (job, instance) group_left (raft_cluster, name) seedraft_member_info
         for: 5m
         labels: { severity: warning }
@@ -70,7 +70,7 @@ groups:
           description: "`seedraft status` and the member's /readyz give the cause and the remedy."
       - alert: SeedraftSevereProblem
         expr: |
-          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT"}
+          seedraft_problem{code=~"DAMAGED|DISK_FULL|STATE_LIMIT|TIMER_FAILS|MIGRATION_FAILS"}
             * on (job, instance) group_left (raft_cluster, name) seedraft_member_info
         for: 1m
         labels: { severity: critical }
@@ -85,6 +85,16 @@ groups:
         annotations:
           summary: "{{ $labels.raft_cluster }}: the state of member {{ $labels.subject }} differs from another member's"
           description: A member that a majority contradicts has stopped; otherwise clients may read different data. `seedraft status` gives the remedy.
+      - alert: SeedraftHandlerFails
+        expr: |
+          sum by (raft_cluster, handler) (
+            increase(seedraft_handler_calls_total{outcome="failed", kind!="timer"}[10m])
+              * on (job, instance) group_left (raft_cluster) seedraft_member_info
+          ) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.raft_cluster }}: calls of {{ $labels.handler }} fail"
+          description: The handler throws or exceeds a limit; such a call changes nothing. The log of the member that ran it has the error.
       - alert: SeedraftFollowerBehind
         expr: |
           seedraft_raft_follower_lag_entries

@@ -62,6 +62,8 @@ export const NO_STATUS = {
   name: 'n1',
   version: '0.1.0',
   configuration: { members: MEMBERS, outgoing: null },
+  machine: { version: 1, commands: ['add'], queries: [] },
+  rows: { version: 1, dryRun: null, tables: [{ name: 't', rows: 0, bytes: 0 }], handlers: [] },
 } as unknown as MemberStatus;
 
 export const NO_BACKUPS: BackupMetrics = {

@@ -150,6 +150,9 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
   test.each([
     ['SeedraftSevereProblem', 'DISK_FULL'],
     ['SeedraftSevereProblem', 'STATE_LIMIT'],
+    ['SeedraftSevereProblem', 'TIMER_FAILS'],
+    ['SeedraftSevereProblem', 'MIGRATION_FAILS'],
+    ['SeedraftProblem', 'MACHINE_OUTDATED'],
     ['SeedraftProblem', 'DISK_LOW'],
     ['SeedraftProblem', 'STATE_NEAR_LIMIT'],
     ['SeedraftProblem', 'CLIENTS_REFUSED'],
@@ -181,6 +184,30 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
         ['SeedraftStateDiverged', '1m', summary, { subject: '3' }],
         ['SeedraftProblem', '8m'],
       ]),
+    ).toBe('right');
+  });
+
+  test('SeedraftHandlerFails fires for a failure, and not for rejections', () => {
+    const calls = (handler: string, outcome: string, values: string): Series =>
+      metric(
+        'handler_calls_total',
+        'blue1',
+        values,
+        `, kind="command", handler="${handler}", outcome="${outcome}"`,
+      );
+    const series = [
+      calls('pay', 'failed', `0x8 ${ALWAYS(1)}`),
+      calls('book', 'rejected', '0+5x400'),
+    ];
+    expect(
+      runPromtool(
+        [...member('blue1', ALWAYS, { leads: true, voters: 1 }), ...series],
+        [
+          ['SeedraftHandlerFails', '1m'],
+          ['SeedraftHandlerFails', '3m', 'blue: calls of pay fail', { handler: 'pay' }],
+          ['SeedraftHandlerFails', '20m'],
+        ],
+      ),
     ).toBe('right');
   });
 

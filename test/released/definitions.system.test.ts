@@ -159,8 +159,8 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
 
     const client = await connect({ endpoints: [places[0].clientAddress] });
     onTestFinished(() => client.close());
-    expect(await client.raiseLevel()).toBe(3);
-    await until('the level', () => nodes.every((one) => one.status().level === 3));
+    expect(await client.raiseLevel()).toBe(4);
+    await until('the level', () => nodes.every((one) => one.status().level === 4));
     await write(nodes[1], 'last');
     await agree();
     expect(nodes[0].stateMachine.state.started.get('last').time).toBeGreaterThan(1);

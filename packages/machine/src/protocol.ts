@@ -56,11 +56,15 @@ export function encodeImport({ table, rows }: Import): object {
   return { import: encodeValue([table, rows], 'rows') };
 }
 
+export function isImport(command: unknown): command is { readonly import: unknown } {
+  return (command as { readonly import?: unknown } | null | undefined)?.import !== undefined;
+}
+
 /** The rows that a command sets, if it is an import. */
 export function importedBy(command: unknown): Import | Rejection | undefined {
-  const bytes = (command as { readonly import?: unknown } | null | undefined)?.import;
-  if (bytes === undefined) return undefined;
+  if (!isImport(command)) return undefined;
   try {
+    const bytes = command.import;
     const [table, rows] = decodeValue(bytes as Uint8Array, 'rows') as [string, Import['rows']];
     return { table, rows: rows.map(([key, row]) => [key, row]) };
   } catch {

@@ -46,10 +46,15 @@ export function readSnapshot(
 ): { readonly version: number; state(): unknown } {
   const version = versionIn(spec, head);
   const state = (): unknown => {
-    const written = decodeState(joined(parts as Uint8Array[]));
+    const written = readWritten(parts);
     return version === spec.version ? written : spec.migrate!(written, version);
   };
   return { version, state };
+}
+
+/** The state in all chunks but the first, as it was written. */
+export function readWritten(parts: readonly unknown[]): unknown {
+  return decodeState(joined(parts as readonly Uint8Array[]));
 }
 
 /** Throws AmbiguousReferences unless the state in these chunks can be restored. */

@@ -81,4 +81,4 @@ export { Tokens } from './settings/client-roles.ts';
 /** @internal */
 export { stateLimits } from './settings/memory-limits.ts';
 /** @internal */
-export { describeMachine, mayContinue } from './storage/machine-match.ts';
+export { describeMachine, mayContinue, tablesMismatch } from './storage/machine-match.ts';

@@ -25,6 +25,7 @@ import { Monitor } from './health/monitor.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
 import { metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { StatusDigest } from './health/status-digest.ts';
+import { rowsStatus } from './health/tables.ts';
 import { becomeVoter } from './join/become-voter.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
@@ -190,6 +191,7 @@ export class Member implements RunningNode {
         uptime,
         stateDigest,
       ),
+      ...rowsStatus(this.#environment, this.#replica),
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.
       get problems() {

@@ -111,6 +111,7 @@ export class Wiring {
       status,
       whyNoLeader,
       definition: environment.machine.definedMachine,
+      isImport: environment.machine.evaluation?.isImport,
       entries: (range) => entriesOf(this.driver.replica.raft.log, range),
       ask: (request, asker, tag) => this.driver.request(request, asker, tag),
     });

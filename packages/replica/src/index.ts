@@ -57,11 +57,16 @@ export {
   type TransactionReport,
 } from './contract/evaluation.ts';
 /** @internal */
-export { HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';
+export { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';
 /** @internal */
 export type { Received, Sent } from './contract/machine-types.ts';
 /** @internal */
-export { levelOfSnapshot, machineChunksIn } from './contract/snapshot-stream.ts';
+export {
+  levelOfSnapshot,
+  MACHINE,
+  machineChunksIn,
+  PieceReader,
+} from './contract/snapshot-stream.ts';
 /** @internal */
 export { SnapshotRefused } from './contract/stopped.ts';
 /** @internal */

@@ -1,6 +1,6 @@
 export type { PeerRefusalCode } from './handshake.ts';
 
-export type { MemberProgress, MemberStatus, Problem } from './status.ts';
+export type { HandlerStatus, MemberProgress, MemberStatus, Problem } from './status.ts';
 
 // Other packages of seedraft use the exports below. They are not part of its interface.
 

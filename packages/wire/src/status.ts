@@ -20,6 +20,19 @@ export interface Problem {
   readonly since: number;
 }
 
+/** The runs of one command, query or timer on one member. */
+export interface HandlerStatus {
+  readonly kind: 'command' | 'query' | 'timer';
+  /** Empty for imports, and for operations that the machine lacks. */
+  readonly name: string;
+  readonly ok: number;
+  readonly rejected: number;
+  /** Those that threw, or exceeded a limit. */
+  readonly failed: number;
+  /** The time of all of them. */
+  readonly milliseconds: number;
+}
+
 export interface MemberStatus {
   readonly clusterId: string;
   readonly id: MemberId;
@@ -69,7 +82,12 @@ export interface MemberStatus {
       readonly status: 'running' | 'passed' | 'failed';
       readonly rows: number;
     } | null;
+    /** Why its version of the machine cannot serve these rows, or null if it can. */
+    readonly whyNoQueries: string | null;
+    /** Empty while the rows cannot be read. */
     readonly tables: readonly TableStatus[];
+    /** Since this member started. Commands and timers run on the leader only. */
+    readonly handlers: readonly HandlerStatus[];
   };
   /**
    * The last index at which another member had the same state; 0 if none. Undefined before 0.4.0.

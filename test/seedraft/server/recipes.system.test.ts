@@ -1,7 +1,8 @@
 /**
  * Runs the commands of the operator documentation verbatim, each recipe on its own cluster with
  * tokens and TLS for members and clients. Settings shared by all commands and members are in the
- * environment. S3 commands are covered by the S3 tests.
+ * environment. S3 commands are covered by the S3 tests, and those for tables by
+ * test/served/rows.system.test.ts and test/released/to-tables.system.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,11 @@ const manual = ['deployment', 'operations', 'disaster-recovery', 'upgrades']
   .map((page) => readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const documented = [...manual.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block]) =>
-  block!.split('\n').filter((line) => line.startsWith('seedraft ') && !line.includes('s3://')),
+  block!
+    .split('\n')
+    .filter(
+      (line) => line.startsWith('seedraft ') && !/s3:\/\/|^seedraft (rows|migrate) /.test(line),
+    ),
 );
 const missed = new Set(documented.flat());
 

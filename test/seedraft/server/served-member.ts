@@ -10,8 +10,13 @@ export class ServedMember {
   output = '';
   #onOutput: () => void = () => {};
 
-  constructor(flags: readonly string[], cwd: string, environment: Record<string, string> = {}) {
-    this.#process = spawn(process.execPath, [BIN, 'serve', ...flags], {
+  constructor(
+    flags: readonly string[],
+    cwd: string,
+    environment: Record<string, string> = {},
+    node = process.execPath,
+  ) {
+    this.#process = spawn(node, [BIN, 'serve', ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
       cwd,
       env: { ...process.env, ...environment },

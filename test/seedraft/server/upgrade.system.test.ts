@@ -159,11 +159,11 @@ test.each(VERSIONS)(
       return reported.trim();
     };
     const HELD_BACK = 'n3 still runs 0.1.0';
-    await expect.poll(() => operate('status')).toContain(`3 is not possible yet: ${HELD_BACK}`);
+    await expect.poll(() => operate('status')).toContain(`4 is not possible yet: ${HELD_BACK}`);
     await expect.poll(() => operate('level', 'raise')).toContain(`LEVEL_HELD_BACK: ${HELD_BACK}: `);
     await restart(members[2]!, CURRENT);
-    await expect.poll(() => operate('level', 'raise')).toBe('the cluster is at feature level 3');
-    await expect.poll(() => operate('status')).toMatch(/^feature level 3$/m);
+    await expect.poll(() => operate('level', 'raise')).toBe('the cluster is at feature level 4');
+    await expect.poll(() => operate('status')).toMatch(/^feature level 4$/m);
     await load.more(20);
 
     const late = members[2]!;
@@ -172,7 +172,7 @@ test.each(VERSIONS)(
     lines.length = 0;
     const returned = cluster.start(late);
     expect((await returned.exited).code).not.toBe(0);
-    expect(lines.join('\n')).toMatch(/has format 3; this version reads 1: upgrade this member/);
+    expect(lines.join('\n')).toMatch(/has format 4; this version reads 1: upgrade this member/);
     await expect
       .poll(() => operate('status'))
       .toMatch(/reports: n3 was started in version 0\.1\.0/);

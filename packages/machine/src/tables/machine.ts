@@ -8,7 +8,7 @@ import {
   type StateMachine,
   type TableStatus,
 } from 'seedraft/replica';
-import { type Answer, checkedBy, tryAgain } from '../protocol.ts';
+import { type Answer, checkedBy, isImport, tryAgain } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
@@ -117,6 +117,7 @@ export class TableMachine implements StateMachine {
       restartDryRun: () => {
         this.#dryRun = null;
       },
+      isImport,
       tables: () => this.#tables(),
       supervise: (supervisor) => {
         this.#supervised.supervisor = supervisor;

@@ -207,7 +207,7 @@ export class ClientConnection implements SocketOwner, Asker {
       this.#refuse('BAD_FRAME', `request ${requestId} is already open`);
       return;
     }
-    const refusal = this.#refusalOf(request.type);
+    const refusal = this.#refusalOf(request);
     if (refusal !== null) {
       this.#reply(requestId, this.#refused(refusal));
       return;
@@ -234,10 +234,19 @@ export class ClientConnection implements SocketOwner, Asker {
     return !this.#forwarding.shouldForward(clock.now(), leader) || !this.#context.isLeaderAlive();
   }
 
-  #refusalOf(type: RequestFrame['request']['type']): ClientRefusalCode | null {
-    if (this.#role === 'none' || !isAllowed(this.#role, type)) return 'UNAUTHORIZED';
+  #refusalOf(request: RequestFrame['request']): ClientRefusalCode | null {
+    if (this.#role === 'none' || !isAllowed(this.#role, request.type)) return 'UNAUTHORIZED';
+    if (this.#role !== 'admin' && this.#imports(request)) return 'UNAUTHORIZED';
     if (this.#isDraining) return 'NOT_READY';
     return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
+  }
+
+  /** An import passes by the handlers, and so by every rule of the application. */
+  #imports(request: RequestFrame['request']): boolean {
+    const { isImport } = this.#context;
+    if (isImport === undefined) return false;
+    if (request.type === 'Batch') return request.commands.some(isImport);
+    return request.type === 'Command' && isImport(request.command);
   }
 
   /** Replies with this member's local data, without going through the replica. */

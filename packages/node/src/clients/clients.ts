@@ -42,6 +42,8 @@ export interface ClientContext {
   onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
   readonly definition?: Definition | undefined;
+  /** Present for a definition with tables. */
+  readonly isImport?: ((command: unknown) => boolean) | undefined;
 }
 
 export interface ClientMetrics {

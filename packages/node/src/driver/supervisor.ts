@@ -4,23 +4,18 @@
  */
 import { createContext, Script } from 'node:vm';
 import type { Supervisor, TransactionKind, TransactionReport } from 'seedraft/replica';
+import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 
-/** The runs of one command, query or timer on this member. */
-export interface HandlerMetrics {
-  readonly kind: 'command' | 'query' | 'timer';
-  readonly name: string;
-  ok: number;
-  rejected: number;
-  failed: number;
-  milliseconds: number;
-}
+type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
 
 /** A task that times out runs once more alone, and both must end well before an election. */
 const SHARE_OF_ELECTION_TIMEOUT = 1 / 4;
 /** The frames from here downwards are the member's. */
 const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\]evaluation[/\\]/;
+/** An error may quote a client's input of several MiB, also in lines that look like frames. */
+const MAX_LOGGED_LENGTH = 4000;
 
 export class TableSupervisor implements Supervisor {
   readonly timeout: number;
@@ -37,8 +32,8 @@ export class TableSupervisor implements Supervisor {
     this.#log = log;
   }
 
-  get metrics(): readonly HandlerMetrics[] {
-    return [...this.#metrics.values()];
+  get metrics(): readonly HandlerStatus[] {
+    return Array.from(this.#metrics.values(), (metrics) => ({ ...metrics }));
   }
 
   inTime(action: () => void): boolean {
@@ -70,17 +65,20 @@ export class TableSupervisor implements Supervisor {
 
     const end = error.frames.findIndex((frame) => MEMBER_FRAME.test(frame));
     const frames = error.frames.slice(0, end === -1 ? undefined : end);
-    const sentence = [
-      `${subjectOf(kind, name)} failed, and changed nothing: ${error.message}`,
-      ...frames,
-    ].join('\n');
-    this.#log({ type: 'MachineFailed', sentence });
+    const subject = subjectOf(kind, name);
+    const message = error.message.slice(0, MAX_LOGGED_LENGTH / 4);
+    const lines = [`${subject} failed, and changed nothing: ${message}`, ...frames];
+    this.#log({
+      type: 'MachineFailed',
+      handler: subject,
+      sentence: lines.join('\n').slice(0, MAX_LOGGED_LENGTH),
+    });
     // The error may quote rows, and problems are shown to anyone.
     const problem = problemOf(kind, name);
     if (problem !== null)
       this.#problems.raise(
         ...problem,
-        `${subjectOf(kind, name)} fails, and is tried again. This member's log has the error: correct the machine or the rows, or roll back.`,
+        `${subject} fails, and is tried again. This member's log has the error: correct the machine or the rows, or roll back.`,
       );
   }
 

@@ -11,7 +11,6 @@ import type { Peers } from '../peers/peers.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
 import type { ResourceMetrics } from './resources.ts';
-import { rowsStatus } from './tables.ts';
 import { describeUpgrade } from './upgrade.ts';
 
 export function statusOf(
@@ -52,7 +51,6 @@ export function statusOf(
     stateDigest,
     stateBytes: machine.size?.() ?? 0,
     ...(machineInfo && { machine: machineInfo }),
-    ...(machine.evaluation && { rows: rowsStatus(machine.evaluation) }),
     comparedIndex: replica.comparedIndex,
     host: hostFacts(),
     damaged,

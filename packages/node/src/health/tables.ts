@@ -1,15 +1,33 @@
 /** Tells the operator how far the deployment of a definition with tables has come. */
-import type { Evaluation, MachineInfo } from 'seedraft/replica';
+import type { Evaluation, MachineInfo, Replica, TableStatus } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
 
-export function rowsStatus(evaluation: Evaluation): NonNullable<MemberStatus['rows']> {
+/** Empty without tables. */
+export function rowsStatus(
+  { machine: { evaluation }, supervisor }: NodeEnvironment,
+  { whyNoQueries }: Replica,
+): Pick<MemberStatus, 'rows'> {
+  if (evaluation === undefined) return {};
   const dryRun = evaluation.dryRun();
   return {
-    version: evaluation.head().version,
-    dryRun: dryRun && { status: dryRun.status, rows: dryRun.rows },
-    tables: evaluation.tables(),
+    rows: {
+      version: evaluation.head().version,
+      dryRun: dryRun && { status: dryRun.status, rows: dryRun.rows },
+      whyNoQueries,
+      tables: readableTables(evaluation),
+      handlers: supervisor!.metrics,
+    },
   };
+}
+
+/** A member that has stopped, or whose rows are damaged, still has a status. */
+function readableTables(evaluation: Evaluation): readonly TableStatus[] {
+  try {
+    return evaluation.tables();
+  } catch {
+    return [];
+  }
 }
 
 export function describeOutdated({ machine }: NodeEnvironment): string | null {

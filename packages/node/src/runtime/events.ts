@@ -43,7 +43,12 @@ type EventBody =
       readonly sentence: string;
     }
   /** A query threw, or a snapshot could not be taken. The member goes on. */
-  | { readonly type: 'MachineFailed'; readonly sentence: string }
+  | {
+      readonly type: 'MachineFailed';
+      readonly sentence: string;
+      /** With tables: what has failed, such as `The command book`. */
+      readonly handler?: string;
+    }
   | { readonly type: 'Raft'; readonly event: Event }
   | { readonly type: 'PeerConnected'; readonly id: MemberId; readonly address: string }
   | {

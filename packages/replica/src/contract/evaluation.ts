@@ -32,6 +32,8 @@ export interface Evaluation {
   dryRun(): DryRun | null;
   restartDryRun(): void;
 
+  /** Whether the command sets rows without a handler, which only an admin may do. */
+  isImport(command: unknown): boolean;
   tables(): readonly TableStatus[];
   supervise(supervisor: Supervisor): void;
 }

@@ -55,6 +55,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => v
   level: async () => (await operate()).addLevel,
   backup: async () => (await import('./commands/backup.ts')).addBackup,
   restore: async () => (await import('./commands/restore.ts')).addRestore,
+  rows: async () => (await import('./commands/rows.ts')).addRows,
+  migrate: async () => (await import('./commands/migrate.ts')).addMigrate,
   debug: async () => (await import('./commands/debug.ts')).addDebug,
   completion: async () => (await import('./commands/completion.ts')).addCompletion,
   help: async () => (await import('./help.ts')).addHelp,
@@ -94,6 +96,8 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     level: 'raise the feature level after an upgrade',
     backup: 'back up a running cluster to a file or S3, or verify a backup',
     restore: 'create a member of a new cluster from a backup',
+    rows: 'export or import the rows of a table',
+    migrate: 'try a migration on a backup, or convert a backup to tables',
     debug: 'inspect a data directory or a member',
   },
   'Other:': {

@@ -221,17 +221,33 @@ const hostsOf = (view: ClusterView): ReadonlyMap<string, readonly string[]> =>
     ({ host }) => host && `Node ${host.node}, time zone ${host.timeZone}, locale ${host.locale}`,
   );
 
-/** One line about the hosts, if all are alike. Otherwise null. */
-export function hostLine(view: ClusterView): string | null {
-  const [label = null, ...others] = hostsOf(view).keys();
-  return others.length === 0 ? label : null;
+/** With tables only the leader runs commands, so members may differ in their hosts and versions. */
+const mayDiffer = ({ rows }: ClusterView): boolean =>
+  rows.every(({ status }) => status === null || status.rows !== undefined);
+
+const listed = (members: ReadonlyMap<string, readonly string[]>): string =>
+  Array.from(
+    members,
+    ([label, names]) => `${label || 'the key-value store or a class'} on ${names.join(', ')}`,
+  ).join('; ');
+
+/** The label of all members, or of each where they may differ. Otherwise null. */
+function summaryOf(
+  view: ClusterView,
+  members: ReadonlyMap<string, readonly string[]>,
+): string | null {
+  if (members.size > 1) return mayDiffer(view) ? listed(members) : null;
+  return [...members.keys()][0] || null;
 }
 
+/** One line about the hosts. Null if their differences are a problem. */
+export const hostLine = (view: ClusterView): string | null => summaryOf(view, hostsOf(view));
+
 function describeMixedHosts(view: ClusterView): string[] {
-  const hosts = [...hostsOf(view)].map(([label, names]) => `${label} on ${names.join(', ')}`);
-  if (hosts.length < 2) return [];
+  const hosts = hostsOf(view);
+  if (hosts.size < 2 || mayDiffer(view)) return [];
   return [
-    `The hosts differ: ${hosts.join('; ')}. A machine that depends on these diverges: give all members the same Node, TZ and LC_ALL.`,
+    `The hosts differ: ${listed(hosts)}. A machine that depends on these diverges: give all members the same Node, TZ and LC_ALL.`,
   ];
 }
 
@@ -244,19 +260,19 @@ export function divergedIds({ rows }: ClusterView): readonly number[] {
   return [...new Set(ids)].sort((one, other) => one - other);
 }
 
-/** One line about the machine of `defineMachine` that all members run. Otherwise null. */
+/**
+ * One line about the machine of `defineMachine`. Null if the members' differences are a problem.
+ */
 export function machineLine(view: ClusterView): string | null {
-  const [label, ...others] = machinesOf(view).keys();
-  return label && others.length === 0 ? `machine ${label}` : null;
+  const summary = summaryOf(view, machinesOf(view));
+  return summary && `machine ${summary}`;
 }
 
 function describeMixedMachines(view: ClusterView): string[] {
-  const machines = [...machinesOf(view)].map(
-    ([label, names]) => `${label || 'the key-value store or a class'} on ${names.join(', ')}`,
-  );
-  if (machines.length < 2) return [];
+  const machines = machinesOf(view);
+  if (machines.size < 2 || mayDiffer(view)) return [];
   return [
-    `Members run different machines: ${machines.join('; ')}. Their states may diverge: start all with the same one, and use no new or changed command until then.`,
+    `Members run different machines: ${listed(machines)}. Their states may diverge: start all with the same one, and use no new or changed command until then.`,
   ];
 }
 
@@ -320,7 +336,8 @@ function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
   if (status === null) return false;
   const { founding, damaged } = status;
   const mayBlock = (problem: Problem): boolean =>
-    !isReportedElsewhere(problem, view) && !problem.code.startsWith('BACKUP');
+    !isReportedElsewhere(problem, view) &&
+    !/^(BACKUP|MACHINE_OUTDATED|MIGRATION_FAILS)/.test(problem.code);
   return founding !== null || damaged !== null || problemsOf(status).some(mayBlock);
 }
 

@@ -98,7 +98,7 @@ export interface CreateNodeOptions {
   /**
    * `disk`: the state may be larger than the memory. It needs a state machine with `disk`
    * (`MachineOnDisk`). Members of both kinds form one cluster, and a member changes its kind when
-   * it starts. Default `memory`.
+   * it starts. Default `memory`, and `disk` for a definition with tables.
    */
   readonly state?: NodeOptions['state'];
   /**

@@ -7,7 +7,13 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
 import { KvMachine } from 'seedraft/kv';
-import { describeMachine, type FirstMember, mayContinue, stateLimits } from 'seedraft/node';
+import {
+  describeMachine,
+  type FirstMember,
+  mayContinue,
+  stateLimits,
+  tablesMismatch,
+} from 'seedraft/node';
 import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
 import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
 import { assertRestorable, writerOf } from '#machine';
@@ -32,7 +38,7 @@ export function forcedClusterId(clusterId: string): string {
   return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
 }
 
-function* partsOf(backup: BackupFile): Generator<Uint8Array> {
+export function* partsOf(backup: BackupFile): Generator<Uint8Array> {
   for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
 }
 
@@ -70,6 +76,8 @@ export function needsDisk(backup: BackupFile, loaded: LoadedMachine | null = nul
 export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): void {
   const machine = loaded?.create();
   const [owner, own] = [machineOfBackup(backup), machine?.machineInfo ?? null];
+  const ofTables = tablesMismatch(owner, own);
+  if (ofTables !== null) throw new UsageError(`IDENTITY_MISMATCH: the backup ${ofTables}.`);
   if (!mayContinue(owner, own)) {
     const remedy =
       owner === null
@@ -77,6 +85,14 @@ export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): v
         : 'Give --machine FILE with its definition';
     throw new UsageError(
       `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+    );
+  }
+
+  // Tables may be larger than the memory, and members migrate them by themselves.
+  if (owner?.hasTables) {
+    if (owner.version <= own!.version) return;
+    throw new UsageError(
+      `${loaded!.file} has version ${own!.version}, and the rows in the backup version ${owner.version}: give that version or a later one.`,
     );
   }
 

@@ -8,6 +8,7 @@ import type { ClusterReport } from './cluster-report.ts';
 import { Events } from './events.tsx';
 import { duration } from './format.ts';
 import { Members } from './members.tsx';
+import { Rows } from './rows.tsx';
 
 const POLL_INTERVAL_MS = 2000;
 /** Request timeout: long enough for a busy member, but a hung one must not look healthy. */
@@ -81,6 +82,7 @@ export function App() {
       </header>
       {advice.length > 0 && <Advice lines={advice} isWell={isWell} />}
       {members.length > 0 && <Members members={members} />}
+      {report.rows !== undefined && <Rows {...report.rows} />}
       {history.length > 1 && <Charts history={history} of={self?.name ?? ''} />}
       {events.length > 0 && <Events events={events} of={self?.name ?? 'this member'} />}
       <footer>

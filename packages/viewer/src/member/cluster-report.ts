@@ -21,10 +21,25 @@ export interface ClusterReport {
     readonly uptime: number;
   } | null;
   readonly members: readonly ReportedMember[];
+  /** Present for a definition with tables. */
+  readonly rows?: ReportedRows;
   /** Oldest first. */
   readonly history: readonly Sample[];
   /** The latest lines of this member's log about the cluster, oldest first. */
   readonly events: readonly ReportedEvent[];
+}
+
+export interface ReportedRows {
+  /** The version of the rows, and the dry runs of members with a later one. */
+  readonly lines: readonly string[];
+  readonly tables: TextTable;
+  /** The runs of commands, queries and timers on all members, since each has started. */
+  readonly handlers: TextTable;
+}
+
+export interface TextTable {
+  readonly head: readonly string[];
+  readonly rows: readonly (readonly string[])[];
 }
 
 export interface ReportedEvent {

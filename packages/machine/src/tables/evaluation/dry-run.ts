@@ -4,9 +4,9 @@
  */
 import { hash64 } from 'seedraft/codec';
 import type { DryRunStatus } from 'seedraft/replica';
-import type { AppliedRows } from '../rows/applied-rows.ts';
+import type { Head } from '../rows/applied-rows.ts';
 import { AFTER } from '../rows/keys.ts';
-import { FIELDS } from '../rows/layout.ts';
+import { FIELDS, type RowView } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
 import type { TableRows } from '../transactions/table-rows.ts';
@@ -54,6 +54,8 @@ class UniqueKeys {
   }
 }
 
+type CommittedRows = RowView & { readonly head: Head };
+
 interface Position {
   readonly table: TableDeclaration;
   from: string;
@@ -66,7 +68,7 @@ export class DryRun {
   rows = 0;
   readonly changedIndexes = new Set<string>();
   readonly #supervised: Supervised;
-  readonly #applied: AppliedRows;
+  readonly #applied: CommittedRows;
   readonly #tables: readonly TableDeclaration[];
   /** The tables that are not done, with the next row of each. */
   readonly #positions: Position[];
@@ -75,7 +77,7 @@ export class DryRun {
   /** The one that ran last. */
   #task: Task | null = null;
 
-  constructor(supervised: Supervised, applied: AppliedRows) {
+  constructor(supervised: Supervised, applied: CommittedRows) {
     this.#supervised = supervised;
     this.#applied = applied;
     const { declarations } = supervised.executor;

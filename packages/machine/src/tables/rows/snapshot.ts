@@ -5,7 +5,14 @@
  */
 import type { MachineOnDisk, Row } from 'seedraft/replica';
 import { assertOwnSnapshot, MARK, SnapshotError, TABLES_FORMAT } from '../../snapshot.ts';
-import { AppliedRows, decodeTotals, RowSum, summaryOf, type Totals } from './applied-rows.ts';
+import {
+  AppliedRows,
+  decodeTotals,
+  type Head,
+  RowSum,
+  summaryOf,
+  type Totals,
+} from './applied-rows.ts';
 import { CATALOG, END, TOTALS, type Write } from './layout.ts';
 import type { FrozenStorage } from './memory-storage.ts';
 
@@ -82,6 +89,11 @@ export function chunksOfFrozen(name: string | null, storage: FrozenStorage): Ite
   };
 }
 
+export function headIn(firstChunk: unknown): Head {
+  const [, , , version, , index, date] = firstChunk as HeadChunk;
+  return { version, index, date };
+}
+
 /** The rows in any chunk but the first. */
 export function* rowsInChunk(chunk: unknown): Generator<Write & readonly [string, Uint8Array]> {
   const flat = chunk as readonly unknown[];
@@ -103,8 +115,7 @@ export function snapshotRestorer(
       }
       assertOwnSnapshot({ name, hasTables: true }, chunk);
       head = chunk as HeadChunk;
-      const [, , , version, , index, date] = head;
-      rows.head = { version, index, date };
+      rows.head = headIn(head);
     },
     end() {
       if (rows.sum.hi === head?.[7] && rows.sum.lo === head[8]) return;

@@ -224,7 +224,12 @@ function backupText(backup: VerifiedBackup, machine: ReturnType<typeof machineOf
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
     ...(machine === null
       ? []
-      : [['of', `${describeMachine(machine)}, version ${machine.version}`] as const]),
+      : [
+          [
+            'of',
+            `${describeMachine(machine)}, version ${machine.version}${machine.hasTables ? ', with tables' : ''}`,
+          ] as const,
+        ]),
     ['members', describeMembers(about.configuration)],
   ]);
   return `${table}\n\nTo restore it: ${commandLine('restore', '--help')}`;

@@ -9,6 +9,7 @@ import {
   fromJson,
   RejectedError,
   resultOf,
+  sendUntilRun,
   toJson,
   UnstorableError,
 } from '#machine';
@@ -52,12 +53,12 @@ export function addCall(program: CliCommand): void {
     )
     .runs((name: string | undefined, text: string | undefined, flags: CallFlags) => {
       const input = text === undefined ? undefined : parseInput(text);
-      return withClient(flags, async (client) => {
+      return withClient(flags, async (client, timeout) => {
         const { machine } = await client.status();
         if (name === undefined) return listOperations(machine);
         return machine === undefined
           ? callClass(client, name, input, flags.consistency)
-          : callDefinition(client, machine, name, input, flags.consistency);
+          : callDefinition(client, machine, name, input, flags.consistency, timeout);
       });
     });
 }
@@ -110,6 +111,7 @@ async function callDefinition(
   name: string,
   input: unknown,
   mode: ReadMode,
+  timeout: number,
 ): Promise<Output> {
   const known = [...commands, ...queries];
   if (!known.includes(name)) {
@@ -120,11 +122,14 @@ async function callDefinition(
 
   try {
     const request = encodeRequest(name, input);
-    if (!commands.includes(name)) return success(resultOf(name, await client.query(request, mode)));
-
+    const isCommand = commands.includes(name);
     // Only members have the schemas. An invalid input must not cost an entry of the log.
-    resultOf(name, await client.query(encodeCheck(request), 'stale'));
-    return success(resultOf(name, await client.command(request)));
+    if (isCommand) resultOf(name, await client.query(encodeCheck(request), 'stale'));
+    const answer = await sendUntilRun(
+      (left) => (isCommand ? client.command(request, left) : client.query(request, mode, left)),
+      { timeout },
+    );
+    return success(resultOf(name, answer));
   } catch (error) {
     if (error instanceof UnstorableError) throw new UsageError(error.message);
     if (error instanceof RejectedError) return rejection(error as RejectedError);

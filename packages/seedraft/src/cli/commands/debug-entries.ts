@@ -5,9 +5,10 @@
 import { existsSync } from 'node:fs';
 import type { Client } from 'seedraft/client';
 import type { Entry } from 'seedraft/core';
-import { describeCommand } from 'seedraft/replica';
+import { decodeEnvelope, describeCommand } from 'seedraft/replica';
 import { readMachineMark } from 'seedraft/store/level';
-import { inputOf, isRequest, toJson } from '#machine';
+import { inputOf, isRequest, readChange, toJson } from '#machine';
+import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { table } from '../../testbed/reporters/table.ts';
@@ -32,7 +33,7 @@ export function addDebugEntries(debug: CliCommand): void {
     .summary('the entries in a log')
     .description(
       'Prints the log entries of a data directory or a running member. Entries compacted into a ' +
-        'snapshot are not shown. --json prints one object per line.',
+        'snapshot are not shown. With tables, it shows the rows that each changes. --json prints one object per line.',
     )
     .argument('<dir or host:port>', "a data directory, or a member's client address")
     .option('--from <index>', 'first index to show', '1')
@@ -85,8 +86,9 @@ async function fetchFromMember(client: Client, address: string, range: Range): P
 function formatEntries(entries: readonly Entry[], isJson: boolean, isDefined: boolean): string {
   if (isJson) return entries.map((entry) => jsonText(entryJson(entry, isDefined))).join('\n');
   const rows = entries.map((entry) => {
-    const { index, term, kind, bytes, session, what } = entryJson(entry, isDefined);
-    return [`${index}`, `${term}`, kind, `${bytes}`, session, shortened(what)];
+    const { index, term, kind, bytes, session, what, rows = [] } = entryJson(entry, isDefined);
+    const changed = rows.length === 0 ? '' : ` changes ${shortened(rows)}`;
+    return [`${index}`, `${term}`, kind, `${bytes}`, session, (shortened(what) + changed).trim()];
   });
   return table(['index', 'term', 'kind', 'bytes', 'session', 'what'], rows);
 }
@@ -97,6 +99,8 @@ function entryJson(entry: Entry, isDefined: boolean) {
   const session =
     command === null || command.sessionId === 0 ? '' : `${command.sessionId}/${command.sequence}`;
   const what = command === null ? configuration : command.body;
+  const evaluated = command && decodeEnvelope(entry).evaluated;
+  const change = evaluated ? readChange(evaluated[2]) : null;
   return {
     index,
     term,
@@ -105,6 +109,7 @@ function entryJson(entry: Entry, isDefined: boolean) {
     time: command?.time ?? null,
     session,
     what: isDefined ? withInputs(what) : what,
+    ...(change && { date: change.date, rows: change.rows.map(toJson) }),
   };
 }
 
@@ -123,6 +128,6 @@ const MAX_BODY_LENGTH = 100;
 
 function shortened(what: unknown): string {
   if (what === null) return '';
-  const text = jsonText(what);
+  const text = sanitizeLine(jsonText(what));
   return text.length > MAX_BODY_LENGTH ? `${text.slice(0, MAX_BODY_LENGTH)}...` : text;
 }

@@ -19,6 +19,8 @@ import {
   title,
 } from '../../server/cluster-view.ts';
 import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
+import { reportRows } from '../../server/tables-view.ts';
+import { sanitize, sanitizeLine } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { wrap } from '../../testbed/reporters/layout.ts';
@@ -64,7 +66,8 @@ async function status(client: Client, flags: ConnectFlags, within: number) {
     title(seen),
     table(HEAD, seen.rows.map(row(seen))),
     ...[machineLine(seen), hostLine(seen), levelLine(seen)].filter((line) => line !== null),
-    ...advice(seen, startLine),
+    ...rowsLines(seen),
+    ...advice(seen, startLine).map(sanitize),
   ];
   const isWell = seen.leader !== null && seen.hasMajority && divergedIds(seen).length === 0;
   return {
@@ -72,6 +75,21 @@ async function status(client: Client, flags: ConnectFlags, within: number) {
     json: asJson(seen),
     code: isWell ? EXIT.pass : EXIT.missing,
   };
+}
+
+function rowsLines(view: ClusterView): string[] {
+  const report = reportRows(view);
+  if (report === null) return [];
+  const tables = [report.tables, report.handlers]
+    .filter(({ rows }) => rows.length > 0)
+    .map(
+      ({ head, rows }) =>
+        `\n${table(
+          head,
+          rows.map((cells) => cells.map(sanitizeLine)),
+        )}`,
+    );
+  return [...report.lines, ...tables];
 }
 
 const HEAD = [

@@ -1,5 +1,7 @@
 /** `--machine FILE`, for the commands that start members or make their directories. */
+import type { TableMachine } from '#machine';
 import type { LoadedMachine } from '../../server/load-machine.ts';
+import { UsageError } from '../../support/exit-codes.ts';
 
 export interface MachineFlag {
   readonly machine?: string;
@@ -11,6 +13,17 @@ export async function givenMachine(flags: MachineFlag): Promise<LoadedMachine | 
   if (file === undefined) return null;
   const { loadMachine } = await import('../../server/load-machine.ts');
   return loadMachine(file);
+}
+
+/** Like `givenMachine`, but creates it. Throws UsageError unless it has tables. */
+export async function givenTables(flags: MachineFlag): Promise<TableMachine | null> {
+  const loaded = await givenMachine(flags);
+  if (loaded === null) return null;
+  const machine = loaded.create();
+  if (machine.evaluation !== undefined) return machine as TableMachine;
+  throw new UsageError(
+    `${loaded.file} has no tables: give a definition with table() in its state.`,
+  );
 }
 
 /** The flag for a printed `serve`, with a placeholder if the data needs a file that is unknown. */

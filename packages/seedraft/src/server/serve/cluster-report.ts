@@ -17,6 +17,7 @@ import {
   nameOf,
   title,
 } from '../cluster-view.ts';
+import { reportRows } from '../tables-view.ts';
 import { asClient } from './ask-leader.ts';
 
 /** A member that takes longer than this is shown as silent. */
@@ -51,6 +52,7 @@ export class ClusterReporter {
       () => null,
       (silent) => silent,
     );
+    const rows = reportRows(view);
     return {
       title: title(view),
       isWell: view.leader !== null && view.hasMajority && divergedIds(view).length === 0,
@@ -58,6 +60,7 @@ export class ClusterReporter {
       advice: lines,
       self: { name, clusterId, version, uptime },
       members: view.rows.map((row) => this.#memberOf(row, view)),
+      ...(rows && { rows }),
     };
   }
 

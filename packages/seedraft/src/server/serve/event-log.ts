@@ -1,15 +1,18 @@
 /** The events of a member as lines of a log. */
 import type { NodeEvent } from 'seedraft/node';
-import { sanitizeLine } from '../../support/escape.ts';
+import { sanitizeBlock } from '../../support/escape.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import { LogThrottle } from './log-throttle.ts';
 
 type EventLogger = Readonly<Record<NodeEvent['level'], (fields: object, message: string) => void>>;
 
+/** A stack takes several lines. */
+const STACKS_PER_WINDOW = 2;
+
 /** The default log of `createNode`: warnings and errors on stderr. */
 export function warningWriter(name: string): (event: NodeEvent) => void {
   const print = (_: object, message: string): void =>
-    console.warn('%s', sanitizeLine(`seedraft (${name}): ${withLocalCommands(message)}`));
+    console.warn('%s', sanitizeBlock(`seedraft (${name}): ${withLocalCommands(message)}`));
   const ignore = (): void => {};
   return eventWriter({ debug: ignore, info: ignore, warn: print, error: print });
 }
@@ -32,17 +35,25 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
       logger[level](fields, 'leads the cluster');
       return;
     }
-    // A client can repeat a failing query at will.
+    // A client can repeat a failing command or query at will.
     if (!UNAUTHENTICATED_EVENTS.has(event.type) && event.type !== 'MachineFailed') {
       logger[level](fields, describeEvent(event));
       return;
     }
 
-    const withheld = throttle.admit(event.type, performance.now());
+    // Each handler has its own share, so that one cannot hide the errors of a timer or a migration.
+    const handler = event.type === 'MachineFailed' ? event.handler : undefined;
+    const withheld =
+      handler === undefined
+        ? throttle.admit(event.type, performance.now())
+        : throttle.admit(handler, performance.now(), STACKS_PER_WINDOW);
     if (withheld === null) return;
     const message = describeEvent(event);
     if (withheld === 0) logger[level](fields, message);
-    else logger[level]({ ...fields, withheld }, `${message} (and ${withheld} similar ones before)`);
+    else {
+      const noted = message.replace(/$/m, ` (and ${withheld} similar ones before)`);
+      logger[level]({ ...fields, withheld }, noted);
+    }
   };
 }
 

@@ -145,9 +145,10 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
  * committed entries that are not applied yet, it would refuse them or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
-  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status({
-    digest: false,
-  });
+  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } =
+    node.status({
+      digest: false,
+    });
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
   if (leader === 0) return 'no leader is known';
@@ -155,7 +156,9 @@ export function whyNotReady(node: RunningNode): string | null {
     return 'this member is not yet in the configuration of the cluster';
   }
   if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
-  return appliedIndex < commitIndex
-    ? `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`
-    : null;
+  if (appliedIndex < commitIndex)
+    return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
+  // Until it has the rows, it cannot tell whether its version fits them.
+  if (rows?.version === 0) return 'waiting for the tables from the leader';
+  return rows?.whyNoQueries ?? null;
 }

@@ -19,13 +19,13 @@ export class LogThrottle {
    * Returns null if the line must be suppressed, and otherwise the number of lines of this kind
    * that were suppressed before it. `kind` must come from a small set, and `now` is in ms.
    */
-  admit(kind: string, now: number): number | null {
+  admit(kind: string, now: number, perWindow = PER_WINDOW): number | null {
     const window = this.#windows.get(kind);
     if (window === undefined || now - window.begins >= WINDOW_MS) {
       this.#windows.set(kind, { begins: now, written: 1, withheld: 0 });
       return window?.withheld ?? 0;
     }
-    if (window.written === PER_WINDOW) {
+    if (window.written === perWindow) {
       window.withheld += 1;
       return null;
     }

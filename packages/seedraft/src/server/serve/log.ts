@@ -2,6 +2,7 @@
 
 import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';
+import { sanitizeBlock } from '../../support/escape.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import type { ServeSettings } from './settings.ts';
 
@@ -13,7 +14,7 @@ function textLine(line: string): string {
   const clock = new Date(Number(time)).toISOString().slice(11, 23);
   // `cluster up` adds the name itself.
   const who = process.connected ? '' : `${name} `;
-  return `${pc.dim(clock)} ${LEVEL_MARKS[String(level)] ?? level} ${who}${msg}\n`;
+  return `${pc.dim(clock)} ${LEVEL_MARKS[String(level)] ?? level} ${who}${sanitizeBlock(String(msg))}\n`;
 }
 
 const LEVEL_MARKS: Readonly<Record<string, string>> = {

@@ -5,7 +5,8 @@
 
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
-import type { MemberStatus } from 'seedraft/wire';
+import type { MachineInfo, TableStatus } from 'seedraft/replica';
+import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 import type { BackupMetrics } from './backup-schedule.ts';
 
 /** `metrics` is null while the member starts, and `backups` is null if none are scheduled. */
@@ -20,6 +21,7 @@ export async function metricsText(
   if (metrics === null) return await page.text(null);
 
   if (status !== undefined) membership(page, status, metrics.raft.voters);
+  if (status?.rows !== undefined) tables(page, status.machine!, status.rows);
   page.labelled(
     'problem',
     'A problem that an operator should know about; 1 while it lasts.',
@@ -66,12 +68,12 @@ class Page {
     }
   }
 
-  /** Adds a gauge with one value for each set of labels. */
+  /** Adds a gauge or a counter with one value for each set of labels. */
   labelled(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     const labelNames = Object.keys(values[0]?.[0] ?? {});
     const options = { name: `seedraft_${name}`, help, labelNames, registers: [this.#registry] };
-    const gauge = new Gauge(options);
-    for (const [labels, value] of values) gauge.set(labels, value);
+    const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options);
+    for (const [labels, value] of values) metric.inc(labels, value);
   }
 
   /**
@@ -141,6 +143,66 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
       raft.clusterTimeMilliseconds / 1000,
     ],
   });
+}
+
+function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus['rows']>): void {
+  const { version, dryRun } = rows;
+  page.add({
+    machine_version: ['The version of the definition that this member runs.', machine.version],
+    rows_version: ['The version of the definition that the rows have.', version],
+    dry_run_rows: ['Rows that the dry run of a migration has tried.', dryRun?.rows ?? 0],
+  });
+  page.labelled(
+    'dry_run',
+    '1 for the status of the dry run, while this member runs a later version than the rows have.',
+    ['running', 'passed', 'failed'].map((status) => [
+      { status },
+      Number(status === dryRun?.status),
+    ]),
+  );
+
+  const ofEach = (name: string, help: string, value: (table: TableStatus) => number): void => {
+    const values = rows.tables.map((table) => [{ table: table.name }, value(table)] as const);
+    if (values.length > 0) page.labelled(name, help, values);
+  };
+  ofEach('table_rows', 'Rows of the table.', (table) => table.rows);
+  ofEach('table_bytes', 'Size of its rows and their index entries.', (table) => table.bytes);
+  ofEach(
+    'table_is_migrating',
+    '1 while its rows are migrated or indexed in the background.',
+    (table) => Number(table.migratedRows !== null),
+  );
+  ofEach(
+    'table_migrated_rows',
+    'Rows that this migration has done.',
+    (table) => table.migratedRows ?? 0,
+  );
+  handlers(page, machine, rows.handlers);
+}
+
+function handlers(page: Page, machine: MachineInfo, called: readonly HandlerStatus[]): void {
+  // A counter that appears with its first failure would show no increase.
+  const uncalled = (kind: HandlerStatus['kind'], names: readonly string[]): HandlerStatus[] =>
+    names.map((name) => ({ kind, name, ok: 0, rejected: 0, failed: 0, milliseconds: 0 }));
+  const all = [
+    ...uncalled('command', machine.commands),
+    ...uncalled('query', machine.queries),
+    ...called,
+  ];
+  page.labelled(
+    'handler_calls_total',
+    'Runs of a command, query or timer on this member. One that threw or exceeded a limit has failed.',
+    all.flatMap((one) =>
+      (['ok', 'rejected', 'failed'] as const).map(
+        (outcome) => [{ kind: one.kind, handler: one.name, outcome }, one[outcome]] as const,
+      ),
+    ),
+  );
+  page.labelled(
+    'handler_seconds_total',
+    'Time of these runs.',
+    all.map(({ kind, name, milliseconds }) => [{ kind, handler: name }, milliseconds / 1000]),
+  );
 }
 
 function store(page: Page, { isDamaged, diskBytes }: NodeMetrics['store']): void {

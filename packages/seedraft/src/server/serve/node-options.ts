@@ -50,7 +50,7 @@ export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberO
   return {
     directory: settings.data,
     durability: settings.durability,
-    state: settings.state,
+    ...(given.has('state') && { state: settings.state }),
     stateCacheBytes: settings['state-cache'],
     peerListen: settings['peer-listen'],
     clientListen: settings['client-listen'],

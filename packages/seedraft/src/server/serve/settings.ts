@@ -141,7 +141,7 @@ const TABLE = {
   state: setting(
     oneOf('memory', 'disk'),
     'memory',
-    'where the state is kept; on disk it may exceed memory. Members may differ, and may change this at a restart',
+    'where the state is kept; on disk it may exceed memory. Members may differ, and may change this at a restart. Tables are on disk unless you give memory',
   ),
   'state-cache': setting(
     size,

@@ -1,0 +1,180 @@
+/**
+ * Turns the state of a definition without tables into rows. That state has always been in the
+ * memory of its members, so this keeps both in memory.
+ */
+import { readWritten, SnapshotError, writerOf } from '../../snapshot.ts';
+import type { MigrationContext } from '../../types.ts';
+import { decodeWritten, encodeRow } from '../../values/cbor.ts';
+import { toJson } from '../../values/json.ts';
+import { assertStorable, propertyStep } from '../../values/storable.ts';
+import { describeThrown } from '../evaluation/answers.ts';
+import type { Task } from '../evaluation/executor.ts';
+import { catalogTask } from '../evaluation/tasks.ts';
+import type { TableMachine } from '../machine.ts';
+import { encodeKey, type Key } from '../rows/keys.ts';
+import type { TableDeclaration } from '../transactions/declarations.ts';
+import { assertKey } from '../transactions/range.ts';
+
+export interface ConversionOptions {
+  /** The index of the snapshot. */
+  readonly index: number;
+  /** The date, in ms since 1970, at which the cluster time was 0. */
+  readonly origin: number;
+  /** The size of an entry. No command could change a larger row. */
+  readonly maxBytes: number;
+}
+
+export interface ConvertedField {
+  readonly name: string;
+  /** What it was: `a Map`, ... Null if it is new. */
+  readonly from: string | null;
+  /** Null unless it has become a table. */
+  readonly rows: number | null;
+  readonly isMigrated: boolean;
+}
+
+export interface Conversion {
+  readonly fields: readonly ConvertedField[];
+  /** The objects that the state held in several places. */
+  readonly sharedObjects: number;
+  /** Whether a migration has called `dateOf`. */
+  readonly hasDates: boolean;
+}
+
+/** Fills a new machine from the chunks of a snapshot. Throws SnapshotError. */
+export function convertToTables(
+  machine: TableMachine,
+  [head, ...parts]: Iterable<unknown>,
+  options: ConversionOptions,
+): Conversion {
+  const { version } = writerOf(head)!;
+  const state = readWritten(parts);
+  const converter = new Converter(machine, version, options);
+  const fields = converter.convert(fieldsOf(state));
+  const sharedObjects = assertStorable(state, 'state').shared.size;
+  return { fields, sharedObjects, hasDates: converter.hasDates };
+}
+
+const isRecord = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+
+function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
+  if (isRecord(state)) return new Map(Object.entries(state));
+  throw new SnapshotError(
+    'the state has no fields that could become tables. Give the definition without tables a version whose migrate returns an object, and take a backup with that',
+  );
+}
+
+/** Null for a value that has no rows. */
+function rowsOf(
+  value: unknown,
+): readonly [kind: string, rows: Iterable<readonly [unknown, unknown]>] | null {
+  if (value instanceof Map) return ['a Map', value];
+  if (value instanceof Set) return ['a Set', Array.from(value, (key) => [key, true] as const)];
+  if (Array.isArray(value)) return ['an array', value.entries()];
+  return isRecord(value) ? ['an object', Object.entries(value)] : null;
+}
+
+const pathOf = (name: string): string => `state${propertyStep(name)}`;
+
+class Converter {
+  hasDates = false;
+  readonly #machine: TableMachine;
+  readonly #version: number;
+  readonly #options: ConversionOptions;
+
+  /** `version` is that of the snapshot. */
+  constructor(machine: TableMachine, version: number, options: ConversionOptions) {
+    this.#machine = machine;
+    this.#version = version;
+    this.#options = options;
+  }
+
+  convert(earlier: ReadonlyMap<string, unknown>): ConvertedField[] {
+    const { tables, fields, version, migrations } = this.#machine.executor.declarations;
+    const names = [...tables.map(({ name }) => name), ...fields];
+    const lost = [...earlier.keys()].filter((name) => !names.includes(name));
+    if (lost.length > 0) {
+      throw new SnapshotError(
+        `${lost.map(pathOf).join(', ')} would be lost. Keep each field in state() for the conversion, where migrate can empty it; a later deployment may drop it`,
+      );
+    }
+
+    this.#run('the initial state', catalogTask(0).run);
+    this.#machine.rows.head = { version, index: this.#options.index, date: 0 };
+    return names.map((name, at) => {
+      const table = tables[at];
+      if (!earlier.has(name)) {
+        return { name, from: null, rows: table?.initialRows.length ?? null, isMigrated: false };
+      }
+      const value = earlier.get(name);
+      const converted = table ? this.#fillTable(table, value) : this.#setField(name, value);
+      return { name, isMigrated: migrations.has(name), ...converted };
+    });
+  }
+
+  #setField(name: string, value: unknown): Pick<ConvertedField, 'from' | 'rows'> {
+    this.#run(pathOf(name), (_, transaction) => {
+      transaction.fields()[name] = this.#migrated(name, name, value);
+    });
+    return { from: 'a field', rows: null };
+  }
+
+  #fillTable(table: TableDeclaration, value: unknown): Pick<ConvertedField, 'from' | 'rows'> {
+    const { name } = table;
+    const found = rowsOf(value);
+    if (found === null) {
+      throw new SnapshotError(
+        `${pathOf(name)} is no Map, Set, array or object, so it cannot become a table. Keep it as a field, and give the table another name`,
+      );
+    }
+    // The earlier state has the initial rows that were not deleted.
+    this.#run(pathOf(name), (_, transaction) => {
+      const rows = transaction.table(table);
+      for (const cell of rows.scan()) rows.delete(cell);
+    });
+
+    const [from, entries] = found;
+    let count = 0;
+    for (const [given, row] of entries) {
+      const path = (): string => `${pathOf(name)}, the row ${JSON.stringify(toJson(given))}`;
+      this.#run(path, (_, transaction) => {
+        const key = assertKey(given, 'its key');
+        const rows = transaction.table(table);
+        if (rows.cellAt(encodeKey(key)).isThere) throw new Error('another row has an equal key');
+        rows.set(key, this.#migrated(name, key, row));
+      });
+      count += 1;
+    }
+    return { from, rows: count };
+  }
+
+  #migrated(name: string, key: Key, value: unknown): unknown {
+    const migrate = this.#machine.executor.declarations.migrations.get(name);
+    if (migrate === undefined) return value;
+    const dateOf: MigrationContext['dateOf'] = (time) => {
+      if (typeof time !== 'number')
+        throw new TypeError(`dateOf needs a number, not ${typeof time}`);
+      this.hasDates = true;
+      return this.#options.origin + time;
+    };
+    // It may change its argument, a part of which other rows may share.
+    const copy = decodeWritten(encodeRow(value, Infinity, () => pathOf(name))!);
+    const migrated = migrate(copy, this.#version, { key, dateOf });
+    if (migrated !== undefined || value === undefined) return migrated;
+    throw new TypeError(`migrate.${name} must return a value`);
+  }
+
+  #run(what: string | (() => string), run: Task['run']): void {
+    const { executor, rows } = this.#machine;
+    const { failure, writes } = executor.run(
+      { kind: 'migration', name: '', time: 0, mode: 'write', run },
+      { view: rows, maxBytes: this.#options.maxBytes, changedIndexes: new Set() },
+    );
+    if (failure !== null) {
+      const subject = typeof what === 'string' ? what : what();
+      throw new SnapshotError(`${subject}: ${describeThrown(failure.thrown)}`);
+    }
+    for (const write of writes) rows.put(write);
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * Rows for people: those of one table in a snapshot, and those that an entry of the log changes.
+ */
+import { SnapshotError, writerOf } from '../../snapshot.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import { describeThrown } from '../evaluation/answers.ts';
+import type { Task } from '../evaluation/executor.ts';
+import type { TableMachine } from '../machine.ts';
+import { decodeKey, endOfKey, type Key } from '../rows/keys.ts';
+import { CATALOG, FIELDS, layoutOf, type RowView, tableOfRow } from '../rows/layout.ts';
+import { rowsInChunk } from '../rows/snapshot.ts';
+import { type Catalog, decodeCatalog, recordOf } from '../transactions/catalog.ts';
+import { decodeStored } from '../transactions/stored-row.ts';
+
+const rowIn = (stored: Uint8Array): unknown => decodeWritten(decodeStored(stored).value);
+
+/** Takes the chunks of a snapshot one by one. Both methods throw SnapshotError. */
+export class TableReader {
+  readonly #table: string;
+  readonly #prefix: string;
+  /** Needed only while the table is being migrated. */
+  readonly #machine: TableMachine | null;
+  #hasHead = false;
+  #catalog: Catalog | null = null;
+  #isMigrating = false;
+
+  constructor(table: string, machine: TableMachine | null) {
+    this.#table = table;
+    this.#prefix = layoutOf(table).rows;
+    this.#machine = machine;
+  }
+
+  /** Yields the chunk's rows of the table, all in the version of the snapshot. */
+  *take(chunk: unknown): Generator<readonly [key: Key, row: unknown], undefined> {
+    if (!this.#hasHead) {
+      this.#hasHead = true;
+      if (writerOf(chunk)?.hasTables) return;
+      throw new SnapshotError('the state has no tables');
+    }
+    for (const [name, stored] of rowsInChunk(chunk)) {
+      if (name === CATALOG) this.#begin(decodeCatalog(stored));
+      if (!name.startsWith(this.#prefix)) continue;
+      const id = name.slice(this.#prefix.length);
+      yield [decodeKey(id), this.#isMigrating ? this.#migrated(id, stored) : rowIn(stored)];
+    }
+  }
+
+  end(): void {
+    if (this.#catalog === null) throw new SnapshotError('the state has no tables');
+  }
+
+  #begin(catalog: Catalog): void {
+    const table = this.#table;
+    const record = recordOf(catalog, table);
+    if (record === undefined) {
+      const known = catalog.tables.map(({ name }) => name).join(', ');
+      throw new SnapshotError(`there is no table ${table}; the state has ${known}`);
+    }
+    this.#catalog = catalog;
+    this.#isMigrating = record.version < catalog.version;
+
+    const { version, tables } = this.#machine?.executor.declarations ?? {};
+    const fits = version === catalog.version && tables!.some(({ name }) => name === table);
+    if (!this.#isMigrating || fits) return;
+    throw new SnapshotError(
+      `${table} is being migrated, and has rows from before version ${catalog.version}. Give --machine FILE with version ${catalog.version}, which migrates them for the output, or export it when the migration has ended`,
+    );
+  }
+
+  #migrated(id: string, stored: Uint8Array): unknown {
+    const { executor } = this.#machine!;
+    const table = executor.declarations.tables.find(({ name }) => name === this.#table)!;
+    const run: Task['run'] = (_, transaction) => {
+      const rows = transaction.table(table);
+      const cell = rows.cellAt(id);
+      rows.valueOf(cell);
+      // As a member would store it, which also refuses what cannot be stored.
+      return [decodeWritten(rows.encodeValue(cell))];
+    };
+    const view: RowView = { get: () => stored, seek: () => undefined };
+    const { returned, failure } = executor.run(
+      { kind: 'migration', name: table.name, time: 0, mode: 'inspect', run },
+      { view, maxBytes: Infinity, changedIndexes: new Set() },
+      this.#catalog!,
+    );
+    if (failure === null) return (returned as unknown[])[0];
+    const key = JSON.stringify(decodeKey(id));
+    throw new SnapshotError(`the row ${key} cannot be migrated: ${describeThrown(failure.thrown)}`);
+  }
+}
+
+/** The fields of the state that are no tables share one row. */
+export type ChangedRow =
+  | { readonly table: string; readonly key: Key; readonly row: unknown }
+  | { readonly table: string; readonly key: Key; readonly isDeleted: true }
+  | { readonly fields: unknown };
+
+/** Reads the change of an entry, without its index entries and its catalog. */
+export function readChange(change: unknown): {
+  readonly date: number;
+  readonly rows: ChangedRow[];
+} {
+  const [date, ...writes] = change as [number, ...unknown[]];
+  const rows = [...rowsInChunk(writes)].flatMap(([name, stored]): ChangedRow[] => {
+    if (name === FIELDS) return [{ fields: rowIn(stored) }];
+    const table = tableOfRow(name);
+    if (table === null) return [];
+    const key = decodeKey(name, endOfKey(name, 1));
+    return [stored === null ? { table, key, isDeleted: true } : { table, key, row: rowIn(stored) }];
+  });
+  return { date, rows };
+}

@@ -1,0 +1,52 @@
+/** The dry run of a migration on a snapshot, by the code that members use for it. */
+import { DryRun } from '../evaluation/dry-run.ts';
+import { Supervised } from '../evaluation/supervised.ts';
+import type { TableMachine } from '../machine.ts';
+import { SnapshotRows } from './snapshot-rows.ts';
+
+export interface TriedMigration {
+  /** The rows of the tables that have an index or a migration. */
+  readonly rows: number;
+  /** Why it has failed, with the frames of the stack. Null if it has passed. */
+  readonly failure: string | null;
+  /** The recorded indexes whose functions give other keys now. */
+  readonly changedIndexes: readonly string[];
+  /** The tables and fields that the machine no longer declares. */
+  readonly dropped: readonly string[];
+}
+
+/** Each call of `open` begins with the first chunk of the snapshot. */
+export function tryMigration(
+  { executor }: TableMachine,
+  open: () => Iterator<unknown>,
+  maxBytes: number,
+): TriedMigration {
+  const rows = new SnapshotRows(open);
+  const supervised = new Supervised(executor, () => {});
+  let failure: string | null = null;
+  supervised.supervisor = {
+    ...supervised.supervisor,
+    onTransaction({ name, error }) {
+      failure = [`${name || 'the fields'}: ${error!.message}`, ...error!.frames].join('\n');
+    },
+  };
+  const dryRun = new DryRun(supervised, rows);
+  while (dryRun.hasWork) dryRun.step(maxBytes);
+
+  const { tables, fields } = executor.catalogOf(rows);
+  const { declarations } = executor;
+  const built = tables.flatMap(({ name, indexes }) =>
+    indexes.filter(({ isBuilt }) => isBuilt).map((index) => `${name}.${index.name}`),
+  );
+  return {
+    rows: dryRun.rows,
+    failure,
+    changedIndexes: built.filter((name) => dryRun.changedIndexes.has(name)),
+    dropped: [
+      ...tables
+        .map(({ name }) => name)
+        .filter((name) => !declarations.tables.some((one) => one.name === name)),
+      ...fields.filter((name) => !declarations.fields.includes(name)),
+    ],
+  };
+}

@@ -1,0 +1,176 @@
+/**
+ * `seedraft migrate`: tries a migration on a backup with tables, or converts the backup of a
+ * definition without them. Needs no running member.
+ */
+import { defaultConfig } from 'seedraft/core';
+import { describeMachine, mayContinue } from 'seedraft/node';
+import { machineChunksIn } from 'seedraft/replica';
+import { type BackupFile, writeBackup } from 'seedraft/store/level';
+import { type Conversion, SnapshotError, type TableMachine, tryMigration } from '#machine';
+import { convertBackup } from '../../server/convert-backup.ts';
+import { machineOfBackup, partsOf, whyUnrestorable } from '../../server/restore.ts';
+import { sanitize, sanitizeBlock } from '../../support/escape.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import type { CliCommand } from '../command.ts';
+import { note, out, outObject, warn } from '../output.ts';
+import { holdBackup } from '../shared/local-backup.ts';
+import { givenTables, type MachineFlag } from '../shared/machine-flag.ts';
+import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
+
+interface MigrateFlags extends S3Flags, MachineFlag {
+  readonly out?: string;
+  readonly json?: boolean;
+}
+
+export function addMigrate(program: CliCommand): void {
+  program
+    .command('migrate')
+    .description(
+      'On a backup with tables, makes the dry run that members make before they switch to a later ' +
+        'version. On a backup of a definition without tables, converts each Map to the table of ' +
+        'its name. The backup itself is never changed. Exits with 1 if a row cannot be migrated.',
+    )
+    .argument('<backup>', 'a backup file or s3://BUCKET/KEY')
+    .use(addEndpointOption)
+    .use(addLatestOption)
+    .option('--machine <file>', 'your definition with tables (or SEEDRAFT_MACHINE)')
+    .option('--out <file>', 'write the converted backup, for restore (default: only try it)')
+    .option('--json', 'print one JSON object on stdout')
+    .examples(
+      ['migrate monday.backup --machine bank.ts', 'before a deployment with a later version'],
+      ['migrate old.backup --machine bank.ts --out new.backup', 'from Maps to tables'],
+    )
+    .runs((file: string, flags: MigrateFlags) => migrate(file, flags));
+}
+
+async function migrate(file: string, flags: MigrateFlags): Promise<number> {
+  const machine = await givenTables(flags);
+  if (machine === null) throw new UsageError('give --machine FILE, your definition with tables.');
+  const { backup, release } = await holdBackup(file, flags);
+  try {
+    const { version, hasTables } = ownerOf(backup, machine);
+    if (!hasTables) return await convert(backup, machine, flags);
+    if (flags.out === undefined) return dryRun(backup, version, machine, flags);
+    throw new UsageError(
+      'the backup has tables already, and members migrate those by themselves: leave out --out.',
+    );
+  } finally {
+    release();
+  }
+}
+
+/** Throws UsageError unless the machine may follow the one that wrote the backup. */
+function ownerOf(
+  backup: BackupFile,
+  { machineInfo: own }: TableMachine,
+): NonNullable<ReturnType<typeof machineOfBackup>> {
+  const owner = machineOfBackup(backup);
+  if (owner === null || !mayContinue({ name: owner.name }, { name: own.name })) {
+    const remedy =
+      owner === null
+        ? 'Only the state of defineMachine can be migrated'
+        : 'Give --machine FILE with that name';
+    throw new UsageError(
+      `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+    );
+  }
+  if (owner.version <= own.version) return owner;
+  throw new UsageError(
+    `the backup has version ${owner.version}, and the machine ${own.version}: give it version ${owner.version} or a later one.`,
+  );
+}
+
+function dryRun(
+  backup: BackupFile,
+  from: number,
+  machine: TableMachine,
+  flags: MigrateFlags,
+): number {
+  const to = machine.machineInfo.version;
+  const open = (): Iterator<unknown> => machineChunksIn(partsOf(backup));
+  const { rows, failure, changedIndexes, dropped } = tryMigration(
+    machine,
+    open,
+    defaultConfig.maxEntryBytes,
+  );
+  if (failure !== null) return failed(`the dry run has failed at ${failure}`, flags);
+  if (from === to && changedIndexes.length > 0) {
+    const remedy = `Give the machine version ${to + 1}, so that members build it again`;
+    return failed(
+      `the index ${changedIndexes.join(', ')} has other keys than in the backup. ${remedy}.`,
+      flags,
+    );
+  }
+
+  if (dropped.length > 0)
+    warn(`the machine no longer has ${dropped.join(', ')}. Members keep that data, unused.`);
+  if (flags.json) outObject({ passed: true, from, to, rows, changedIndexes, dropped });
+  else {
+    const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
+    out(`The dry run ${versions} has passed: ${rows.toLocaleString('en')} rows were tried.`);
+  }
+  return EXIT.pass;
+}
+
+async function convert(
+  backup: BackupFile,
+  machine: TableMachine,
+  flags: MigrateFlags,
+): Promise<number> {
+  const unrestorable = whyUnrestorable(backup);
+  if (unrestorable !== null) return failed(`${unrestorable}.`, flags);
+  try {
+    const converted = convertBackup(backup, machine);
+    if (flags.out !== undefined) {
+      const written = await writeBackup(flags.out, converted.encode(), { overwrite: false });
+      if (written.outcome !== 'ok') throw new UsageError(`${written.code}: ${written.sentence}.`);
+    }
+    printConversion(converted, machine, flags);
+    return EXIT.pass;
+  } catch (error) {
+    if (!(error instanceof SnapshotError)) throw error;
+    return failed(`${error.message}. Nothing was written.`, flags);
+  }
+}
+
+function printConversion(
+  { fields, sharedObjects, hasDates }: Conversion,
+  { spec }: TableMachine,
+  flags: MigrateFlags,
+): void {
+  if (sharedObjects > 0) {
+    warn(
+      `objects that the state held in several places: ${sharedObjects}. Each row has its own copy now, so a change of one no longer shows in the others.`,
+    );
+  }
+  if (spec.timers.size > 0 && !hasDates) {
+    warn(
+      'the machine has timers, and no migration has called dateOf. With tables, time is a date: a stored cluster time lies in 1970, and its timer would be due at once.',
+    );
+  }
+  if (flags.json) {
+    outObject({ passed: true, file: flags.out ?? null, fields, sharedObjects });
+    return;
+  }
+
+  const lines = fields.map(({ name, from, rows, isMigrated }) => {
+    const kept = from === null ? 'new' : 'kept';
+    const what =
+      rows === null
+        ? kept
+        : `a table of ${rows.toLocaleString('en')} rows, ${from === null ? kept : `from ${from}`}`;
+    return `${name}: ${what}${isMigrated ? `, through migrate.${name}` : ''}`;
+  });
+  const next =
+    flags.out === undefined
+      ? 'The conversion has passed. Give --out FILE to write it.'
+      : `${shownPath(flags.out)} is written. To restore it: ${commandLine('restore', '--help')}`;
+  out(sanitize([...lines, next].join('\n')));
+}
+
+function failed(message: string, { json }: MigrateFlags): number {
+  if (json) outObject({ passed: false, error: { code: 'MIGRATION_FAILS', message } });
+  note(`error: ${sanitizeBlock(message)}`);
+  return EXIT.missing;
+}

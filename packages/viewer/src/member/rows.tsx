@@ -1,0 +1,39 @@
+import type { ReportedRows, TextTable } from './cluster-report.ts';
+
+/** The tables of a definition, and the runs of its handlers. */
+export function Rows({ lines, tables, handlers }: ReportedRows) {
+  return (
+    <section class="rows" aria-label="Tables and handlers">
+      {lines.map((line) => (
+        <p key={line}>{line}</p>
+      ))}
+      <Table {...tables} />
+      {handlers.rows.length > 0 && <Table {...handlers} />}
+    </section>
+  );
+}
+
+function Table({ head, rows }: TextTable) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          {head.map((title) => (
+            <th key={title} scope="col">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((cells) => (
+          <tr key={cells.join()}>
+            {head.map((title, at) => (
+              <td key={title}>{cells[at]}</td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
