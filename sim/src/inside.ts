@@ -31,12 +31,13 @@ export type {
   ResetSide,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
-export { BuiltIns, INHERITED } from './machine/built-ins.ts';
+export { BuiltInChanged, BuiltIns, INHERITED } from './machine/built-ins.ts';
 export { MACHINE_CHECKS } from './machine/checks.ts';
 export {
   type HookArguments,
   type Hooks,
   type MachineCheck,
+  type Misindexed,
   RESULT,
   type Start,
   type Taken,
@@ -46,9 +47,12 @@ export {
 export { callerOf, culpritOf, HOST_ADVICE, HostUses, isFromNode } from './machine/host-uses.ts';
 export { runAlone, type SoloStep } from './machine/run-alone.ts';
 export {
+  type CheckedRun,
   type MachineView,
   NEWER_MACHINE,
   NO_DIGEST,
+  type PlacedOperation,
+  type RunSetting,
   runUserCode,
   type SampledMachine,
   type Sampling,
@@ -70,10 +74,16 @@ export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { Run } from './run/run.ts';
 export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
-export { AmbientAccess, withoutAmbient } from './time/ambient.ts';
-export { type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
+export {
+  AmbientAccess,
+  type Substitutes,
+  withoutAmbient,
+  withSubstitutes,
+} from './time/ambient.ts';
+export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
+export { FIRST_DATE } from './time/wall-clocks.ts';
 export { type Difference, firstDifferingPart } from './values/compare.ts';
 export { isRecord, sorted } from './values/copy.ts';
 export { shown } from './values/show.ts';

@@ -1,5 +1,5 @@
 /** A small machine, and a short run with restarts and snapshots. */
-import { defineMachine, reject } from 'seedraft';
+import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 import { simulate } from '../tools/struck.ts';
 
@@ -21,6 +21,10 @@ export const SEATS = {
 /** The seats with other or further commands, and other changes. */
 export const seatsWith = (commands = {}, changes = {}) =>
   defineMachine({ ...SEATS, commands: { ...SEATS.commands, ...commands }, ...changes });
+
+/** The same in a table. `seats` declares it. */
+export const seatTable = (commands = {}, changes = {}, seats = () => table()) =>
+  seatsWith(commands, { state: () => ({ seats: seats() }), ...changes });
 
 export const booking = (run) => ({ book: { input: BOOKING, run } });
 

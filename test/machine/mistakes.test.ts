@@ -2,12 +2,12 @@
 
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
-import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
+import { defineMachine, reject, scenarioTests, simulate, table } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { MACHINE_CHECKS } from '#simulator';
-import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith } from './fixtures.ts';
+import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith, seatTable } from './fixtures.ts';
 
 const README = new URL('../../packages/seedraft/src/testbed/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
@@ -266,6 +266,33 @@ const MISTAKES = [
     'upgrade onThrow',
     { operation: 'migrate()' },
     /cannot open a snapshot of the earlier one: .* add migrate/,
+  ],
+  [
+    'an index whose function has changed without a new version',
+    () => ({
+      before: seatTable({}, {}, () => table().index('guest', (guest) => guest.length)),
+      machine: seatTable({}, {}, () => table().index('guest', (guest) => -1 - guest.length)),
+    }),
+    'index onRows',
+    { path: expect.stringMatching(/^state\.seats\.get\(\d+\)$/) },
+    /the index seats\.guest has .* under \d+, and its function returns -\d+\. .* Raise version/,
+  ],
+  [
+    'a key that is too long',
+    () => seatTable(booking(({ seats }, { seat }) => void seats.set('x'.repeat(1001), seat))),
+    'limit onThrow',
+    { operation: BOOK },
+    /exceeded a limit: a key of seats has more than 1,000 characters/,
+  ],
+  [
+    'a cache beside a table',
+    () => {
+      const seen = new Set();
+      return seatTable(booking((_, { seat }) => seen.has(seat) || !seen.add(seat)));
+    },
+    'transaction onMismatch',
+    { operation: BOOK, path: 'the result' },
+    /returned true on the committed rows, and false on the member that ran it/,
   ],
 ];
 

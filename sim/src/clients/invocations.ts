@@ -21,6 +21,8 @@ interface Setting {
   readonly observers: Observers;
 }
 
+type Outcome = { readonly refused?: string } | null;
+
 type Asked = Pick<Invocation, 'client' | 'process' | 'intent'> &
   Partial<Pick<Invocation, 'sessionId' | 'sequence' | 'member'>>;
 
@@ -60,11 +62,14 @@ export abstract class Invocations implements Observer {
     if (!this.#executed.has(key)) this.#executed.set(key, index);
   }
 
-  onApply(_member: MemberView, entry: Entry): void {
-    if (entry.index > this.#appliedTo) {
-      this.#appliedTo = entry.index;
-      this.#applied.push(entry);
-    }
+  onApply(_member: MemberView, entry: Entry, result?: unknown): void {
+    if (entry.index <= this.#appliedTo) return;
+    this.#appliedTo = entry.index;
+    // No operation has taken effect in an entry that was evaluated on another state.
+    const isStale =
+      this.subject.inputAt !== undefined &&
+      (result as Outcome | undefined)?.refused === 'NOT_READY';
+    if (!isStale) this.#applied.push(entry);
   }
 
   protected invoked(asked: Asked): Mutable<Invocation> {
@@ -118,12 +123,12 @@ export abstract class Invocations implements Observer {
     const claims = this.subject.claimsOf(outside, this.#applied);
     const claimOf = (operation: Invocation): number =>
       (operation.sessionId > 0 ? this.#executedAt(operation) : claims.get(operation.id)) ?? 0;
-    const { withTime } = this.subject;
+    const { withTime, inputAt } = this.subject;
     if (withTime === null) return historyOf(this.operations, this.#setting.plan, claimOf);
 
     const timeOf = clusterTimes(this.#applied);
-    const timed = (input: unknown, index: number): object => withTime(input, timeOf(index));
-    return historyOf(this.operations, this.#setting.plan, claimOf, timed);
+    const timed = ({ input }: Invocation, index: number): object => withTime(input, timeOf(index));
+    return historyOf(this.operations, this.#setting.plan, claimOf, inputAt ?? timed);
   }
 
   /** Counts the open operations at the end of a run. */

@@ -18,6 +18,8 @@ import { Text } from '../violations/text.ts';
 export interface DiskHost extends StoreEvents {
   /** Runs `action` after this many simulated microseconds. */
   after(delay: number, action: () => void): void;
+  /** Whether the member runs a definition with tables. */
+  readonly hasTables?: boolean;
   /** Returns a random uint32. Each purpose has its own sequence. */
   draw(purpose: string): number;
 }

@@ -159,6 +159,10 @@ export class SimulatedRows implements RowEngine {
   #isWorking = false;
   /** True if the next row that is read has a flipped bit. */
   #isDamaged = false;
+  /** With tables: the value that each row had before its last write. */
+  readonly #earlier = new Map<string, Uint8Array>();
+  /** The rows that are read with that value, since the key of the later one has a flipped bit. */
+  readonly #hidden = new Set<string>();
   step: RowStep | null = null;
 
   /**
@@ -227,7 +231,8 @@ export class SimulatedRows implements RowEngine {
   /** Recovers the rows, or returns null if they hold no usable state. `attachTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
     // A start verifies all tables and contents.
-    const isWhole = !this.#isDamaged && this.#contents.areIntact && this.#table.open();
+    const isWhole =
+      !this.#isDamaged && this.#hidden.size === 0 && this.#contents.areIntact && this.#table.open();
     const space = isWhole ? spaceIn(this.#table) : null;
     const isThere = space !== null && this.#contents.covers(space);
     return isThere ? recoverRows(this.#found(), this.#incarnation) : null;
@@ -248,12 +253,18 @@ export class SimulatedRows implements RowEngine {
   rotRowOrContent(): boolean {
     if (this.#table.get(HEAD_KEY) === null) return false;
     const draw = (purpose: string): number => this.#host.draw(`rows/${purpose}`);
+    for (const key of this.#earlier.size > 0 && draw('keys') % 4 > 0 ? this.#earlier.keys() : []) {
+      if (draw('key') % 2 === 0) this.#hidden.add(key);
+    }
+    if (this.#hidden.size > 0) return true;
     if (draw('rot') % 2 === 0 || !this.#contents.rot(draw('part'), draw('bit'))) this.rot();
     return true;
   }
 
   #empty(): void {
     this.#isDamaged = false;
+    this.#earlier.clear();
+    this.#hidden.clear();
     this.#table.clear();
     this.#contents = new ContentTable();
   }
@@ -268,7 +279,7 @@ export class SimulatedRows implements RowEngine {
   // --- calls of the store
 
   get(key: string): Uint8Array | null {
-    const value = this.#table.get(key);
+    const value = this.#hidden.has(key) ? this.#earlier.get(key)! : this.#table.get(key);
     if (value === null || !this.#isDamaged) return value;
     return value.with(value.length - 1, value.at(-1)! ^ 1);
   }
@@ -295,12 +306,21 @@ export class SimulatedRows implements RowEngine {
       );
     }
 
+    if (this.#host.hasTables) this.#keepEarlier(batch);
     const settle = this.#table.write(batch);
     this.#later(this.#faults.writeDelay() + this.#faults.fsyncDelay(), () => {
       settle();
       this.#finish(done);
       this.#work();
     });
+  }
+
+  /** Only tables have the checksums that notice an old row before the next verification. */
+  #keepEarlier({ puts }: Batch): void {
+    for (const { key } of puts) {
+      const value = key === HEAD_KEY || this.#hidden.has(key) ? null : this.#table.get(key);
+      if (value !== null) this.#earlier.set(key, value);
+    }
   }
 
   append(place: number, contents: Uint8Array, done: Done): void {

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { described, type RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
-import { type FarDeadlines, TIMER_HORIZON } from '../time/deadlines.ts';
+import { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from '../time/deadlines.ts';
 import type { Draw } from '../time/random.ts';
 import { duration, type Unit } from '../time/units.ts';
 import { msg } from '../violations/text.ts';
@@ -60,7 +60,11 @@ function passOnTime(world: RaftFaultWorld, leader: MemberView): void {
 
 function untilDeadline({ replica, machine }: MemberView, draw: Draw): Micros | null {
   if (replica === null || !machine) return null;
-  const timers: StateMachine & Partial<FarDeadlines> = machine;
+  const timers: StateMachine & Partial<FarDeadlines & DatedTimers> = machine;
+  if (timers.untilFarDeadline !== undefined) {
+    const wait = Math.ceil(timers.untilFarDeadline());
+    return wait > 0 && wait <= TIMER_HORIZON ? wait * 1_000 : null;
+  }
   const deadline =
     timers.farDeadline?.(draw.pick('runs', [1, 1, 5, 500])) ?? timers.nextDeadline?.() ?? Infinity;
   const wait = deadline - replica.clusterTime;

@@ -1,17 +1,13 @@
 /** Where a run gets a user's machines, which check themselves. */
 import { withContractChecks } from './checked-class.ts';
 import { HostUses } from './host-uses.ts';
-import type { CheckedRun, Sampling, UserSystem } from './system.ts';
+import type { CheckedRun, RunSetting, UserSystem } from './system.ts';
 
-export function checkedRunOf(
-  system: UserSystem,
-  isUpgraded: () => boolean,
-  sampling: Sampling | undefined,
-): CheckedRun {
-  if (system.forRun !== undefined) return system.forRun(isUpgraded, sampling);
+export function checkedRunOf(system: UserSystem, run: RunSetting): CheckedRun {
+  if (system.forRun !== undefined) return system.forRun(run);
 
   const uses = new HostUses();
-  const machine = withContractChecks(system.machine, sampling, uses);
+  const machine = withContractChecks(system.machine, run.sampling, uses);
   return {
     machine,
     replay: machine,

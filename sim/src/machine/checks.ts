@@ -101,10 +101,15 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.ambient',
-    definition: 'The machine uses no clock, randomness or timer of its host.',
+    definition:
+      'The machine uses no clock, randomness or timer of its host. With tables, its handlers may use the first two.',
     onThrow(given) {
       if (!(given.thrown instanceof AmbientAccess)) return null;
       const called = `called ${given.thrown.called}()${placeText(given)}, so members would differ`;
+      if (given.hasTables) {
+        const did = `called ${given.thrown.called}()${placeText(given)}`;
+        return { ...blamed(given, did), advice: PURE };
+      }
       const advice =
         'Use the cluster time, run: (state, input, { time }), or a timer; let the caller send random values in the input.';
       return { ...blamed(given, called), advice };
@@ -129,7 +134,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.upgrade',
-    definition: 'What the earlier version accepts means the same in the current one.',
+    definition:
+      'What the earlier version accepts means the same in the current one. With tables, each version can use the rows that it meets.',
     onStart({ isEarlier, difference }) {
       if (!isEarlier || difference === null) return null;
       return differs('state()', difference, {
@@ -154,10 +160,46 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
           'Likely cause: migrate puts entries in another order than the commands do. Sort them before their order matters.',
       });
     },
-    onThrow({ thrown, operation, isUnreadable }) {
+    onThrow(given) {
+      const { thrown, operation, isUnreadable, isMigration, isRollback } = given;
+      if (isMigration) return { ...blamed(given, threwText(given)), advice: MIGRATE };
+      if (isRollback) return { ...blamed(given, threwText(given)), advice: ROLL_BACK };
       if (!isUnreadable) return null;
       const problem = `The current version cannot open a snapshot of the earlier one: ${(thrown as Error).message}.`;
       return { problem, operation };
+    },
+  },
+  {
+    id: 'MACHINE.index',
+    definition: 'The entries of an index are what its function returns for the rows.',
+    onRows(rows) {
+      const found = rows.misindexed();
+      if (found === null) return null;
+      const { index, path, expected, actual } = found;
+      const operation = rows.operation();
+      const problem = `After ${operation}, the index ${index} has ${path} under ${actual}, and its function returns ${expected}.`;
+      const advice = rows.isRedeployed
+        ? 'Likely cause: the function has changed. Raise version, or give the index a new name.'
+        : 'Likely cause: the function reads a variable outside of its arguments.';
+      return { problem, advice, operation, path, expected, actual };
+    },
+  },
+  {
+    id: 'MACHINE.limit',
+    definition: 'No operation on tables exceeds a limit.',
+    onThrow: (given) =>
+      given.limit === null ? null : blamed(given, `exceeded a limit: ${given.limit}`),
+  },
+  {
+    id: 'MACHINE.transaction',
+    definition: 'With tables, an outcome is the one that the committed rows give.',
+    onMismatch({ trial, difference, hasTables }) {
+      if (!hasTables) return null;
+      return differs(trial.operation(), difference, {
+        sides: ['on the committed rows', 'on the member that ran it'],
+        advice:
+          'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.',
+      });
     },
   },
   {
@@ -176,17 +218,29 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.exception',
     definition: 'No function of the machine throws.',
     onThrow(given) {
-      const { thrown, operation, deadlineOf, canReject } = given;
-      const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : shown(thrown);
-      const finding = blamed(given, `threw ${what}${placeText(given)}`);
+      const { operation, deadlineOf, canReject, hasTables } = given;
+      const finding = blamed(given, threwText(given));
       if (deadlineOf !== null) return { ...finding, advice: RETURN_A_TIME };
-      return canReject ? { ...finding, advice: inheritedKeyAdvice(operation) ?? REJECT } : finding;
+      return canReject
+        ? {
+            ...finding,
+            advice: inheritedKeyAdvice(operation) ?? (hasTables ? REJECT_TRANSACTION : REJECT),
+          }
+        : finding;
     },
   },
 ];
 
 const USE_A_MAP = 'Keep what is looked up by a name from an input in a Map.';
 const REJECT = "To turn an operation down, return reject('CODE') before changing the state.";
+const REJECT_TRANSACTION =
+  "A member would answer MACHINE_ERROR, and go on. To turn an operation down, return reject('CODE').";
+const PURE =
+  'Commands, queries and the run of a timer may use the clock and randomness, but no timers or I/O. migrate, at and the functions of indexes must depend on their arguments alone.';
+const MIGRATE =
+  'The rows would keep their earlier version. migrate and the indexes must accept every row that it can write.';
+const ROLL_BACK =
+  'A rollback is free only while the earlier code can use the rows of the current one. Raise version if their shape has changed.';
 const RETURN_A_TIME =
   'at() runs after every change of the state, and must return a time or undefined for each.';
 
@@ -301,6 +355,12 @@ function differs(
   const subject = path === RESULT ? `${operation} returned` : `After ${operation}, ${path} is`;
   const problem = `${preface}${subject} ${expected} ${sides[0]}, and ${actual} ${sides[1]}.`;
   return { problem, advice, operation, ...difference };
+}
+
+function threwText(given: Thrown): string {
+  const { thrown } = given;
+  const what = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : shown(thrown);
+  return `threw ${what}${placeText(given)}`;
 }
 
 function changeText({ path, expected, actual }: Difference): string {

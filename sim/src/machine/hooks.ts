@@ -19,6 +19,8 @@ export interface HookArguments {
   afterStep: Taken;
   /** A member has taken the same step, and got another answer or state. */
   onMismatch: Mismatch;
+  /** With tables: the reference has taken an entry that wrote these rows. */
+  onRows: Rows;
   /** The user's code has thrown, in the reference or in a member. */
   onThrow: Thrown;
 }
@@ -100,6 +102,21 @@ export interface Mismatch {
   readonly isEarlier: boolean;
   /** The reference began with the same entries as this member, but in another order. */
   readonly isReordered: boolean;
+  /** The member ran the step first, and the reference then on the committed rows. */
+  readonly hasTables: boolean;
+}
+
+export interface Rows {
+  operation(): string;
+  /** The first of these rows whose entries in an index are not what its function returns. */
+  misindexed(): Misindexed | null;
+  /** Another deployment of the same `version` has written rows before. */
+  readonly isRedeployed: boolean;
+}
+
+export interface Misindexed extends Difference {
+  /** Such as `holds.end`. */
+  readonly index: string;
 }
 
 export interface Thrown {
@@ -115,4 +132,11 @@ export interface Thrown {
   readonly unstorable: string | null;
   /** It is seedraft's error that a snapshot cannot be opened. */
   readonly isUnreadable: boolean;
+  readonly hasTables: boolean;
+  /** With tables: the message of the limit that it has exceeded, if that is what was thrown. */
+  readonly limit: string | null;
+  /** With tables: it came from the dry run, or from the migration of a row. */
+  readonly isMigration: boolean;
+  /** With tables: the earlier version has thrown, on rows that the current one has written. */
+  readonly isRollback: boolean;
 }

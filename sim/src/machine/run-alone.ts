@@ -8,6 +8,7 @@ import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import { hasSameBytes } from '../properties/equality.ts';
 import { withoutAmbient } from '../time/ambient.ts';
+import type { Root } from '../time/random.ts';
 import { encodedOr } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { MachineFailure } from '../violations/machine.ts';
@@ -31,6 +32,8 @@ export type SoloStep = { readonly time: number; readonly draw: UserDraw } | 'res
 interface Options {
   /** Begins with the earlier version of the machine, if the config names one. */
   readonly startsEarlier?: boolean;
+  /** The root of the random values that the handlers of a definition with tables get. */
+  readonly root?: Root;
   /** Called before the machine runs. */
   onOperation?(f: string, input: unknown): void;
   onRestore?(): void;
@@ -48,9 +51,13 @@ export function runAlone(
 
 function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Operation[] {
   let isUpgraded = options.startsEarlier !== true;
-  const checked = user.forRun?.(() => isUpgraded);
+  const { root = [0, 0, 0, 0] } = options;
+  const checked = user.forRun?.({ isUpgraded: () => isUpgraded, root, latestDate: () => Infinity });
   const { machine: current, workload } = checked ?? user;
-  const create = (): StateMachine => (isUpgraded ? current : (checked?.before ?? current))();
+  const create = (): StateMachine => {
+    const created = (isUpgraded ? current : (checked?.before ?? current))();
+    return checked?.alone?.(created) ?? created;
+  };
 
   const clients = new Map<number, UserClient>();
   const history: Operation[] = [];
@@ -77,7 +84,11 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     machine.onTime?.(time, index);
     const output = execute(machine, operation, { index, time, sessionId: 1 + process });
 
-    const recorded = withTimeOf(user)?.(input, time) ?? input;
+    const placed = { f, input, readOnly: operation.command === undefined, trailing: 0 };
+    const recorded =
+      checked?.inputAt?.(placed, machine.evaluation!.head().index) ??
+      withTimeOf(user)?.(input, time) ??
+      input;
     const invoked = 2 * (index - 1);
     history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
     client.learn?.({ f, input }, output);

@@ -10,6 +10,7 @@ import type { Digest } from 'seedraft/codec';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import type { RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
+import type { Root } from '../time/random.ts';
 import { Violation } from '../violations/violation.ts';
 
 /**
@@ -82,9 +83,11 @@ export interface UserSystem {
   readonly view?: MachineView;
   /**
    * @internal Present for a machine of `defineMachine`: creates machines that check their contract
-   * themselves. `isUpgraded` tells whether no member will run the earlier version again.
+   * themselves.
    */
-  readonly forRun?: (isUpgraded: () => boolean, sampling?: Sampling) => CheckedRun;
+  readonly forRun?: (run: RunSetting) => CheckedRun;
+  /** @internal It is a definition with tables. */
+  readonly hasTables?: boolean;
   /** @internal A faster `model` whose steps change its state. Only its consent is believed. */
   readonly inPlaceModel?: Model;
 }
@@ -102,12 +105,34 @@ export interface Sampling {
 /** @internal */
 export const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 
+/** @internal What the machines of a run need to know of it. */
+export interface RunSetting {
+  /** Whether no member has the earlier version. */
+  readonly isUpgraded: () => boolean;
+  readonly sampling?: Sampling | undefined;
+  /** With tables: the root of the handlers' random values, and the latest date that is right. */
+  readonly root: Root;
+  readonly latestDate: () => number;
+}
+
+/** @internal An operation that has taken effect, with `trailing` more after it in its entry. */
+export interface PlacedOperation {
+  readonly f: string;
+  readonly input: unknown;
+  readonly readOnly: boolean;
+  readonly trailing: number;
+}
+
 /** @internal The machines and clients of one run. */
 export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   /** Creates the earlier version, on which members start. */
   readonly before?: () => StateMachine;
   /** With sampled checks: creates the machine that applies the whole log at the end. */
-  readonly replay: () => SampledMachine;
+  readonly replay?: () => SampledMachine;
+  /** With tables: the input of an operation for the model, since cluster time does not tell it. */
+  readonly inputAt?: (operation: PlacedOperation, index: number) => object;
+  /** With tables: makes a member's machine run commands and timers without a cluster. */
+  readonly alone?: (machine: StateMachine) => StateMachine;
   observed(): Pick<RunResult, 'handlers' | 'warnings'>;
 }
 

@@ -458,6 +458,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   // --- DiskHost
 
+  get hasTables(): boolean {
+    return this.machine?.evaluation !== undefined;
+  }
   after(delay: Micros, action: () => void): void {
     this.#world.scheduleDisk(this, delay, action);
   }

@@ -192,6 +192,11 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     this.#clients.retire();
   }
 
+  override clockStep(id: MemberId, forward: Micros): void {
+    this.#world.roster.wallClocks.skip(forward);
+    super.clockStep(id, forward);
+  }
+
   revive(id: MemberId): boolean {
     const member = this.#world.member(id);
     if (member.gone || member.hasAmnesia) return false;

@@ -1,6 +1,7 @@
 /**
  * A rolling upgrade of a user's machine. Members start on its earlier version, and an operator
- * restarts one after another on the current one, whatever other faults are under way.
+ * restarts one after another on the current one, whatever other faults are under way. With tables
+ * the operator then rolls some or all of them back, and upgrades them again.
  */
 
 import type { MemberId } from 'seedraft/core';
@@ -17,19 +18,23 @@ export class Rollout {
   readonly #before: () => StateMachine;
   /** The members on which the earlier version is installed. */
   readonly #earlier = new Map<MemberId, SimMember>();
+  readonly #members: SimMember[] = [];
+  readonly #hasTables: boolean;
   #hasBegun = false;
 
-  constructor(before: () => StateMachine) {
+  constructor(before: () => StateMachine, hasTables: boolean) {
     this.#before = before;
+    this.#hasTables = hasTables;
   }
 
-  /** Whether no member will ever run the earlier version again. */
+  /** Whether no member has the earlier version. Only with tables can that change again. */
   get isComplete(): boolean {
     return this.#hasBegun && this.#remaining().length === 0;
   }
 
   /** Creates the machine of a member that boots, or returns null if it has the current version. */
   earlierMachine(member: SimMember): StateMachine | null {
+    if (member.boots === 0) this.#members.push(member);
     if (!this.#hasBegun && member.boots === 0) this.#earlier.set(member.id, member);
     return this.#earlier.has(member.id) ? this.#before() : null;
   }
@@ -41,17 +46,37 @@ export class Rollout {
 
   /** A member that stops at a snapshot of the current version is upgraded out of turn. */
   excuses(member: SimMember, { code }: MemberStopped): boolean {
-    return code === NEWER_MACHINE && this.install(member);
+    return code === NEWER_MACHINE && !this.#hasTables && this.install(member);
   }
 
-  /** Leaves about a third of the run to each: the earlier version, both, and the current one. */
+  /** The earlier version, each change of version and the current one get about equal times. */
   schedule(world: FaultWorld, draw: Draw): void {
     const { duration, members } = world.plan;
-    const third = Math.ceil(duration / 3);
-    world.after(draw.between('begin', Math.ceil(third / 3), third), () => {
+    const phase = Math.ceil(duration / (this.#hasTables ? 7 : 3));
+    const interval = Math.ceil(phase / members.length);
+    world.after(draw.between('begin', Math.ceil(phase / 3), phase), () => {
       this.#hasBegun = true;
-      this.#upgradeNext(world, draw, Math.ceil(third / members.length));
+      this.#upgradeNext(world, draw, interval);
+      if (!this.#hasTables) return;
+      const count = Math.min(members.length, draw.between('rolled back', 1, 2 * members.length));
+      for (let n = 0; n < count; n += 1) {
+        world.after(Math.ceil(2.5 * phase) + n * interval, () =>
+          this.#rollBack(world, draw, interval),
+        );
+      }
+      world.after(4 * phase, () => this.#upgradeNext(world, draw, interval));
     });
+  }
+
+  #rollBack(world: FaultWorld, draw: Draw, interval: Micros): void {
+    const upgraded = this.#members.filter(
+      (one) => !one.gone && !one.hasAmnesia && !this.#earlier.has(one.id),
+    );
+    if (upgraded.length === 0) return;
+    const member = draw.pick('member', upgraded);
+    this.#earlier.set(member.id, member);
+    restart(world, member, draw, interval);
+    world.report('rollback', msg`${member} gets the earlier version of the machine`, ['rollback']);
   }
 
   #upgradeNext(world: FaultWorld, draw: Draw, interval: Micros): void {
@@ -63,15 +88,18 @@ export class Rollout {
     // It is about to be replaced.
     if (member.hasAmnesia) return;
     this.install(member);
-    if (isRunning(member)) {
-      world.crash(member.id, 'kept');
-      const downtime = draw.between('downtime', 1, Math.min(interval, 500_000));
-      world.after(downtime, () => restartIfDown(world, member));
-    }
+    restart(world, member, draw, interval);
     world.report('upgrade', msg`${member} gets the current version of the machine`, ['upgrade']);
   }
 
   #remaining(): SimMember[] {
     return [...this.#earlier.values()].filter(({ gone }) => !gone);
   }
+}
+
+function restart(world: FaultWorld, member: SimMember, draw: Draw, interval: Micros): void {
+  if (!isRunning(member)) return;
+  world.crash(member.id, 'kept');
+  const downtime = draw.between('downtime', 1, Math.min(interval, 500_000));
+  world.after(downtime, () => restartIfDown(world, member));
 }

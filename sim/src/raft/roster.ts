@@ -3,11 +3,19 @@
  * A member only boots from the data that the store's production code recovers from its disk.
  */
 
-import { type Configuration, EMPTY_CONFIGURATION, type Index, type MemberId } from 'seedraft/core';
+import { hexOf } from 'seedraft/codec';
+import {
+  type Configuration,
+  EMPTY_CONFIGURATION,
+  type Index,
+  isVoterIn,
+  type MemberId,
+} from 'seedraft/core';
 import {
   MemberStopped,
   type RecoveredMember,
   Replica,
+  type ReplicaOptions,
   type StateMachine,
   VALIDATION_LEVEL,
 } from 'seedraft/replica';
@@ -18,6 +26,7 @@ import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { hasVersions, memberLimits, newestLevel, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
+import { WallClocks } from '../time/wall-clocks.ts';
 import { msg } from '../violations/text.ts';
 import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
@@ -32,6 +41,12 @@ import type { World } from './world.ts';
 /** Adds the lease promises of earlier boots to a recovered state. */
 function withPromise(recovered: RecoveredMember, promised: number): RecoveredMember {
   return { ...recovered, core: { promised, ...recovered.core } };
+}
+
+function isOnlyVoter({ id, raft }: SimMember): boolean {
+  if (raft === null) return false;
+  const { configuration } = raft;
+  return configuration.members.every((one) => one.id === id || !isVoterIn(configuration, one.id));
 }
 
 /** The log and term of a disk to which nothing was ever written. */
@@ -77,6 +92,7 @@ export class Roster {
   readonly createMachine: () => StateMachine;
   /** Set before the start if members begin on an earlier version of the machine. */
   rollout: Rollout | null = null;
+  readonly wallClocks: WallClocks;
   readonly #disk: (options: DiskOptions) => Disk;
   readonly #byId: (SimMember | undefined)[] = [];
   readonly #clockOrigin: Micros;
@@ -90,6 +106,7 @@ export class Roster {
     this.#world = world;
     this.createMachine = machine;
     this.#disk = disk;
+    this.wallClocks = new WallClocks(world);
     // Clocks never show a negative time, however far apart their offsets are.
     let earliest = 0;
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
@@ -263,6 +280,7 @@ export class Roster {
       seed: this.#world.randomness.words('boot', member.id, member.boots),
       at: member.clock(),
       machine,
+      ...(machine.evaluation && this.#forTables(member)),
       transport: member,
       store: member.store,
       ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS } }),
@@ -279,6 +297,18 @@ export class Roster {
     }
     member.started(replica, machine, recovered);
     return true;
+  }
+
+  /** Members with tables announce themselves over the network, with their date. */
+  #forTables(member: SimMember): Pick<ReplicaOptions, 'facts' | 'wallClock'> {
+    const process = this.#world.randomness
+      .words('process', member.id, member.boots)
+      .map(hexOf)
+      .join('');
+    return {
+      facts: () => ({ process, version: '', name: '', peerAddress: '', clientAddress: '' }),
+      wallClock: this.wallClocks.of(member.id, () => isOnlyVoter(member)),
+    };
   }
 
   #isOnDisk({ id, boots }: SimMember): boolean {

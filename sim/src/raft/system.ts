@@ -42,14 +42,16 @@ export class RaftSystem implements System {
   #live: Readonly<Record<string, number>> = {};
 
   constructor(plan: Plan, own: UserSystem | undefined, options: PlayOptions) {
-    const isSampled = plan.checks === 'sampled' && plan.workload.kind === 'own';
+    const isSampled = plan.checks === 'sampled' && plan.workload.kind === 'own' && !own?.hasTables;
     const { record, rules = isSampled ? SAMPLED_RULES : undefined, machine } = options;
     const sampling: Sampling | undefined = isSampled
       ? { beforeRestore: (restoring) => this.#states!.beforeRestore(restoring) }
       : undefined;
     this.#user = plan.workload.kind === 'own' ? (own ?? null) : null;
     const isUpgraded = (): boolean => this.world.roster.rollout?.isComplete ?? true;
-    const checked = this.#user && checkedRunOf(this.#user, isUpgraded, sampling);
+    const latestDate = (): number => this.world.roster.wallClocks.latest();
+    const setting = { isUpgraded, sampling, root: plan.root, latestDate };
+    const checked = this.#user && checkedRunOf(this.#user, setting);
     this.#run = checked;
     this.#subject = subjectOf(plan, own && { ...own, ...checked }, machine, isSampled);
     this.world = new World({
@@ -59,8 +61,10 @@ export class RaftSystem implements System {
       keepChoices: record?.choices === true,
       digests: record?.digests,
     });
-    if (checked?.before !== undefined) this.world.roster.rollout = new Rollout(checked.before);
-    if (isSampled) this.#states = new SampledStates(this.world, checked!.replay);
+    if (checked?.before !== undefined) {
+      this.world.roster.rollout = new Rollout(checked.before, own!.hasTables === true);
+    }
+    if (isSampled) this.#states = new SampledStates(this.world, checked!.replay!);
     this.clients = new Clients(this.world, this.#subject);
     this.#nemesis = new Nemesis(this.world, this.clients, faultNamed);
     this.#rulebook = new Rulebook(this.world, rules && { only: rules });

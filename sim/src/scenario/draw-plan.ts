@@ -45,6 +45,7 @@ import { drawMachineScenario, withRestarts } from './machine.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
 import { drawFaults, drawIntensity, drawSwitches, drawUserFaults, touchesDisk } from './swarm.ts';
+import { forTables } from './tables.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
 export interface PlanOptions {
@@ -52,6 +53,8 @@ export interface PlanOptions {
   readonly own?: boolean;
   /** @internal The user's state machine is checked once it has settled. */
   readonly isSettling?: boolean;
+  /** @internal It is a definition with tables. */
+  readonly hasTables?: boolean;
   /** The plan is for a user's protocol, and nothing specific to Raft is drawn. */
   readonly protocol?: Protocol;
   /** The plan is for whole programs. */
@@ -65,12 +68,19 @@ export function planOptionsOf(
   if (own === null || own === undefined) return {};
   if (isPrograms(own)) return { programs: own };
   if (isProtocol(own)) return { protocol: own };
-  return own.settled === undefined ? { own: true } : { own: true, isSettling: true };
+  return {
+    own: true,
+    ...(own.settled !== undefined && { isSettling: true }),
+    ...(own.hasTables && { hasTables: true }),
+  };
 }
 
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
   const { protocol, programs, isSettling = false } = options;
+  if (options.hasTables) {
+    return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);
+  }
   if (scenario.swarm.includes('machine')) {
     const drawn =
       (protocol ?? programs) === undefined

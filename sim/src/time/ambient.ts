@@ -53,6 +53,22 @@ const TRAPPED: readonly (readonly [owner: string, names: readonly string[]])[] =
 type Bag = Record<string, unknown>;
 type HostFunction = (...args: never[]) => unknown;
 
+/** What trapped functions return in place of throwing, by names such as `Date.now`. */
+export type Substitutes = (name: string) => ((...given: never[]) => unknown) | undefined;
+
+let substitutes: Substitutes | null = null;
+
+/** With null, the traps throw again. */
+export function withSubstitutes<T>(given: Substitutes | null, action: () => T): T {
+  const outer = substitutes;
+  substitutes = given;
+  try {
+    return action();
+  } finally {
+    substitutes = outer;
+  }
+}
+
 let isSet = false;
 let isRunning = false;
 
@@ -145,6 +161,13 @@ function setTrap(owner: string, holder: Bag, name: string): () => void {
 function trapFor(name: string, original: HostFunction): HostFunction {
   function trap(this: unknown, ...given: unknown[]): unknown {
     const isGiven = name === 'Date' && new.target !== undefined && given.length > 0;
+    const substitute = isGiven ? undefined : substitutes?.(name);
+    if (substitute !== undefined) {
+      const value = substitute(...(given as never[]));
+      if (name !== 'Date') return value;
+      const date: unknown = Reflect.construct(original, [value], new.target ?? original);
+      return new.target === undefined ? String(date) : date;
+    }
     if (isRunning && !isGiven) throw new AmbientAccess(name);
     if (!isGiven) current.listener?.({ kind: 'ambient', called: `${name}()`, trap });
     if (new.target === undefined) return Reflect.apply(original, this, given);

@@ -8,3 +8,9 @@ export interface FarDeadlines {
   /** A cluster time by which each far timer has run up to `runs` more times, or Infinity. */
   farDeadline(runs: number): number;
 }
+
+/** A definition with tables, whose timers follow the date. */
+export interface DatedTimers {
+  /** The ms until the next far timer is due, or Infinity. */
+  untilFarDeadline(): number;
+}

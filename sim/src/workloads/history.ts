@@ -39,7 +39,7 @@ export function historyOf(
   operations: readonly Invocation[],
   plan: Plan,
   claimOf: (operation: Invocation) => number,
-  timed: ((input: unknown, index: number) => object) | null = null,
+  timed: ((operation: Invocation, index: number) => object) | null = null,
 ): Operation[] {
   const history: Operation[] = [];
   for (const operation of operations) {
@@ -52,7 +52,7 @@ export function historyOf(
 
     if (timed !== null) {
       if (order === null) continue;
-      const input = timed(operation.input, index);
+      const input = timed(operation, index);
       history.push(toOperation(operation, operation.f, input, order));
     } else if (operation.f === 'batch' && hasBatches(plan)) {
       history.push(...writesOf(operation, order));

@@ -20,7 +20,7 @@ import {
   transact,
 } from 'seedraft/kv';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
-import type { WithTime } from '../machine/system.ts';
+import type { CheckedRun, WithTime } from '../machine/system.ts';
 import { addressOf } from '../plan/addresses.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory, type HistoryVerdict } from '../properties/history.ts';
@@ -92,6 +92,8 @@ export interface Subject {
   readonly canWatch?: boolean;
   /** Null unless inputs in the history contain the cluster time at which they took effect. */
   readonly withTime: WithTime | null;
+  /** Takes the place of `withTime`. */
+  readonly inputAt?: CheckedRun['inputAt'];
 }
 
 export interface Weighted<T> {

@@ -11,6 +11,7 @@ import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
 import { UserMistake } from '../engine/stop-reason.ts';
 import { isPromise } from '../machine/checked-class.ts';
 import {
+  type CheckedRun,
   runUserCode,
   type UserClient,
   type UserDraw,
@@ -45,7 +46,10 @@ interface UserIntent extends Intent {
 }
 
 /** The operations of clients for a user's state machine. */
-export function userSubject(user: UserSystem, isSampled = false): Subject {
+export function userSubject(
+  user: UserSystem & Pick<CheckedRun, 'inputAt'>,
+  isSampled = false,
+): Subject {
   const { machine, model } = user;
   // The search would only confirm the order of the log, and each of its steps copies a whole state.
   const searches = user.forRun === undefined;
@@ -80,6 +84,7 @@ export function userSubject(user: UserSystem, isSampled = false): Subject {
     readsBack,
     claimsOf,
     withTime: withTimeOf(user),
+    inputAt: user.inputAt,
   };
 }
 

@@ -3,6 +3,7 @@
  * running program catches each, and `seedraft fuzz members` finds most.
  */
 import type { ProgramMutant } from '../mutant.ts';
+import { TABLES } from './tables.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
   {
@@ -467,4 +468,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       name: 'a member without TLS, an untrusted CA and a wrong host name are reported',
     },
   },
+  ...TABLES,
 ];

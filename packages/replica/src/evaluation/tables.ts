@@ -3,7 +3,7 @@
  */
 import { crc32c } from 'seedraft/codec';
 import type { Entry, Propose, Receive } from 'seedraft/core';
-import { encodeEnvelope, TICK } from '../contract/envelope.ts';
+import { decodeProposal, encodeEnvelope, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { About } from '../contract/messages.ts';
 import type { MachineInfo } from '../contract/ports.ts';
@@ -104,7 +104,12 @@ export class Tables {
 
   /** See `Evaluator.takes`. The jump of a restored cluster comes before any evaluation. */
   takes(input: Propose | Receive): boolean {
-    return !this.#options.jump.isPending && this.#evaluator.takes(input);
+    if (this.#options.jump.isPending) return false;
+    // Sessions expire under a leader of another version too, so its ticks do not wait.
+    const isIdle =
+      input.type === 'Propose' && this.#isCurrentLeader && !this.#deployment.mayEvaluate;
+    if (isIdle && input.proposals.every((one) => decodeProposal(one)?.kind === TICK)) return false;
+    return this.#evaluator.takes(input);
   }
 
   afterInput(output: Output): void {

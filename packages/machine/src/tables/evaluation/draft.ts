@@ -23,6 +23,13 @@ export interface Step {
   milliseconds?: number;
 }
 
+/** The simulator runs the steps again, and compares. */
+export interface EntryWithSteps extends EvaluatedEntry {
+  readonly steps: readonly Step[];
+  /** Whether it may have left timers that are due to the next entry. */
+  readonly isBehind: boolean;
+}
+
 export interface DraftContext extends Surroundings {
   readonly view: Overlay;
   readonly executor: Executor;
@@ -225,7 +232,7 @@ export class Draft {
     return [...last.values()];
   }
 
-  toEntry(writes: readonly Write[]): EvaluatedEntry {
+  toEntry(writes: readonly Write[]): EntryWithSteps {
     const ran = this.steps.filter(({ task }) => task.kind === 'command');
     const blocked = this.steps.find(
       ({ task, outcome }) => task.kind === 'catalog' && outcome!.failure,
@@ -237,7 +244,9 @@ export class Draft {
       if (hasRun) commands.push(isRequest(command) ? command : null);
       return hasRun ? answerOf(outcome) : tryAgain(0, 'the leader is busy');
     });
-    return { commands, results, change: [this.#context.time, ...writes.flat()] };
+    const change = [this.#context.time, ...writes.flat()];
+    const isBehind = this.#timerWork >= MAX_TIMER_WORK;
+    return { commands, results, change, steps: this.steps, isBehind };
   }
 }
 

@@ -91,7 +91,7 @@ function firstFailure(
 
 function failsAlone(user: UserSystem, plan: Plan): boolean {
   try {
-    const history = runAlone(user, stepsOf(plan), { startsEarlier: true });
+    const history = runAlone(user, stepsOf(plan), { startsEarlier: true, root: plan.root });
     const log = history.map((one, at) => ({ ...one, witness: { read: false, index: at + 1 } }));
     return !fitsLog(user, log);
   } catch {

@@ -57,7 +57,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   const reads: Read[] = [];
   const config = await runBundle(own, '', HOSTS[0], reads);
   const warnings =
-    'machine' in config ? await hostWarnings(own, reads) : await ruleWarnings(config);
+    'machine' in config ? await hostWarnings(config, own, reads) : await ruleWarnings(config);
   loadWarnings.set(config, warnings);
   let bundle = own;
   if ('programs' in config) {
@@ -72,7 +72,13 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
 }
 
 /** Throws UsageError if the machine depends on when or where its file was loaded. */
-async function hostWarnings(bundle: Bundle, reads: readonly Read[]): Promise<string[]> {
+async function hostWarnings(
+  config: Config,
+  bundle: Bundle,
+  reads: readonly Read[],
+): Promise<string[]> {
+  // Only the leader runs its commands.
+  if ((systemOf(config) as UserSystem).hasTables) return [];
   const problem = await loadsDiffer(
     reads,
     async (instance, host) => systemOf(await runBundle(bundle, instance, host)) as UserSystem,

@@ -14,6 +14,15 @@ import { Watch } from './watch.ts';
 /** In one step. A timer that stays due runs far more often before the machine gives up. */
 const CHECKED_TIMER_RUNS = 1_000;
 
+const NO_SOURCE = {
+  deadlineOf: null,
+  canReject: false,
+  hasTables: false,
+  limit: null,
+  isMigration: false,
+  isRollback: false,
+};
+
 /** All methods throw MachineFailure at a finding. */
 export class Checker {
   readonly watch = new Watch();
@@ -59,17 +68,14 @@ export class Checker {
     }
   }
 
-  blame(
-    operation: string,
-    thrown: unknown,
-    source: Pick<Thrown, 'deadlineOf' | 'canReject'> = { deadlineOf: null, canReject: false },
-  ): never {
+  blame(operation: string, thrown: unknown, source: Partial<Thrown> = {}): never {
     this.call('onThrow', {
       thrown,
       operation,
       location: userLocationOf(thrown),
       unstorable: thrown instanceof UnstorableError ? thrown.path : null,
       isUnreadable: thrown instanceof SnapshotError,
+      ...NO_SOURCE,
       ...source,
     });
     throw thrown;
@@ -111,7 +117,9 @@ export class Checker {
       evaluate: (name) => {
         given ??= restored(state);
         try {
-          return this.watch.invariant(name, () => invariants.get(name)!(given!));
+          return this.watch.anywhere(`the invariant "${name}"`, () =>
+            invariants.get(name)!(given!),
+          );
         } catch (thrown) {
           this.blame(`the invariant "${name}" after ${this.#running()}`, thrown);
         }

@@ -19,7 +19,7 @@ import { type MemberState, withTimerRuns } from './progress.ts';
 import { restored } from './step.ts';
 import { operationNamed } from './view.ts';
 
-function perform(
+export function perform(
   { input, run }: Operation,
   state: object,
   request: Request,
@@ -48,7 +48,7 @@ const CANDIDATES = 40;
 
 /** One copy serves all candidates, since a rejection changes nothing. */
 export function searchInput(
-  { spec, state }: MemberState,
+  { spec, state, isRejected }: MemberState,
   time: number,
   f: string,
   candidate: () => unknown,
@@ -57,13 +57,16 @@ export function searchInput(
   let bytes = 0;
   let tried = 1;
   try {
-    const encoded = encodeState(state);
-    bytes = encoded.length;
-    const copy = decodeState(encoded) as object;
-    const operation = operationNamed(spec, f)!;
+    let rejects = isRejected;
+    if (rejects === undefined) {
+      const encoded = encodeState(state);
+      bytes = encoded.length;
+      const copy = decodeState(encoded) as object;
+      rejects = (request) =>
+        perform(operationNamed(spec, f)!, copy, request, time) instanceof Rejection;
+    }
     for (; tried < CANDIDATES; tried += 1) {
-      const returned = perform(operation, copy, encodeRequest(f, input), time);
-      if (!(returned instanceof Rejection)) return { input, isFound: true, tried, bytes };
+      if (!rejects(encodeRequest(f, input))) return { input, isFound: true, tried, bytes };
       input = candidate();
     }
     return { input, isFound: false, tried, bytes };
@@ -73,7 +76,7 @@ export function searchInput(
 }
 
 /** A timer that has run before, and is due sooner than this, needs no jump. */
-const NEAR = 30_000;
+export const NEAR = 30_000;
 /**
  * The runs of other timers that a jump may cause. A timer that has never run is worth a day of one
  * that runs each second.

@@ -84,7 +84,7 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
 }
 
 /** The order of keys, and of the entries of a Map or Set, does not count. */
-function agree(expected: unknown, actual: unknown): boolean {
+export function agree(expected: unknown, actual: unknown): boolean {
   const orderless = (returned: unknown): string => {
     if (!(returned instanceof Rejection)) return shown(sorted(returned, 'everything'), Infinity);
     return `rejected ${shown(returned.code, Infinity)} ${orderless(returned.details)}`;
@@ -92,7 +92,7 @@ function agree(expected: unknown, actual: unknown): boolean {
   return Object.is(expected, actual) || orderless(expected) === orderless(actual);
 }
 
-function describerOf(spec: Spec): (operation: Operation) => string {
+export function describerOf(spec: Spec): (operation: Operation) => string {
   const { call, result } = viewOf(spec);
   return ({ f, input, output }) =>
     `${call(f, (input as TimedInput).input)} -> ${output === undefined ? '?' : result(output)}`;

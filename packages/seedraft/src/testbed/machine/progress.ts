@@ -2,7 +2,7 @@
  * The progress of a run as a whole: how often each handler has run, and the latest state. Members
  * apply the same entries, so only the first to take a step counts it.
  */
-import type { Answer, Spec } from '#machine';
+import type { Answer, Request, Spec } from '#machine';
 import type { HandlerCount } from '#simulator';
 import type { Step } from './step.ts';
 
@@ -10,6 +10,8 @@ import type { Step } from './step.ts';
 export interface MemberState {
   readonly spec: Spec;
   readonly state: object;
+  /** With tables `state` is only a copy, on which no handler can run. */
+  readonly isRejected?: (request: Request) => boolean;
 }
 
 type Count = { -readonly [Key in keyof HandlerCount]: HandlerCount[Key] };
@@ -48,9 +50,13 @@ export class Progress {
   /** The definition for a member, whose timers count their runs. */
   counting(spec: Spec): Spec {
     return withTimerRuns(spec, (name) => {
-      const count = this.#timers.get(name);
-      if (count !== undefined && this.#isNew) count.accepted += 1;
+      if (this.#isNew) this.ran(name);
     });
+  }
+
+  ran(timer: string): void {
+    const count = this.#timers.get(timer);
+    if (count !== undefined) count.accepted += 1;
   }
 
   /** A member is about to change its state. Returns whether it is the first to take this step. */

@@ -117,7 +117,7 @@ export class Reference {
     const difference = this.#outcomes.difference(trial.outcome, outcome);
     if (difference !== null) {
       const isReordered = !isSameDigest(from, trial.from);
-      checker.call('onMismatch', { trial, difference, isEarlier, isReordered });
+      checker.call('onMismatch', { trial, difference, isEarlier, isReordered, hasTables: false });
     }
     return outcome;
   }

@@ -1,7 +1,7 @@
 /** Completes the config of a machine of `defineMachine` to a system for the simulator. */
 import type { Model } from 'seedraft/check';
 import type { UserSystem } from 'seedraft/sim';
-import { isMachineDefinition, type Spec } from '#machine';
+import { hasTables, isMachineDefinition, type Spec } from '#machine';
 import { MACHINE_CHECKS } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
 import { Checker } from './checker.ts';
@@ -13,6 +13,9 @@ import { Progress } from './progress.ts';
 import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
 import { Outcomes } from './step.ts';
+import type { TableMember } from './tables/member.ts';
+import { simplerModel, withEntries } from './tables/model.ts';
+import { tableRun } from './tables/run.ts';
 import { viewOf } from './view.ts';
 import { Watch } from './watch.ts';
 import { drawnWorkload, userWorkload } from './workload.ts';
@@ -46,15 +49,40 @@ function complete(config: DefinitionConfig): UserSystem {
       ? drawnWorkload(spec, earlier)
       : userWorkload(spec, earlier, create as (client: number) => AnyClient);
 
-  return {
+  const common = {
     machine,
-    workload: (client) => workload(() => true)(client),
-    ...modelsOf(spec, config),
+    workload: (client: number) => workload(() => true)(client),
     timed: true,
     ...(settles !== undefined && { settles }),
-    ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
     view: viewOf(spec),
-    forRun(isUpgraded, sampling) {
+  };
+  if (earlier !== undefined && isTransactional(earlier) !== isTransactional(spec)) {
+    throw new UsageError(
+      'before and machine must both have tables, or both have none: data gets from one kind to the other by `npx seedraft migrate`, not by a rolling upgrade. Remove before',
+    );
+  }
+  if (earlier !== undefined && isTransactional(spec) && earlier.version > spec.version) {
+    throw new UsageError(
+      `before has version ${earlier.version}, and machine ${spec.version}: swap them, or raise version of machine`,
+    );
+  }
+  if (isTransactional(spec)) {
+    return {
+      ...common,
+      hasTables: true,
+      model: tableModelOf(spec, config),
+      ...(settled !== undefined && {
+        settled: (one) => (one as TableMember).inspect((state) => settled({ state })),
+      }),
+      forRun: (run) => tableRun(spec, earlier, workload, run),
+    };
+  }
+
+  return {
+    ...common,
+    ...modelsOf(spec, config),
+    ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
+    forRun({ isUpgraded, sampling }) {
       const checker = new Checker(MACHINE_CHECKS);
       const { watch } = checker;
       const before = earlier && watch.of(earlier);
@@ -84,6 +112,23 @@ function modelsOf(
   const copied =
     model === undefined ? spec : new Watch().of(specificationOf(spec, model as AnySpecification));
   return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
+}
+
+function tableModelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model {
+  if (isModel(model)) return withEntries(spec, adaptedModel(spec, model, timed));
+  if (model === undefined) return withEntries(spec, null);
+  const simpler = specificationOf(spec, model as AnySpecification);
+  if (!isTransactional(simpler)) return withEntries(spec, simplerModel(simpler));
+  throw new UsageError('model: its state cannot hold a table. Use a Map');
+}
+
+function isTransactional({ state }: Spec): boolean {
+  try {
+    return hasTables(state());
+  } catch {
+    // The first member of a run reports it.
+    return false;
+  }
 }
 
 function isModel(model: unknown): model is Model {

@@ -32,9 +32,9 @@ export class Watch extends HostUses {
     }
   }
 
-  /** Members do not run invariants, so these may use their host. */
-  invariant<T>(name: string, holds: () => T): T {
-    return this.quietly(() => this.#handle(`the invariant "${name}"`, Infinity, holds));
+  /** For code that may use its host: an invariant, or any function of a definition with tables. */
+  anywhere<T>(handler: string, run: () => T): T {
+    return this.quietly(() => this.#handle(handler, Infinity, run));
   }
 
   of(spec: Spec): Spec {

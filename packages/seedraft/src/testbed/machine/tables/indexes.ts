@@ -1,0 +1,58 @@
+/** Computes the entries of the indexes from the rows again, and compares. */
+import { decodeKey, encodeKey, endOfKey, type Key, type Table, tableOfRow } from '#machine';
+import { type Misindexed, shown } from '#simulator';
+import type { CommittedRows } from './rows.ts';
+import type { Version } from './version.ts';
+
+/** Looks at the rows that `names` are, or whose entries they are. With null it looks at all. */
+export function misindexed(
+  version: Version,
+  rows: CommittedRows,
+  names: readonly string[] | null,
+  state: object,
+): Misindexed | null {
+  const { executor } = version;
+  const catalog = executor.catalogOf(rows.at());
+  for (const { name: table, layout, indexes } of executor.declarations.tables) {
+    if (
+      indexes.length === 0 ||
+      names?.some((name) => tableOfRow(name) === table || name.startsWith(layout.entries)) === false
+    )
+      continue;
+    const recorded = catalog.tables.find(({ name }) => name === table)?.indexes ?? [];
+    const idOfEntry = (name: string): string =>
+      name.slice(endOfKey(name, endOfKey(name, layout.entries.length)));
+    const concerned =
+      names ?? [...rows.list(layout.rows), ...rows.list(layout.entries)].map(([name]) => name);
+    const ids = new Set(
+      concerned.flatMap((name) => {
+        if (name.startsWith(layout.rows)) return name.slice(layout.rows.length);
+        return name.startsWith(layout.entries) ? idOfEntry(name) : [];
+      }),
+    );
+
+    for (const index of indexes) {
+      if (!recorded.some(({ name, isBuilt }) => name === index.name && isBuilt)) continue;
+      const prefix = layout.entries + index.prefix;
+      const entries = rows.list(prefix).map(([name]) => name);
+      for (const id of ids) {
+        const key = decodeKey(id);
+        const all = (state as Record<string, Table>)[table]!;
+        const wanted = all.has(key) ? index.keyOf(all.get(key), key) : null;
+        const expected = wanted == null ? [] : [prefix + encodeKey(wanted as Key) + id];
+        const actual = entries.filter((name) => name.endsWith(id) && idOfEntry(name) === id);
+        if (actual.length === expected.length && actual[0] === expected[0]) continue;
+        const keysOf = (some: string[]): string =>
+          some.map((name) => shown(decodeKey(name, prefix.length))).join(' and ') || 'no key';
+        const path = `state.${table}.get(${shown(key)})`;
+        return {
+          index: `${table}.${index.name}`,
+          path,
+          expected: keysOf(expected),
+          actual: keysOf(actual),
+        };
+      }
+    }
+  }
+  return null;
+}

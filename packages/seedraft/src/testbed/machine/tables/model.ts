@@ -1,0 +1,157 @@
+/**
+ * The models of a definition with tables. The inputs of its histories are those of timeline.ts, or
+ * on real members `{ input, time }`.
+ */
+import type { Model, Operation } from 'seedraft/check';
+import {
+  decodeAnswer,
+  decodeState,
+  encodeAnswer,
+  encodeRequest,
+  encodeState,
+  Rejection,
+  type Spec,
+} from '#machine';
+import { BuiltIns, shown, withoutAmbient, withSubstitutes } from '#simulator';
+import { perform } from '../look-ahead.ts';
+import { agree, describerOf } from '../model.ts';
+import { inputFromJson, operationNamed, outputFromJson, outputToJson } from '../view.ts';
+import { seeded } from './seeded.ts';
+import type { EntryInput, Moment } from './timeline.ts';
+
+/** A model need not know the messages of these. */
+const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
+/** These say nothing about the state. */
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'UNKNOWN_OPERATION', 'INVALID_INPUT'];
+const MAX_TIMER_RUNS = 100_000;
+
+export const hasNotRun = (code: string | undefined): boolean =>
+  code !== undefined && NOT_RUN.includes(code);
+
+const inputOf = ({ input }: Operation): Partial<EntryInput> & Pick<EntryInput, 'time'> =>
+  input as EntryInput;
+
+function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, run: () => T): T {
+  return withoutAmbient(
+    () =>
+      withSubstitutes(
+        seeded(seed, () => time),
+        run,
+      ),
+    true,
+  );
+}
+
+/**
+ * Requires that a command got the answer in its entry, which the reference has checked, and then
+ * asks the user's model.
+ */
+export function withEntries(spec: Spec, model: Model | null): Model {
+  const isVoid = (operation: Operation): boolean => {
+    const returned = operation.output === undefined ? null : outputFromJson(operation.output);
+    return inputOf(operation).isVoid ?? (returned instanceof Rejection && hasNotRun(returned.code));
+  };
+  const isLogged = (operation: Operation): boolean => {
+    const { logged } = inputOf(operation);
+    const { output } = operation;
+    const isOutput = (one: unknown): boolean =>
+      output === undefined || agree(outputFromJson(one), outputFromJson(output));
+    return logged?.some(isOutput) ?? true;
+  };
+
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => true,
+    key: () => '',
+    show: () => 'the committed rows',
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+    describe: describerOf(spec),
+    ...model,
+    step(state, operation) {
+      if (!isLogged(operation)) return null;
+      return model === null || isVoid(operation)
+        ? state
+        : at(inputOf(operation), () => model.step(state, operation));
+    },
+    expects(state, operation) {
+      if (!isLogged(operation)) return inputOf(operation).logged![0];
+      return at(inputOf(operation), () => model?.expects?.(state, operation));
+    },
+  };
+}
+
+/**
+ * The user's simpler machine. Its commands are transactions too, and its timers run when the real
+ * ones have. It accepts any result of a query that it does not have.
+ */
+export function simplerModel(spec: Spec): Model<Uint8Array> {
+  const builtIns = new BuiltIns();
+
+  function runTimer(state: object, moment: Moment, preferred = ''): boolean {
+    const due = [...spec.timers]
+      .map(([name, timer]) => ({ name, timer, deadline: timer.at(state) ?? Infinity }))
+      .filter(({ deadline }) => deadline <= moment.time)
+      .sort((one, other) => one.deadline - other.deadline);
+    const next = due.find(({ name }) => name === preferred) ?? due[0];
+    if (next !== undefined) at(moment, () => next.timer.run(state, { time: moment.time }));
+    return next !== undefined;
+  }
+
+  /** One run of a real timer may do the work of several here. */
+  function catchUp(state: object, moment: Moment): void {
+    for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
+      if (runs > MAX_TIMER_RUNS)
+        throw new Error('a timer stays due: its run must change what its at returns');
+    }
+  }
+
+  function before(bytes: Uint8Array, operation: Operation): object {
+    const state = decodeState(bytes) as object;
+    const { timers = [], time, seed = [0, 0], isBehind = false } = inputOf(operation);
+    for (const [position, run] of timers.entries()) {
+      runTimer(state, run, run.name);
+      if (timers[position + 1]?.time !== run.time) catchUp(state, run);
+    }
+    catchUp(state, { time, seed, isBehind });
+    return state;
+  }
+
+  function run(bytes: Uint8Array, operation: Operation): { state: object; returned: unknown } {
+    const { f } = operation;
+    const { input, time } = inputOf(operation);
+    const state = before(bytes, operation);
+    const request = encodeRequest(f, inputFromJson(spec, f, input));
+    try {
+      const returned = at(inputOf(operation), () =>
+        perform(operationNamed(spec, f)!, state, request, time),
+      );
+      return { state, returned: decodeAnswer(encodeAnswer(returned)) };
+    } finally {
+      builtIns.restore();
+    }
+  }
+
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => encodeState(spec.state()),
+    step(bytes, operation) {
+      const { f, output } = operation;
+      if (operationNamed(spec, f) === undefined) return bytes;
+      const { state, returned } = run(bytes, operation);
+      if (output !== undefined && !fits(returned, outputFromJson(output))) return null;
+      if (!spec.commands.has(f)) return bytes;
+      return encodeState(returned instanceof Rejection ? before(bytes, operation) : state);
+    },
+    expects: (bytes, operation) => outputToJson(run(bytes, operation).returned),
+    key: (bytes) => Buffer.from(bytes).toString('latin1'),
+    show: (bytes) => shown(decodeState(bytes)),
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+  };
+}
+
+function fits(expected: unknown, actual: unknown): boolean {
+  const isBuiltIn = actual instanceof Rejection && BUILT_IN.includes(actual.code);
+  return isBuiltIn
+    ? expected instanceof Rejection && expected.code === actual.code
+    : agree(expected, actual);
+}

@@ -1,0 +1,498 @@
+/**
+ * The reference of a run with tables. It follows the committed log: when an entry first takes
+ * effect, it runs the leader's transactions again on its own rows, with the same version, date and
+ * seeds. It runs each query again on the rows at the member's index.
+ *
+ * It tells the checks (sim/src/machine/checks.ts) what happened. What no definition can cause is a
+ * plain MachineError, which breaks S22.
+ */
+import { MachineError } from 'seedraft/replica';
+import {
+  type Answer,
+  answerOf,
+  CATALOG,
+  callTask,
+  deadlineTask,
+  decodeAnswer,
+  decodeKey,
+  EntryFull,
+  FIELDS,
+  IndexNotBuilt,
+  layoutOf,
+  type Outcome,
+  Rejection,
+  type Request,
+  type RowView,
+  type Task,
+  type Write,
+} from '#machine';
+import {
+  BuiltInChanged,
+  type Difference,
+  firstDifferingPart,
+  RESULT,
+  shown,
+  type Trial,
+} from '#simulator';
+import type { Checker } from '../checker.ts';
+import { NEAR } from '../look-ahead.ts';
+import type { Progress } from '../progress.ts';
+import { showRequest, showReturned } from '../view.ts';
+import { misindexed } from './indexes.ts';
+import { hasNotRun } from './model.ts';
+import { CommittedRows, stateOf } from './rows.ts';
+import type { Seed, Seeds } from './seeded.ts';
+import { type Timeline, textOf } from './timeline.ts';
+import { type Conditions, NO_CONDITIONS, type Version } from './version.ts';
+
+/** A task that a member has run. */
+export interface Ran extends Conditions {
+  readonly task: Task;
+  readonly outcome: Outcome;
+}
+
+/** An entry as its leader has evaluated it. */
+interface Evaluated {
+  readonly version: Version;
+  /** `kept` is a failure if the entry or the state had no room for the outcome. */
+  readonly steps: readonly { readonly ran: Ran; readonly kept: Outcome }[];
+  readonly results: readonly Answer[];
+  readonly date: number;
+  readonly isBehind: boolean;
+}
+
+interface Parts {
+  readonly current: Version;
+  readonly checker: Checker;
+  readonly progress: Progress;
+  readonly seeds: Seeds;
+  readonly timeline: Timeline;
+  readonly latestDate: () => number;
+}
+
+/** Our own tests mark the exceptions with this that a run is to go on after. */
+const EXPECTED = Symbol.for('seedraft.expected');
+/** In one entry. Overdue timers run hundreds of times, and an invariant may scan a table. */
+const CHECKED_TIMER_RUNS = 20;
+
+/** All methods throw MachineFailure at a finding. */
+export class TableReference {
+  readonly #parts: Parts;
+  readonly #checker: Checker;
+  readonly #rows = new CommittedRows();
+  readonly #evaluated: Evaluated[] = [];
+  /** By the index of each entry that has taken effect: the rows after it, and its date. */
+  readonly #heads = new Map([[0, { position: 0, date: 0 }]]);
+  #last: { readonly index: number; readonly date: number; readonly version: Version };
+  /** Whether an entry has failed, so that people are shown the rows as it has left them. */
+  #isInEntry = false;
+  #shown = { position: -1, state: {} };
+  readonly #tables = new Set<string>();
+  /** The latest trial of each operation. */
+  readonly #latest = new Map<string, Trial>();
+  /** The versions that have written rows. */
+  readonly #writers = new Set<Version>();
+  /** Invariants and handlers with which the earlier version is wrong by itself. */
+  readonly #known = new Set<string>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#checker = parts.checker;
+    this.#last = { index: 0, date: 0, version: parts.current };
+  }
+
+  /** Returns what `state()` gives a member that starts. */
+  start(version: Version): object {
+    try {
+      for (const { name } of version.executor.declarations.tables) this.#tables.add(name);
+      return version.spec.state();
+    } catch (thrown) {
+      return this.#checker.blame(named('state()', version), thrown, { hasTables: true });
+    }
+  }
+
+  /** A query has one seed at each index, so that a model can know it. */
+  seedOf({ kind, name, subject }: Task, index: number): Seed {
+    const { seeds } = this.#parts;
+    if (kind === 'query') return seeds.at(textOf(subject as Request), index);
+    if (kind === 'command') return seeds.next(textOf(subject as Request));
+    return kind === 'timer' ? seeds.next(name) : NO_CONDITIONS.seed;
+  }
+
+  guarded(task: Task, run: () => Outcome): Outcome {
+    try {
+      return run();
+    } catch (thrown) {
+      if (!(thrown instanceof BuiltInChanged)) throw thrown;
+      return this.#checker.blame(taskText(task), thrown, { hasTables: true });
+    }
+  }
+
+  /** Returns the number by which `follow` finds it. */
+  evaluated(entry: Evaluated): number {
+    const latest = this.#parts.latestDate();
+    if (entry.date > latest) {
+      throw new MachineError(
+        this.#checker.index,
+        `its date is ${entry.date - latest} ms further ahead of the clocks of a majority than allowed`,
+      );
+    }
+    return this.#evaluated.push(entry) - 1;
+  }
+
+  /** A member is about to apply the change of an entry. */
+  follow(number: number, change: unknown, index: number): void {
+    if (index <= this.#last.index) return;
+    const { version, steps, results, date, isBehind } = this.#evaluated[number]!;
+    const { timeline, progress, current } = this.#parts;
+    if (date < this.#last.date)
+      throw new MachineError(this.#checker.index, `the date goes back at entry ${index}`);
+    this.#checker.index = index;
+    this.#isInEntry = true;
+    const isOtherVersion = version !== this.#last.version;
+    this.#last = { index, date, version };
+
+    const lacksTimers = [...current.spec.timers.keys()].some(
+      (name) => !version.spec.timers.has(name),
+    );
+    timeline.begin({ index, time: date, results, isBehind: isBehind || lacksTimers });
+    const written = new Map<string, Uint8Array | null>();
+    let operation = (): string => named('state()', version);
+    let timerRuns = 0;
+    for (const { ran, kept } of steps) {
+      const { task } = ran;
+      this.#repeat(version, ran, this.#rows.position);
+      if (kept.failure !== null) this.judge(version, task, kept.failure.thrown, operation);
+      this.#note(ran, kept);
+      if (kept.writes.length === 0) continue;
+
+      operation = () => named(taskText(task), version);
+      this.#rows.write(kept.writes);
+      for (const [name, value] of kept.writes) written.set(name, value);
+      if (task.kind !== 'catalog') this.#writers.add(version);
+      if (task.kind === 'timer') timerRuns += 1;
+      if (task.kind !== 'timer' || timerRuns <= CHECKED_TIMER_RUNS)
+        this.#checkState(version, operation);
+    }
+    if (timerRuns > CHECKED_TIMER_RUNS) this.#checkState(version, operation);
+    assertChange(index, change as unknown[], written);
+    this.#checkRows(
+      version,
+      operation,
+      isOtherVersion || written.has(CATALOG) ? null : [...written.keys()],
+    );
+
+    this.#heads.set(index, { position: this.#rows.position, date });
+    this.#isInEntry = false;
+    progress.latest = { time: date, member: this.#latestState(version) };
+  }
+
+  checkQuery(version: Version, ran: Ran, index: number): void {
+    const { task, outcome } = ran;
+    this.#checker.index = index;
+    const { position, date } = this.#heads.get(index)!;
+    // The member's task would ask the member for the time.
+    const again = callTask(version.spec, 'query', task.subject, { time: date });
+    this.#repeat(version, { ...ran, task: again }, position);
+    if (outcome.failure !== null) this.judge(version, task, outcome.failure.thrown);
+    this.#parts.progress.answered(
+      { kind: 'query', request: task.subject as Request, index, time: date },
+      answerOf(outcome),
+    );
+  }
+
+  /** Reports the failure of a task, unless it is an ordinary answer. */
+  judge(version: Version, task: Task, thrown: unknown, previous = (): string => 'state()'): void {
+    const { kind, name } = task;
+    const isCall = kind === 'command' || kind === 'query';
+    const limit =
+      thrown instanceof Rejection && thrown.code === 'LIMIT_EXCEEDED'
+        ? String(thrown.details)
+        : null;
+    const isOrdinary =
+      thrown instanceof IndexNotBuilt ||
+      thrown instanceof EntryFull ||
+      (isCall && thrown instanceof Rejection && limit === null);
+    if (isOrdinary || (thrown as Record<symbol, unknown> | null)?.[EXPECTED] === true) return;
+
+    const { current } = this.#parts;
+    const isRollback =
+      version.isEarlier && this.#writers.has(current) && !this.#known.has(`${kind} ${name}`);
+    if (version.isEarlier && !isRollback) {
+      this.#excuse(
+        `${kind} ${name}`,
+        `${kind === 'deadline' ? 'the timer' : `the ${kind}`} ${name} fails in the earlier version`,
+      );
+      return;
+    }
+    const error =
+      thrown instanceof Rejection
+        ? Object.assign(new Error(String(thrown.details)), { name: thrown.code, stack: '' })
+        : thrown;
+    this.#checker.blame(kind === 'deadline' ? previous() : named(taskText(task), version), error, {
+      hasTables: true,
+      deadlineOf: kind === 'deadline' ? name : null,
+      canReject: isCall,
+      limit,
+      isMigration: kind === 'dry run' || kind === 'migration',
+      isRollback,
+    });
+  }
+
+  rowsAt(index: number): RowView {
+    return this.#rows.at(this.#heads.get(index)!.position);
+  }
+
+  /** It must not be changed. */
+  stateAt(index: number): object {
+    return this.#stateAt(this.#isInEntry ? this.#rows.position : this.#heads.get(index)!.position);
+  }
+
+  /** A timer that has run before, and is due soon, needs no jump. */
+  untilFarDeadline(): number {
+    const { version, date, index } = this.#last;
+    const waits = [...(index === 0 ? [] : version.spec.timers)].map(([name, timer]) => {
+      const { failure, returned } = version.run(
+        deadlineTask(name, timer, date),
+        this.#rows.at(),
+        NO_CONDITIONS,
+      );
+      const wait = failure === null ? (returned as number) - date : Infinity;
+      return wait > NEAR || this.#parts.progress.runsOf(name) === 0 ? wait : Infinity;
+    });
+    return Math.min(...waits);
+  }
+
+  #stateAt(position: number): object {
+    if (this.#shown.position !== position) {
+      const prefixes = [FIELDS, ...[...this.#tables].map((name) => layoutOf(name).rows)];
+      const rows = prefixes.flatMap((prefix) => this.#rows.list(prefix, position));
+      this.#shown = { position, state: stateOf([...this.#tables], rows) };
+    }
+    return this.#shown.state;
+  }
+
+  #latestState(version: Version): NonNullable<Progress['latest']>['member'] {
+    const state = (): object => this.#stateAt(this.#rows.position);
+    const { current } = this.#parts;
+    return {
+      spec: current.spec,
+      get state() {
+        return state();
+      },
+      isRejected: (request) => {
+        const kind = version.spec.commands.has(request[0]) ? 'command' : 'query';
+        const task = callTask(version.spec, kind, request, { time: this.#last.date });
+        const { returned, failure } = version.run(task, this.#rows.at(), NO_CONDITIONS);
+        return (failure?.thrown ?? returned) instanceof Rejection;
+      },
+    };
+  }
+
+  /** Runs a member's task on the committed rows at a position, and compares the outcomes. */
+  #repeat(version: Version, ran: Ran, position: number): void {
+    const { task } = ran;
+    const view = this.#rows.at(position);
+    const rowsVersion = version.executor.catalogOf(view).version;
+    if (rowsVersion > version.spec.version) {
+      throw new MachineError(
+        this.#checker.index,
+        `version ${version.spec.version} has run ${taskText(task)} on rows of version ${rowsVersion}`,
+      );
+    }
+
+    const key = `${task.kind} ${task.name} ${version.isEarlier}`;
+    const previous = this.#latest.get(key);
+    if (previous !== undefined) this.#checker.call('beforeStep', previous);
+    const take = (): Outcome => this.guarded(task, () => version.run(task, view, ran));
+    const outcome = take();
+    const operation = (): string => named(taskText(task), version);
+    const repeat = (): Difference | null => this.#difference(outcome, take());
+    const start = {
+      operation,
+      repeat,
+      usesHost: false,
+      difference: null,
+      isShared: false,
+      isEarlier: false,
+    };
+    const kind = task.kind === 'command' || task.kind === 'query' ? task.kind : 'timers';
+    const trial: Trial = { kind, operation, repeat, usesHost: false, restart: () => start };
+    // Only a query can agree with its member and still read module state: it is repeated at once.
+    if (kind === 'query') this.#latest.set(key, trial);
+
+    const difference = this.#difference(outcome, ran.outcome);
+    if (difference === null) return;
+    this.#checker.call('onMismatch', {
+      trial,
+      difference,
+      isEarlier: false,
+      isReordered: false,
+      hasTables: true,
+    });
+  }
+
+  #difference(expected: Outcome, actual: Outcome): Difference | null {
+    const [one, other] = [resultOf(expected), resultOf(actual)];
+    if (!isSameAnswer(one, other)) {
+      const [first, second] = [one, other].map((answer) =>
+        Array.isArray(answer) ? showReturned(decodeAnswer(answer)) : shown(answer),
+      );
+      return { path: RESULT, expected: first!, actual: second! };
+    }
+    if (isSameWrites(expected.writes, actual.writes)) return null;
+    const [before, after] = [expected, actual].map(({ writes }) =>
+      stateOf([...this.#tables], writes),
+    );
+    const names = ({ writes }: Outcome): string => shown(writes.map(([name]) => name));
+    return (
+      firstDifferingPart('state', before, after) ?? {
+        path: 'the list of written rows',
+        expected: names(expected),
+        actual: names(actual),
+      }
+    );
+  }
+
+  #note({ task, seed }: Ran, kept: Outcome): void {
+    const { timeline, progress } = this.#parts;
+    const { index, date: time } = this.#last;
+    if (task.kind === 'timer' && kept.failure === null) {
+      timeline.timer(task.name, seed);
+      progress.ran(task.name);
+    }
+    if (task.kind !== 'command' || kept.failure?.thrown instanceof EntryFull) return;
+    const [request, answer] = [task.subject as Request, answerOf(kept)];
+    timeline.command({
+      request,
+      answer,
+      seed,
+      isVoid: hasNotRun(answer[1]) || this.#isExcused(task, kept),
+    });
+    progress.answered({ kind: 'command', request, index, time }, answer);
+  }
+
+  #isExcused({ kind, name }: Task, { failure }: Outcome): boolean {
+    return failure !== null && this.#last.version.isEarlier && this.#known.has(`${kind} ${name}`);
+  }
+
+  /** The current version may be there to correct it, so it is no finding. */
+  #excuse(key: string, warning: string): void {
+    this.#known.add(key);
+    this.#checker.watch.warn(key, () => warning);
+  }
+
+  #checkState(writer: Version, operation: () => string): void {
+    const { current } = this.#parts;
+    const evaluate = (version: Version, name: string): Outcome =>
+      version.inspect(name, this.#rows.at(), this.#last.date, version.spec.invariants.get(name)!);
+    const isUnknown = (name: string): boolean => !this.#known.has(`invariant ${name}`);
+
+    for (const name of writer.isEarlier
+      ? [...writer.spec.invariants.keys()].filter(isUnknown)
+      : []) {
+      const { failure, returned } = evaluate(writer, name);
+      if (returned || failure !== null || this.#writers.has(current)) continue;
+      this.#excuse(
+        `invariant ${name}`,
+        `the earlier version breaks its own invariant "${name}", which is then not checked`,
+      );
+    }
+    // Until the switch, the rows have another shape than the current invariants expect.
+    if (writer.spec.version !== current.spec.version) return;
+
+    const state = (): object => this.#stateAt(this.#rows.position);
+    this.#checker.call('onState', {
+      operation,
+      get state() {
+        return state();
+      },
+      invariants: [...current.spec.invariants.keys()].filter(isUnknown),
+      evaluate: (name) => {
+        const { failure, returned } = evaluate(current, name);
+        if (failure === null) return returned;
+        if (failure.thrown instanceof IndexNotBuilt) return true;
+        return this.#checker.blame(`the invariant "${name}" after ${operation()}`, failure.thrown, {
+          hasTables: true,
+        });
+      },
+    });
+  }
+
+  #checkRows(version: Version, operation: () => string, names: readonly string[] | null): void {
+    if (names?.length === 0) return;
+    const { current } = this.#parts;
+    this.#checker.call('onRows', {
+      operation,
+      isRedeployed: [...this.#writers].some(
+        (one) => one !== version && one.spec.version === current.spec.version,
+      ),
+      misindexed: () => {
+        // A function that throws for a row fails the next transaction that writes it.
+        const { returned } = version.inspect(
+          'the indexes',
+          this.#rows.at(),
+          this.#last.date,
+          (state) => misindexed(version, this.#rows, names, state),
+        );
+        return (returned as ReturnType<typeof misindexed> | undefined) ?? null;
+      },
+    });
+  }
+}
+
+const named = (operation: string, { isEarlier }: Version): string =>
+  isEarlier ? `${operation} of the earlier version` : operation;
+
+function taskText({ kind, name, subject }: Task): string {
+  if (kind === 'command' || kind === 'query') return showRequest(subject);
+  if (kind === 'timer') return `the timer ${name}`;
+  if (kind === 'deadline') return `at() of the timer ${name}`;
+  if (typeof subject === 'string')
+    return `the migration of state.${name}.get(${shown(decodeKey(subject))})`;
+  return kind === 'dry run'
+    ? 'the migration of the fields'
+    : name === ''
+      ? 'state() or migrate'
+      : `the migration of ${name}`;
+}
+
+/** An answer, or the deadline of a timer. */
+const resultOf = (outcome: Outcome): unknown =>
+  (outcome.failure ?? outcome.answer)
+    ? answerOf(outcome)
+    : typeof outcome.returned === 'number'
+      ? outcome.returned
+      : null;
+
+const isSameBytes = (
+  one: Uint8Array | null | undefined,
+  other: Uint8Array | null | undefined,
+): boolean => (one == null || other == null ? one === other : Buffer.compare(one, other) === 0);
+
+function isSameAnswer(one: unknown, other: unknown): boolean {
+  if (!Array.isArray(one) || !Array.isArray(other)) return one === other;
+  return one[1] === other[1] && isSameBytes(one[0], other[0]);
+}
+
+function isSameWrites(one: readonly Write[], other: readonly Write[]): boolean {
+  return (
+    one.length === other.length &&
+    one.every(([name, value], at) => name === other[at]![0] && isSameBytes(value, other[at]![1]))
+  );
+}
+
+/** A change is `[date, name, value, ...]`. */
+function assertChange(
+  index: number,
+  change: readonly unknown[],
+  written: ReadonlyMap<string, Uint8Array | null>,
+): void {
+  const isWritten = (name: unknown, at: number): boolean =>
+    at % 2 === 0 || isSameBytes(written.get(name as string), change[at + 1] as Uint8Array | null);
+  if (change.length === 1 + 2 * written.size && change.every(isWritten)) return;
+  throw new MachineError(
+    index,
+    `entry ${index} does not hold the rows that its transactions have written`,
+  );
+}

@@ -1,0 +1,92 @@
+/**
+ * The committed rows of a run, with every value that they have had. It shares no code with the tree
+ * and the overlay of a member. A position counts the transactions that have written.
+ */
+import { firstFrom } from 'seedraft/codec';
+import {
+  decodeKey,
+  decodeStored,
+  decodeWritten,
+  FIELDS,
+  layoutOf,
+  type RowView,
+  tableOfRow,
+  type Write,
+} from '#machine';
+
+interface Value {
+  readonly since: number;
+  readonly bytes: Uint8Array | undefined;
+}
+
+export class CommittedRows {
+  position = 0;
+  readonly #values = new Map<string, Value[]>();
+  readonly #names: string[] = [];
+
+  write(writes: readonly Write[]): void {
+    if (writes.length > 0) this.position += 1;
+    for (const [name, bytes] of writes) {
+      if (!this.#values.has(name)) {
+        this.#values.set(name, []);
+        this.#names.splice(this.#firstFrom(name), 0, name);
+      }
+      this.#values.get(name)!.push({ since: this.position, bytes: bytes ?? undefined });
+    }
+  }
+
+  at(position = this.position): RowView {
+    return {
+      get: (name) => this.#get(name, position),
+      seek: (from, before, isReverse) => {
+        const [first, end] = [this.#firstFrom(from), this.#firstFrom(before)];
+        for (let passed = 0; passed < end - first; passed += 1) {
+          const name = this.#names[isReverse ? end - 1 - passed : first + passed]!;
+          if (this.#get(name, position) !== undefined) return name;
+        }
+        return undefined;
+      },
+    };
+  }
+
+  /** The rows whose names begin with `prefix`. */
+  list(prefix: string, position = this.position): [string, Uint8Array][] {
+    const found: [string, Uint8Array][] = [];
+    for (let at = this.#firstFrom(prefix); this.#names[at]?.startsWith(prefix); at += 1) {
+      const bytes = this.#get(this.#names[at]!, position);
+      if (bytes !== undefined) found.push([this.#names[at]!, bytes]);
+    }
+    return found;
+  }
+
+  #get(name: string, position: number): Uint8Array | undefined {
+    return this.#values.get(name)?.findLast(({ since }) => since <= position)?.bytes;
+  }
+
+  #firstFrom(name: string): number {
+    return firstFrom(this.#names.length, (at) => this.#names[at]! < name);
+  }
+}
+
+const decoded = new WeakMap<Uint8Array, { key: unknown; row: unknown }>();
+
+/**
+ * Rows as they are stored, for people and for drawing inputs: the fields, and a Map for a table.
+ */
+export function stateOf(tables: readonly string[], rows: Iterable<Write>): object {
+  const maps = new Map(tables.map((name) => [layoutOf(name).rows, new Map<unknown, unknown>()]));
+  let fields = {};
+  for (const [name, bytes] of rows) {
+    const prefix = name.slice(0, name.indexOf('\0') + 1);
+    if (bytes === null || (name !== FIELDS && !maps.has(prefix))) continue;
+    if (!decoded.has(bytes)) {
+      const key = tableOfRow(name) === null ? name : decodeKey(name, prefix.length);
+      decoded.set(bytes, { key, row: decodeWritten(decodeStored(bytes).value) });
+    }
+    const { key, row } = decoded.get(bytes)!;
+    if (name === FIELDS) fields = row as object;
+    else maps.get(prefix)!.set(key, row);
+  }
+  const byName = tables.map((name) => [name, maps.get(layoutOf(name).rows)]);
+  return { ...Object.fromEntries(byName), ...fields };
+}

@@ -1,0 +1,27 @@
+/** What a plan needs for a definition with tables. What its scenario gives stays. */
+import type { Plan } from '../plan/plan.ts';
+import { Randomness } from '../time/random.ts';
+import { isSoloSeed } from './machine.ts';
+import type { Scenario } from './schema.ts';
+
+/** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */
+const ENTRY_BYTES = 4 << 20;
+
+/**
+ * All members have the feature level of tables, and every step is checked. If the seed chooses the
+ * cluster, it also chooses where the rows are.
+ */
+export function forTables({ checks: _, ...plan }: Plan, { cluster, swarm }: Scenario): Plan {
+  const isDrawn =
+    cluster.state === undefined &&
+    !isSoloSeed(plan.seed) &&
+    (swarm.includes('cluster') || swarm.includes('machine'));
+  const draw = new Randomness(plan.root).draw('plan.tables', 0);
+  const state = isDrawn ? draw.pick('state', ['memory', 'disk', 'mixed'] as const) : 'memory';
+  return {
+    ...plan,
+    raft: { ...plan.raft, maxEntryBytes: cluster.raft?.maxEntryBytes ?? ENTRY_BYTES },
+    ...(plan.mixed && { mixed: plan.mixed.map(({ level: _level, ...settings }) => settings) }),
+    ...(state !== 'memory' && { state }),
+  };
+}

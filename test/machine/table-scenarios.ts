@@ -1,0 +1,35 @@
+/** Scenarios that provoke the planted bugs of tables. */
+const workload = { clients: 6, rate: 80, for: '3s' };
+
+export const UPGRADE = {
+  name: 'upgrade',
+  cluster: { voters: 3, state: 'mixed', snapshot: { everyEntries: 30, keep: 2 } },
+  workload: { ...workload, for: '5s' },
+};
+
+/** The leader evaluates commands that it cannot commit, and later leads again. */
+export const CUT_OFF = {
+  name: 'cut-off',
+  cluster: { voters: 3 },
+  workload,
+  faults: [
+    { at: 0, campaign: 'n1' },
+    { at: '700ms', partition: 'isolate', target: 'n1', for: '700ms' },
+    { at: '2s', transfer: 'n1' },
+  ],
+};
+
+/** The core refuses entries, and sessions expire, between the evaluation and the commit. */
+export const CROWDED = {
+  name: 'crowded',
+  cluster: { voters: 3, turn: '10ms', raft: { maxUncommittedBytes: 1500 } },
+  workload: { clients: 24, callers: 1, rate: 400, for: '1500ms', sessionTimeout: '60ms' },
+};
+
+export const ROTTEN = {
+  name: 'rotten',
+  cluster: { voters: 3, state: 'disk' },
+  bytes: true,
+  workload,
+  faults: [{ at: '1500ms', 'state-rot': 'leader', settle: '1s', restart: '100ms' }],
+};

@@ -1,0 +1,257 @@
+/**
+ * Proves: a definition with tables passes under faults against its model, ordinary code raises no
+ * alarm, and mistakes are found. The first four tests catch the bugs in mutants/planted/tables.ts.
+ */
+import { randomBytes, randomInt, randomUUID } from 'node:crypto';
+import * as fc from 'fast-check';
+import { defineMachine, reject, table, violation } from 'seedraft';
+import { machineCommands, runCommands } from 'seedraft/fast-check';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { simulate } from '../tools/struck.ts';
+import { booking, runOf, SEATS, seatsWith, seatTable } from './fixtures.ts';
+import upgraded from './shop.ts';
+import { CROWDED, CUT_OFF, ROTTEN, UPGRADE } from './table-scenarios.ts';
+
+const shop = { machine: upgraded.machine, model: upgraded.model };
+const PASS = { verdict: 'pass', sentence: null };
+
+test('a migration and a rollback agree with the model, in memory and on disk', () => {
+  const result = simulate(upgraded, UPGRADE, 1);
+  expect(result).toMatchObject({ ...PASS, untested: [], faults: { rollback: expect.any(Number) } });
+  expect(result.warnings).toBeUndefined();
+});
+
+test('a leader that is cut off leaves no trace of what it has evaluated', () => {
+  expect(simulate(shop, CUT_OFF, 1)).toMatchObject(PASS);
+});
+
+test('an entry that was evaluated on another state has no effect', () => {
+  expect(simulate(shop, CROWDED, 1)).toMatchObject(PASS);
+});
+
+test('a leader stops at an old row from its disk', () => {
+  const result = simulate(shop, ROTTEN, 1);
+  expect(result).toMatchObject(PASS);
+  expect(JSON.stringify(result)).toContain('STATE_DAMAGED');
+});
+
+// In 69, sessions expire under a leader of the earlier version.
+test.each([1, 2, 69])('swarm seed %i passes', (seed) => {
+  expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
+});
+
+const named = (run) =>
+  seatTable(booking(({ seats }, { seat }, context) => seats.set(seat, run(context)).get(seat)));
+
+test('the clock, randomness and the host are harmless, and follow from the seed', () => {
+  const ids = new Set();
+  const machine = named(({ time }) => {
+    if (
+      Date.now() !== time ||
+      new Date().toISOString() !== new Date(time).toISOString() ||
+      new Date().getFullYear() !== 2030
+    )
+      throw new Error('no date');
+    const id = randomUUID();
+    ids.add(z.uuidv4().parse(id));
+    return [
+      id,
+      Math.random(),
+      randomInt(5),
+      randomBytes(3).toString('hex'),
+      performance.now(),
+      'a'.localeCompare('b'),
+    ];
+  });
+  const result = runOf(machine);
+  expect(result).toMatchObject(PASS);
+  expect(result.warnings).toBeUndefined();
+  const { size } = ids;
+  expect(size).toBeGreaterThan(20);
+  expect(runOf(machine).hash).toBe(result.hash);
+  expect(ids.size).toBe(size);
+  runOf(machine, 2);
+  expect(ids.size).toBeGreaterThan(size + 20);
+});
+
+const fail = () => {
+  throw new RangeError('no');
+};
+const timer = (at, run) => ({ timers: { sweep: { at, run } } });
+const isBusy = ({ seats }) => (seats.size > 1 ? 0 : undefined);
+const fewSeats = { invariants: { 'few seats': ({ seats }) => seats.size < 3 } };
+const counter = { next: 0 };
+const asObjects = booking(({ seats }, { seat, guest }) => void seats.set(seat, { guest }));
+const lengths = {
+  queries: { lengths: ({ seats }) => [...seats.values()].map((one) => (one.guest ?? one).length) },
+};
+const shouting = {
+  queries: { lengths: ({ seats }) => [...seats.values()].map((one) => one.toUpperCase().length) },
+};
+
+test.each([
+  [
+    'an invariant',
+    seatTable({}, fewSeats),
+    'invariant',
+    /^book\(.*broke the invariant "few seats"\. State: \{"seats":Map \{\d+ => /,
+  ],
+  ['an exception', named(fail), 'exception', /threw RangeError: no at tables\.sim\.test\.ts:\d+/],
+  [
+    'a row that cannot be stored',
+    seatTable(booking(({ seats }, { seat }) => void seats.set(seat, { fail }))),
+    'value',
+    /state\.seats\.get\(\d+\)/,
+  ],
+  ['a counter in the module', named(() => ++counter.next), 'module-state', /when it is repeated/],
+  ['a timer in a handler', named(() => setTimeout(fail)), 'ambient', /called setTimeout\(\)/],
+  [
+    'the clock in an index',
+    seatTable({}, {}, () => table().index('now', () => Date.now())),
+    'ambient',
+    /called Date\.now\(\)/,
+  ],
+  [
+    'the clock in at',
+    seatTable(
+      {},
+      timer(() => Date.now(), fail),
+    ),
+    'ambient',
+    /^at\(\) of the timer sweep called Date\.now/,
+  ],
+  [
+    'a timer that throws',
+    seatTable({}, timer(isBusy, fail)),
+    'exception',
+    /^the timer sweep threw/,
+  ],
+  [
+    'a timer that stays due',
+    seatTable(
+      {},
+      timer(isBusy, () => {}),
+    ),
+    'exception',
+    /it stays due/,
+  ],
+  [
+    'a migration that throws',
+    { before: seatTable(), machine: seatTable({}, { version: 2, migrate: { seats: fail } }) },
+    'upgrade',
+    /^the migration of state\.seats\.get\(\d+\) threw RangeError/,
+  ],
+  [
+    'a migration that breaks an invariant',
+    {
+      before: seatTable(),
+      machine: seatTable(
+        {},
+        {
+          version: 2,
+          migrate: { seats: () => 0 },
+          invariants: { texts: ({ seats }) => [...seats.values()].every((one) => one !== 0) },
+        },
+      ),
+    },
+    'invariant',
+    /"texts"/,
+  ],
+  [
+    'rows that a rollback cannot read',
+    { before: seatTable({}, shouting), machine: seatTable(asObjects, lengths) },
+    'upgrade',
+    /of the earlier version threw .* Raise version/,
+  ],
+])('it finds %s', (_, config, check, sentence) => {
+  expect(runOf(config)).toMatchObject({
+    check: `MACHINE.${check}`,
+    sentence: expect.stringMatching(sentence),
+  });
+});
+
+test('a corrected handler is no finding', () => {
+  const before = seatTable(
+    booking(({ seats }, { seat }) => (seat === 1 ? fail() : seats.set(seat, 'x').size)),
+    { invariants: { 'no x': ({ seats }) => ![...seats.values()].includes('x') } },
+  );
+  const result = runOf({
+    before,
+    machine: seatTable({}, { invariants: Object.fromEntries(before.spec.invariants) }),
+  });
+  expect(result).toMatchObject({ ...PASS, faults: { rollback: expect.any(Number) } });
+  expect(result.warnings).toContain('the command book fails in the earlier version');
+});
+
+test('a model finds a wrong answer, and a timer that is late', () => {
+  const commands = { book: SEATS.commands.book.run, cancel: SEATS.commands.cancel.run };
+  const model = { state: SEATS.state, commands };
+  expect(runOf({ machine: seatTable(), model })).toMatchObject(PASS);
+  const wrong = seatTable({
+    cancel: { ...SEATS.commands.cancel, run: ({ seats }, seat) => seats.has(seat) },
+  });
+  expect(runOf({ machine: wrong, model }).rule).toBe('LIN');
+
+  const clear = timer(
+    ({ seats }) => (seats.size > 1 ? 0 : undefined),
+    ({ seats }) => seats.clear(),
+  );
+  expect(runOf({ machine: seatTable({}, clear), model: { ...model, ...clear } })).toMatchObject(
+    PASS,
+  );
+  expect(runOf({ machine: seatTable(), model: { ...model, ...clear } }).rule).toBe('LIN');
+});
+
+test('a timer that is a year away runs, and settled reads the tables', () => {
+  const machine = defineMachine({
+    state: () => ({ ends: table().index('end', (end) => end), ended: 0 }),
+    commands: {
+      add: {
+        input: z.int().min(0).max(3),
+        run: ({ ends }, id, { time }) =>
+          ends.has(id) ? reject('THERE') : void ends.set(id, time + 3e10),
+      },
+    },
+    timers: {
+      end: {
+        at: ({ ends }) => ends.by.end.first(),
+        run(state) {
+          state.ends.delete([...state.ends.by.end.keys()][0]);
+          state.ended += 1;
+        },
+      },
+    },
+  });
+  const settled = ({ state }) => {
+    if (state.ended > 0 && state.ends.by.end.keys()) throw violation('ended', 'some have ended');
+  };
+  const scenario = { name: 'far', swarm: 'machine', workload: { for: '1s', clients: 2 } };
+  expect(simulate(machine, scenario, 1)).toMatchObject({ ...PASS, untested: [] });
+  expect(simulate({ machine, settled }, scenario, 1).sentence).toContain('some have ended');
+});
+
+test('without a cluster, the same checks and models apply', () => {
+  const passes = (config) =>
+    fc.check(
+      fc.property(machineCommands(), (all) => void runCommands(config, all)),
+      { numRuns: 15 },
+    );
+  expect(passes(shop).errorInstance).toBeNull();
+  const twoSeats = seatTable({}, { invariants: { 'one seat': ({ seats }) => seats.size < 2 } });
+  expect(passes(twoSeats).errorInstance.message).toMatch(/broke the invariant "one seat"/);
+});
+
+test.each([
+  [{ before: seatsWith(), machine: seatTable() }, /must both have tables/],
+  [{ before: seatTable({}, { version: 2 }), machine: seatTable() }, /before has version 2/],
+  [
+    {
+      machine: seatTable(),
+      model: { state: () => ({ seats: table() }), commands: { book() {}, cancel() {} } },
+    },
+    /Use a Map/,
+  ],
+])('a config that cannot work says why (%#)', (config, message) => {
+  expect(() => runOf(config)).toThrow(message);
+});

@@ -1,0 +1,108 @@
+/** Bugs in tables. Swarm seeds have none, so the runs of a definition with tables catch these. */
+import type { ProgramMutant } from '../mutant.ts';
+
+const file = 'test/machine/tables.sim.test.ts';
+const LOST_ENTRIES = {
+  file,
+  name: 'a leader that is cut off leaves no trace of what it has evaluated',
+};
+const UPGRADE = {
+  file,
+  name: 'a migration and a rollback agree with the model, in memory and on disk',
+};
+
+export const TABLES: readonly ProgramMutant[] = [
+  {
+    id: 'NO-BASE-CHECK',
+    title: 'an entry takes effect on another state than it was evaluated on',
+    file: 'packages/replica/src/state/state.ts',
+    find: '    return evaluated?.[0] !== index || evaluated[1] !== this.#evaluation!.head().index;',
+    replace: '    return evaluated === null && index > 0;',
+    test: { file, name: 'an entry that was evaluated on another state has no effect' },
+  },
+  {
+    id: 'EARLY-ANSWER',
+    title: 'the leader answers a command as soon as it has evaluated it',
+    file: 'packages/replica/src/loop.ts',
+    find: '    if (commits.length > 0) this.#applier.commit(commits);',
+    replace: `    for (const proposal of message.type === 'Propose' ? message.proposals : []) {
+      const { evaluated, kind } = decodeProposal(proposal)!;
+      const entry = evaluated && kind !== TICK && member.raft.log.entryAt(evaluated[0]);
+      if (!entry || entry.data !== proposal.data || commits.length > 0) continue;
+      const result = { outcome: 'committed', index: entry.index, term: entry.term } as const;
+      clients.onReply({ type: 'ProposalReply', id: proposal.id, result });
+      clients.onApplied(entry, { refused: null, value: evaluated[3] });
+      this.#answered.add(proposal.id);
+    }
+    if (commits.length >= 1) this.#applier.commit(commits);`,
+    also: [
+      {
+        file: 'packages/replica/src/loop.ts',
+        find: '  #onReply(reply: Reply): void {',
+        replace:
+          '  readonly #answered = new Set<number>();\n  #onReply(reply: Reply): undefined {\n    if (this.#answered.has(reply.id)) return;',
+      },
+      {
+        file: 'packages/replica/src/loop.ts',
+        find: "} from 'seedraft/core';",
+        replace:
+          '} from "seedraft/core";\nimport { decodeProposal, TICK } from \'./contract/envelope.ts\';',
+      },
+    ],
+    test: LOST_ENTRIES,
+  },
+  {
+    id: 'OVERLAY-KEPT',
+    title: 'the overlay survives a lost leadership',
+    file: 'packages/replica/src/evaluation/evaluator.ts',
+    find: '      this.#discard(0);\n      this.#machine.resign();',
+    replace: '      for (const lost of this.#pending.splice(0)) this.#forget(lost);',
+    test: LOST_ENTRIES,
+  },
+  {
+    id: 'QUERY-SEES-OVERLAY',
+    title: 'a query on the leader reads rows that are not committed',
+    file: 'packages/machine/src/tables/machine.ts',
+    find: '      view: applied,',
+    replace: '      view: this.#leader.rows,',
+    also: [
+      {
+        file: 'packages/machine/src/tables/evaluation/leader.ts',
+        find: '  get dueAt(): number {',
+        replace: '  get rows(): Overlay {\n    return this.#overlay;\n  }\n  public get dueAt() {',
+      },
+    ],
+    test: LOST_ENTRIES,
+  },
+  {
+    id: 'INDEX-MISSES-UPDATE',
+    title: 'a row that changes keeps its earlier entry in an index',
+    file: 'packages/machine/src/tables/transactions/table-rows.ts',
+    find: 'for (const entry of removed) transaction',
+    replace: 'for (const entry of isThere ? [] : removed) transaction',
+    test: UPGRADE,
+  },
+  {
+    id: 'LATER-ROWS',
+    title: 'a handler runs on rows of a later version',
+    file: 'packages/replica/src/evaluation/deployment.ts',
+    find: '    return version === 0 || version === this.#version;',
+    replace: '    return version === 0 || version >= this.#version;',
+    also: [
+      {
+        file: 'packages/machine/src/tables/evaluation/executor.ts',
+        find: '    if (catalog.version > declarations.version) {',
+        replace: '    if (catalog.version < 0) {',
+      },
+    ],
+    test: UPGRADE,
+  },
+  {
+    id: 'OLD-ROW',
+    title: 'the leader does not notice an old row from a damaged disk',
+    file: 'packages/machine/src/tables/rows/applied-rows.ts',
+    find: '    if (found?.[0] !== expected[0] || found[1] !== expected[1]) throw',
+    replace: '    if (found === undefined) throw',
+    test: { file, name: 'a leader stops at an old row from its disk' },
+  },
+];
