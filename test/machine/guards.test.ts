@@ -66,7 +66,7 @@ test.each([
   expect(runWith(counters(1, answer), scenario, { rules: [] }).verdict).toBe('pass');
 });
 
-test('members of a definition rise to level 3 and compare their states amid an upgrade', () => {
+test('members of a definition rise to the highest level and compare their states amid an upgrade', () => {
   const migrate = ({ seats }) => ({ seats: new Map([...seats].reverse()) });
   const config = {
     before: seatsWith({}, { queries: {} }),
@@ -80,6 +80,6 @@ test('members of a definition rise to level 3 and compare their states amid an u
   const result = runWith(config, SHORT, { observers });
   expect(result, result.sentence).toMatchObject({ verdict: 'pass', faults: { upgrade: 3 } });
   for (const { replica } of world.members) {
-    expect([replica.level, replica.comparedIndex > 0, replica.differences]).toEqual([3, true, []]);
+    expect([replica.level, replica.comparedIndex > 0, replica.differences]).toEqual([4, true, []]);
   }
 });

@@ -137,6 +137,26 @@ test.each([
     /it stays due/,
   ],
   [
+    'a timer that writes, and stays due',
+    seatTable(
+      {},
+      timer(isBusy, ({ seats }) => void seats.set(0, Math.random())),
+    ),
+    'exception',
+    /^the timer sweep threw Error: it stays due/,
+  ],
+  [
+    'initial rows that an index refuses',
+    seatTable({}, {}, () =>
+      table()
+        .unique('guest', (guest) => guest)
+        .set(1, 'a')
+        .set(2, 'a'),
+    ),
+    'exception',
+    /^state\(\) threw .*DUPLICATE_KEY/,
+  ],
+  [
     'a migration that throws',
     { before: seatTable(), machine: seatTable({}, { version: 2, migrate: { seats: fail } }) },
     'upgrade',
@@ -165,7 +185,7 @@ test.each([
     /of the earlier version threw .* Raise version/,
   ],
 ])('it finds %s', (_, config, check, sentence) => {
-  expect(runOf(config)).toMatchObject({
+  expect(runOf(config, 3)).toMatchObject({
     check: `MACHINE.${check}`,
     sentence: expect.stringMatching(sentence),
   });

@@ -26,7 +26,7 @@ export { parseInput, type Schema } from './schema.ts';
 export { assertRestorable, SnapshotError, writerOf } from './snapshot.ts';
 export { type Operation, type Spec, specOf } from './spec.ts';
 export { answerOf } from './tables/evaluation/answers.ts';
-export { EntryFull, type EntryWithSteps } from './tables/evaluation/draft.ts';
+export { EntryFull, type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
 export { Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
 export { callTask, deadlineTask } from './tables/evaluation/tasks.ts';
 export { TableMachine } from './tables/machine.ts';

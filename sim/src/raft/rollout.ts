@@ -6,7 +6,7 @@
 
 import type { MemberId } from 'seedraft/core';
 import type { MemberStopped, StateMachine } from 'seedraft/replica';
-import type { FaultWorld } from '../engine/fault.ts';
+import type { RaftFaultWorld } from '../engine/fault.ts';
 import { isRunning, restartIfDown } from '../faults/crash.ts';
 import { NEWER_MACHINE } from '../machine/system.ts';
 import type { Micros } from '../time/clock.ts';
@@ -50,7 +50,7 @@ export class Rollout {
   }
 
   /** The earlier version, each change of version and the current one get about equal times. */
-  schedule(world: FaultWorld, draw: Draw): void {
+  schedule(world: RaftFaultWorld, draw: Draw): void {
     const { duration, members } = world.plan;
     const phase = Math.ceil(duration / (this.#hasTables ? 7 : 3));
     const interval = Math.ceil(phase / members.length);
@@ -68,18 +68,18 @@ export class Rollout {
     });
   }
 
-  #rollBack(world: FaultWorld, draw: Draw, interval: Micros): void {
+  #rollBack(world: RaftFaultWorld, draw: Draw, interval: Micros): void {
     const upgraded = this.#members.filter(
       (one) => !one.gone && !one.hasAmnesia && !this.#earlier.has(one.id),
     );
     if (upgraded.length === 0) return;
     const member = draw.pick('member', upgraded);
     this.#earlier.set(member.id, member);
-    restart(world, member, draw, interval);
+    this.#restart(world, member, draw, interval);
     world.report('rollback', msg`${member} gets the earlier version of the machine`, ['rollback']);
   }
 
-  #upgradeNext(world: FaultWorld, draw: Draw, interval: Micros): void {
+  #upgradeNext(world: RaftFaultWorld, draw: Draw, interval: Micros): void {
     const remaining = this.#remaining();
     if (remaining.length === 0) return;
     world.after(interval, () => this.#upgradeNext(world, draw, interval));
@@ -88,18 +88,21 @@ export class Rollout {
     // It is about to be replaced.
     if (member.hasAmnesia) return;
     this.install(member);
-    restart(world, member, draw, interval);
+    this.#restart(world, member, draw, interval);
     world.report('upgrade', msg`${member} gets the current version of the machine`, ['upgrade']);
   }
 
   #remaining(): SimMember[] {
     return [...this.#earlier.values()].filter(({ gone }) => !gone);
   }
-}
 
-function restart(world: FaultWorld, member: SimMember, draw: Draw, interval: Micros): void {
-  if (!isRunning(member)) return;
-  world.crash(member.id, 'kept');
-  const downtime = draw.between('downtime', 1, Math.min(interval, 500_000));
-  world.after(downtime, () => restartIfDown(world, member));
+  #restart(world: RaftFaultWorld, member: SimMember, draw: Draw, interval: Micros): void {
+    if (!isRunning(member)) return;
+    world.crash(member.id, 'kept');
+    // There are three times as many restarts, so the others must not wait for a timeout after each.
+    if (this.#hasTables)
+      for (const { id } of world.current.filter(isRunning)) world.hears(id, member.id);
+    const longest = Math.min(this.#hasTables ? Math.ceil(interval / 2) : interval, 500_000);
+    world.after(draw.between('downtime', 1, longest), () => restartIfDown(world, member));
+  }
 }

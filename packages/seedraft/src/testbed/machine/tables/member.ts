@@ -35,7 +35,7 @@ export class TableMember extends TableMachine implements DatedTimers {
   #retriesUntil = -Infinity;
 
   constructor(reference: TableReference, version: Version) {
-    super(version.spec, reference.start(version));
+    super(version.spec, version.spec.state());
     this.#reference = reference;
     this.#version = version;
     this.executor.around = (task, run) => this.#around(task, run);

@@ -23,6 +23,7 @@ import {
   Rejection,
   type Request,
   type RowView,
+  STAYS_DUE,
   type Task,
   type Write,
 } from '#machine';
@@ -74,6 +75,8 @@ interface Parts {
 const EXPECTED = Symbol.for('seedraft.expected');
 /** In one entry. Overdue timers run hundreds of times, and an invariant may scan a table. */
 const CHECKED_TIMER_RUNS = 20;
+/** More than the rows that a run writes, which may all have one deadline. */
+const MAX_RUNS_AT_ONE_TIME = 10_000;
 
 /** All methods throw MachineFailure at a finding. */
 export class TableReference {
@@ -90,6 +93,8 @@ export class TableReference {
   readonly #tables = new Set<string>();
   /** The latest trial of each operation. */
   readonly #latest = new Map<string, Trial>();
+  /** For each timer that is due: its latest deadline, and its runs since that moved. */
+  readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
   /** The versions that have written rows. */
   readonly #writers = new Set<Version>();
   /** Invariants and handlers with which the earlier version is wrong by itself. */
@@ -101,11 +106,11 @@ export class TableReference {
     this.#last = { index: 0, date: 0, version: parts.current };
   }
 
-  /** Returns what `state()` gives a member that starts. */
-  start(version: Version): object {
+  /** Creates the machine of a member, which calls `state()`. */
+  start<Machine>(version: Version, create: () => Machine): Machine {
     try {
       for (const { name } of version.executor.declarations.tables) this.#tables.add(name);
-      return version.spec.state();
+      return create();
     } catch (thrown) {
       return this.#checker.blame(named('state()', version), thrown, { hasTables: true });
     }
@@ -164,6 +169,8 @@ export class TableReference {
       this.#repeat(version, ran, this.#rows.position);
       if (kept.failure !== null) this.judge(version, task, kept.failure.thrown, operation);
       this.#note(ran, kept);
+      if (this.#staysDue(task, kept))
+        this.judge(version, { ...task, kind: 'timer' }, new Error(STAYS_DUE));
       if (kept.writes.length === 0) continue;
 
       operation = () => named(taskText(task), version);
@@ -370,6 +377,17 @@ export class TableReference {
       isVoid: hasNotRun(answer[1]) || this.#isExcused(task, kept),
     });
     progress.answered({ kind: 'command', request, index, time }, answer);
+  }
+
+  /** A leader gives up on such a timer only after more runs than a simulation has time for. */
+  #staysDue({ kind, name, time }: Task, { returned, failure }: Outcome): boolean {
+    const overdue = this.#overdue.get(name);
+    if (kind === 'timer' && overdue !== undefined) overdue.runs += 1;
+    if (kind !== 'deadline' || failure !== null) return false;
+    const at = returned as number;
+    if (at > time) this.#overdue.delete(name);
+    else if (overdue === undefined || at > overdue.at) this.#overdue.set(name, { at, runs: 0 });
+    return (this.#overdue.get(name)?.runs ?? 0) > MAX_RUNS_AT_ONE_TIME;
   }
 
   #isExcused({ kind, name }: Task, { failure }: Outcome): boolean {

@@ -24,9 +24,11 @@ export function tableRun(
   const seeds = new Seeds(root);
   const timeline = new Timeline(spec, seeds);
   const reference = new TableReference({ current, checker, progress, seeds, timeline, latestDate });
+  const start = (version: Version): TableMember =>
+    reference.start(version, () => new TableMember(reference, version));
   return {
-    machine: () => new TableMember(reference, current),
-    ...(before && { before: () => new TableMember(reference, before) }),
+    machine: () => start(current),
+    ...(before && { before: () => start(before) }),
     workload: workload(isUpgraded, progress),
     observed: () => ({ handlers: progress.handlers, warnings: checker.watch.warnings }),
     inputAt: (operation, index) => timeline.inputAt(operation, index),
