@@ -1,11 +1,19 @@
 /** Proves: chaos places repeated and unanswered commands by the log, and blames only if sure. */
+import { defineMachine, table } from 'seedraft';
 import { counter } from 'seedraft/check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { COMMAND, encodeEnvelope } from '../../packages/replica/src/contract/envelope.ts';
+import { encodeAnswer } from '#machine';
+import {
+  COMMAND,
+  encodeEnvelope,
+  encodeEvaluated,
+} from '../../packages/replica/src/contract/envelope.ts';
 import { drawSchedule } from '../../packages/seedraft/src/chaos/classes.ts';
 import { CommittedLog, identify } from '../../packages/seedraft/src/chaos/committed-log.ts';
 import { checkMachineHistory } from '../../packages/seedraft/src/chaos/machine-history.ts';
+import { checkTablesHistory } from '../../packages/seedraft/src/chaos/tables-history.ts';
+import { machineSystemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
 
 /** An addition of 1 that is in the log at `logged`, and a read between its entries. */
 function verdictOn({ logged, answeredAt, read }) {
@@ -40,4 +48,56 @@ test.each([
 
 test('--faults none has no faults, however long the run', () => {
   expect(drawSchedule('1', [], 60e6, 2e6)).toEqual([]);
+});
+
+/** The log has `add` at entry 1, evaluated on the change `base`. A client adds, and then reads. */
+function tablesVerdict({ base = 0, logged = 1, answered = logged, read = 1, add, model }) {
+  const machine = defineMachine({
+    state: () => ({ rows: table() }),
+    commands: { add: add ?? (({ rows }) => rows.set(0, 0).size) },
+    queries: { size: ({ rows }) => rows.size },
+  });
+  const context = { date: 5, maxBytes: 10_000, isFull: false };
+  const [{ change }] = machine().evaluation.evaluate([[['add']]], context).entries;
+  const envelope = { kind: COMMAND, sessionId: 0, sequence: 0, firstIncomplete: 0 };
+  const data = encodeEvaluated(envelope, 0, [['add']], [1, base, change, encodeAnswer(logged)]);
+  const log = new CommittedLog();
+  log.add({
+    index: 1,
+    term: 1,
+    kind: 'command',
+    data,
+    checksum: crc32c(data),
+    configuration: null,
+  });
+
+  const events = [
+    { process: 0, type: 'invoke', f: 'add', value: null },
+    { process: 0, type: 'ok', f: 'add', value: answered },
+    { process: 0, type: 'invoke', f: 'size', value: null },
+    { process: 0, type: 'ok', f: 'size', value: read },
+  ];
+  const requests = new Map([
+    [0, { command: identify(['add']), sent: ['add'], index: 1, answer: encodeAnswer(answered) }],
+    [2, { command: null, sent: ['size'], index: 1, answer: encodeAnswer(read) }],
+  ]);
+  const system = machineSystemOf({ machine, model });
+  const { verdict, explained } = checkTablesHistory(events, { system, requests, log });
+  return `${verdict}: ${explained}`;
+}
+
+const drawing = ({ rows }) => rows.set(0, 0).size + Math.random();
+const wrongModel = { state: () => ({}), commands: { add: () => 7 } };
+
+test.each([
+  [/^ok/, {}],
+  [/^illegal.*has had no effect/, { base: 9 }],
+  [/^illegal.*answered 2, and the log has 1/, { answered: 2 }],
+  [/^illegal.*add\(\) answered 2, and a second run/, { logged: 2 }],
+  [/^illegal.*size\(\) answered 0, and a second run/, { read: 0 }],
+  [/^illegal/, { model: wrongModel }],
+  [/^ok/, { add: drawing, logged: 1.5, model: wrongModel }],
+  [/^illegal.*size\(\) answered 0/, { add: drawing, logged: 1.5, read: 0 }],
+])('with tables, %s: %j', (verdict, run) => {
+  expect(tablesVerdict(run)).toMatch(verdict);
 });

@@ -9,9 +9,14 @@ import { expect, test } from 'vitest';
 import { BIN } from '../tools/command.ts';
 import { temporaryFolder } from './members.ts';
 
-const MACHINE = `import { defineMachine } from 'seedraft';
+const MACHINE = `import { defineMachine, table } from 'seedraft';
   const state = () => ({ n: 0 });
-  const machine = (add) => defineMachine({ state, commands: { add }, queries: { n: ({ n }) => n } });`;
+  const machine = (add) => defineMachine({ state, commands: { add }, queries: { n: ({ n }) => n } });
+  const tables = (more) => defineMachine({
+    state: () => ({ rows: table() }),
+    commands: { add: ({ rows }, _, { time }) => rows.set(rows.size, time).size, ...more },
+    queries: { last: ({ rows }) => rows.first({ reverse: true }) },
+  });`;
 
 async function chaos(exported, flags = '-n 1 --faults none --for 1s') {
   const cwd = temporaryFolder();
@@ -38,6 +43,18 @@ test.each([
   ],
 ])('%s', async (_, exported, code, text) => {
   expect(await chaos(exported)).toEqual([code, expect.stringContaining(text)]);
+});
+
+test('tables with chance pass, and the result says what was not run again', async () => {
+  const exported =
+    'tables({ draw: ({ rows }) => rows.set(rows.size, Math.random()).get(rows.size - 1) })';
+  const [code, output] = await chaos(exported);
+  expect([code, output]).toEqual([
+    0,
+    expect.stringMatching(
+      /and [1-9]\d* calls with a second run.*so [1-9]\d* calls were not run again/s,
+    ),
+  ]);
 });
 
 test('healthy members trip no guard while they are killed and restarted', async () => {

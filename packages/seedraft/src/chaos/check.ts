@@ -7,6 +7,7 @@ import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from '
 import { EXIT } from '../support/exit-codes.ts';
 import type { Convergence } from './converge.ts';
 import { checkMachineHistory, type MachineEvidence } from './machine-history.ts';
+import { checkTablesHistory } from './tables-history.ts';
 
 export interface Evidence {
   readonly events: readonly HistoryEvent[];
@@ -31,6 +32,8 @@ export interface CheckResult {
   readonly sentence: string | null;
   /** Whether the history is linearizable. Null if the check was inconclusive. */
   readonly linearizable: boolean | null;
+  /** With tables: how far the answers could be checked. */
+  readonly checked?: string;
   readonly acknowledgedWrites: number;
   readonly lostWrites: number;
 }
@@ -54,6 +57,7 @@ export function splitHistory(events: readonly HistoryEvent[]): {
 export interface HistoryVerdict {
   readonly verdict: 'ok' | 'illegal' | 'unknown';
   readonly explained: string;
+  readonly checked?: string;
 }
 
 /** Checks both histories, and returns the worst result: illegal, then undecided, then legal. */
@@ -73,11 +77,12 @@ function checkOne<S>(events: readonly HistoryEvent[], model: Model<S>): HistoryV
 /** Reports the most serious problem: a wrong answer before a missing one. */
 export function checkRun(evidence: Evidence): CheckResult {
   const { events, machine } = evidence;
-  const history =
-    machine === undefined ? checkHistories(events) : checkMachineHistory(events, machine);
+  const check = machine?.system.hasTables ? checkTablesHistory : checkMachineHistory;
+  const history = machine === undefined ? checkHistories(events) : check(events, machine);
   const lost = lostWrites(evidence);
   const shared = {
     linearizable: history.verdict === 'unknown' ? null : history.verdict === 'ok',
+    ...(history.checked !== undefined && { checked: history.checked }),
     acknowledgedWrites: evidence.acknowledged.size,
     lostWrites: lost.length,
   };

@@ -64,7 +64,7 @@ export class ChaosCluster {
   /** Plans the members without starting them. */
   static async plan(options: ClusterOptions): Promise<ChaosCluster> {
     const cluster = new ChaosCluster(options);
-    const { raft, snapshot, members, state = 'memory' } = options.plan;
+    const { raft, snapshot, members, state } = options.plan;
     const listen = { host: '127.0.0.1', port: 0 };
 
     mkdirSync(options.logs, { recursive: true });
@@ -85,8 +85,7 @@ export class ChaosCluster {
           `${snapshot.everyEntries}`,
           '--snapshot-bytes',
           `${snapshot.everyBytes}B`,
-          '--state',
-          state,
+          ...(state === undefined ? [] : ['--state', state]),
           ...(options.machine === undefined ? [] : ['--machine', options.machine]),
         ],
         hasRecords: true,

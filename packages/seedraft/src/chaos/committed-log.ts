@@ -19,21 +19,25 @@ export class CommittedLog {
   hasGaps = false;
   /** The commands without their repetitions, by index, each as a text that identifies its value. */
   readonly commands = new Map<number, string>();
+  readonly entries: Entry[] = [];
   readonly #times = new Map<number, number>();
   readonly #firstIndexes = new Map<number, number>();
   readonly #bySequence = new Map<string, number>();
   #time = 0;
 
-  add(entry: Entry): void {
+  /** With tables, only the rows before an entry tell its `effect`. */
+  add(entry: Entry, effect?: { readonly date: number; readonly hasRun: boolean }): void {
     const { index } = entry;
+    this.entries.push(entry);
     this.hasGaps ||= index !== this.next;
     this.next = index + 1;
     const command = describeCommand(entry);
-    this.#time = Math.max(this.#time, command?.time ?? 0);
+    this.#time = effect?.date ?? Math.max(this.#time, command?.time ?? 0);
     this.#times.set(index, this.#time);
     if (command?.kind !== 'command') return;
 
     const sequence = `${command.sessionId}/${command.sequence}`;
+    if (effect?.hasRun === false && !this.#bySequence.has(sequence)) return;
     const first = this.#bySequence.get(sequence) ?? index;
     this.#bySequence.set(sequence, first);
     this.#firstIndexes.set(index, first);
@@ -45,7 +49,7 @@ export class CommittedLog {
     return this.#firstIndexes.get(index) ?? index;
   }
 
-  /** The cluster time once the entry is applied, or 0 in a gap. */
+  /** The cluster time or the date once the entry is applied, or 0 in a gap. */
   timeAt(index: number): number {
     return this.#times.get(index) ?? 0;
   }

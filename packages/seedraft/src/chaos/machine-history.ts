@@ -11,8 +11,10 @@ import type { CommittedLog } from './committed-log.ts';
 export interface Request {
   /** The command, as `identify` gives it. Null for a query. */
   readonly command: string | null;
+  readonly sent?: unknown;
   /** The index at which it was answered, if it was. */
   index?: number;
+  answer?: unknown;
 }
 
 export interface MachineEvidence {

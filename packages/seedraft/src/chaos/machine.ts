@@ -7,6 +7,7 @@ import {
   type UserOperation,
   type UserSystem,
 } from 'seedraft/sim';
+import { type Answer, decodeAnswer, type Rejection } from '#machine';
 import { runUserCode, WorkloadDraw } from '#simulator';
 import type { LoadedMachine } from '../server/load-machine.ts';
 import { UsageError } from '../support/exit-codes.ts';
@@ -20,6 +21,7 @@ import { tryConnect } from './clients/native.ts';
 import { identify } from './committed-log.ts';
 import type { Request } from './machine-history.ts';
 import type { HistoryRecorder } from './recorder.ts';
+import { hasNotRun } from './tables-history.ts';
 import type { Session } from './workload.ts';
 
 export interface ChaosMachine {
@@ -49,6 +51,7 @@ export class MachineClients {
   /** By the position of the invocation among the events. */
   readonly requests = new Map<number, Request>();
   readonly #recorder: HistoryRecorder;
+  readonly #hasTables: boolean;
   readonly #clients: readonly { readonly own: UserClient; readonly draw: WorkloadDraw }[];
   /** The distinct queries so far. Only the workload knows valid ones. */
   readonly #queries = new Map<string, UserOperation>();
@@ -56,6 +59,7 @@ export class MachineClients {
   constructor({ system }: ChaosMachine, plan: Plan, recorder: HistoryRecorder) {
     const randomness = new Randomness(plan.root);
     this.#recorder = recorder;
+    this.#hasTables = system.hasTables === true;
     this.#clients = Array.from({ length: plan.workload.clients }, (_, at) => ({
       own: runUserCode('the workload', () => system.workload(at)),
       draw: new WorkloadDraw(randomness.stream('client.own', at), at, plan.workload),
@@ -77,6 +81,7 @@ export class MachineClients {
         process = this.#recorder.newProcess('native');
         return ending.code !== 'TIMEOUT';
       }
+      if (ending === null) return true;
       const call = { f: operation.f, input: inputOf(operation) };
       runUserCode('learn of the workload', () => own.learn?.(call, ending.output));
       return true;
@@ -99,11 +104,12 @@ export class MachineClients {
     }
   }
 
+  /** Null if a definition with tables has not run it. */
   async #perform(
     client: Client,
     process: number,
     operation: UserOperation,
-  ): Promise<{ readonly output: unknown } | SeedraftError> {
+  ): Promise<{ readonly output: unknown } | SeedraftError | null> {
     const { f, command, query, isChecked = true } = operation;
     const recorder = isChecked ? this.#recorder : null;
     const isQuery = query !== undefined;
@@ -111,12 +117,16 @@ export class MachineClients {
       this.#queries.set(identify(query), operation);
     }
 
-    const request: Request = { command: isQuery ? null : identify(command) };
+    const request: Request = {
+      command: isQuery ? null : identify(command),
+      sent: query ?? command,
+    };
     if (isChecked) this.requests.set(this.#recorder.events.length, request);
     recorder?.invoke(process, f, inputOf(operation));
     let answer: unknown;
+    let index: number;
     try {
-      ({ value: answer, index: request.index } = await client.indexed(
+      ({ value: answer, index } = await client.indexed(
         isQuery
           ? { type: 'query', mode: 'linearizable', query }
           : { type: 'command', command, apart: null },
@@ -128,6 +138,14 @@ export class MachineClients {
       else recorder?.unknown(process, f);
       return error;
     }
+
+    if (this.#hasTables && hasNotRun(answer)) {
+      recorder?.failed(process, f);
+      return null;
+    }
+    if (this.#hasTables && (answer as Answer)[1] === 'MACHINE_ERROR')
+      this.#recorder.unexpected.push(`${f} threw ${(decodeAnswer(answer) as Rejection).details}`);
+    Object.assign(request, { index, answer });
 
     const output = runUserCode(`output of ${f}`, () =>
       operation.output ? operation.output(answer) : answer,

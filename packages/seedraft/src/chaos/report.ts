@@ -87,7 +87,8 @@ function statistics(result: ChaosResult, machine: ChaosMachine | undefined): str
       `${result.kills} kills, ${result.elections} elections`,
   ];
   if (machine !== undefined) {
-    return [...run, `history of ${sanitizeLine(machine.file)} ${checked}; ${convergence.message}`];
+    const history = `history of ${sanitizeLine(machine.file)} ${checked}; ${convergence.message}`;
+    return [...run, history, ...(result.checked === undefined ? [] : [result.checked])];
   }
   return [
     ...run,
