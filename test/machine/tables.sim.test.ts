@@ -6,10 +6,12 @@ import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 import * as fc from 'fast-check';
 import { defineMachine, reject, table, violation } from 'seedraft';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
+import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { simulate } from '../tools/struck.ts';
-import { booking, runOf, SEATS, seatsWith, seatTable } from './fixtures.ts';
+import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from './fixtures.ts';
 import upgraded from './shop.ts';
 import { CROWDED, CUT_OFF, ROTTEN, UPGRADE } from './table-scenarios.ts';
 
@@ -189,6 +191,34 @@ test.each([
     check: `MACHINE.${check}`,
     sentence: expect.stringMatching(sentence),
   });
+});
+
+test('a migration that has met no row is named as not tested', () => {
+  const state = () => ({ seats: table(), waiting: table(), count: 0 });
+  const migrate = { seats: (row) => row, waiting: (row) => row, count: (count) => count };
+  const { untested } = runOf({
+    before: seatTable({}, { state }),
+    machine: seatTable({}, { state, version: 2, migrate }),
+  });
+  expect(untested.map(({ sentence }) => sentence)).toEqual(['the migration waiting never ran']);
+});
+
+test('the report shows the rows that a step changed, by their keys', () => {
+  const machine = seatTable(
+    booking(({ seats }, { seat, guest }) => void seats.set(['hall', seat], guest)),
+    fewSeats,
+  );
+  const { recording } = record(
+    scenarioToPlan(defineScenario(SHORT), '1', planOptionsOf(systemOf({ machine }))),
+    { own: systemOf({ machine }) },
+  );
+  const [{ rows }] = recording.header.diagnosis.states;
+  expect(rows.filter(({ isChanged }) => isChanged)).toMatchObject([
+    {
+      path: expect.stringMatching(/^state\.seats\.get\(\["hall",\d+\]\)$/),
+      values: ['nothing', expect.any(String)],
+    },
+  ]);
 });
 
 test('a corrected handler is no finding', () => {

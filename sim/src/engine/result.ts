@@ -93,9 +93,12 @@ export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
 }
 
 export interface HandlerCount {
-  readonly kind: 'command' | 'query' | 'timer';
+  readonly kind: 'command' | 'query' | 'timer' | 'migration';
   readonly name: string;
-  /** For a timer: its runs. An entry of the log counts once, however many members apply it. */
+  /**
+   * For a timer or a migration: its runs. An entry of the log counts once, however many members
+   * apply it.
+   */
   readonly accepted: number;
   readonly rejected: number;
 }

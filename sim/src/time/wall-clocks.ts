@@ -8,8 +8,8 @@ import { largestDrift } from '../plan/settings.ts';
 import type { Micros } from './clock.ts';
 import type { Randomness } from './random.ts';
 
-/** The date at which a run begins. Drawn dates lie on both sides of it. */
-export const FIRST_DATE = Date.UTC(2030, 0, 1, 12);
+/** A run begins at noon of 1 January 2030, UTC. Drawn dates lie on both sides of that. */
+export const FIRST_DATE = 1_893_499_200_000;
 
 const MAX_ERROR = 400;
 const YEAR = 365 * 86_400_000;

@@ -125,8 +125,7 @@ function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   if (isList(value)) return new Map(value.map((item, at) => [`[${at}]`, item]));
   if (value instanceof Set)
     return new Map(Array.from(value, (item) => [`.has(${shown(item)})`, true]));
-  if (value instanceof Map)
-    return new Map(Array.from(value, ([key, one], at) => [entryStep(key, at), one]));
+  if (value instanceof Map) return entriesOf(value);
 
   const fields = Array.isArray(value)
     ? (value as [string | number, unknown][])
@@ -134,8 +133,18 @@ function partsOf(value: unknown): ReadonlyMap<string, unknown> | null {
   return new Map(fields.map(([key, one]) => [stepOf(key), one]));
 }
 
-function entryStep(key: unknown, at: number): string {
-  return typeof key === 'object' && key !== null ? `.values()[${at}]` : `.get(${shown(key)})`;
+/** The tuple of a table names its row. Other objects, and equal tuples, are known by position. */
+function entriesOf(map: ReadonlyMap<unknown, unknown>): ReadonlyMap<string, unknown> {
+  const isTuple = (key: unknown): boolean =>
+    Array.isArray(key) && key.every((part) => /string|number/.test(typeof part));
+  const parts = new Map<string, unknown>();
+  for (const [key, value] of map) {
+    const isObject = typeof key === 'object' && key !== null;
+    const step = `.get(${shown(key)})`;
+    const isNamed = !isObject || (isTuple(key) && !parts.has(step));
+    parts.set(isNamed ? step : `.values()[${parts.size}]`, value);
+  }
+  return parts;
 }
 
 export function stepOf(key: string | number): string {

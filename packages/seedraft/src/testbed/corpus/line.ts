@@ -109,7 +109,7 @@ const exercised = {
   handlers: z
     .array(
       z.strictObject({
-        kind: z.enum(['command', 'query', 'timer']),
+        kind: z.enum(['command', 'query', 'timer', 'migration']),
         name: z.string(),
         ...each(['accepted', 'rejected'] as const, count),
       }),

@@ -21,21 +21,29 @@ export class Progress {
   latest: { readonly member: MemberState; readonly time: number } | null = null;
   readonly #operations = new Map<string, Count>();
   readonly #timers = new Map<string, Count>();
+  readonly #migrations = new Map<string, Count>();
   #position = 0;
   /** False while a member takes a step that another has taken before. */
   #isNew = true;
 
-  constructor({ commands, queries, timers }: Spec) {
+  /** `migrations` are the tables and fields that the run's upgrade is to migrate. */
+  constructor({ commands, queries, timers }: Spec, migrations: Iterable<string> = []) {
     const counts = { accepted: 0, rejected: 0 };
     for (const name of commands.keys())
       this.#operations.set(name, { kind: 'command', name, ...counts });
     for (const name of queries.keys())
       this.#operations.set(name, { kind: 'query', name, ...counts });
     for (const name of timers.keys()) this.#timers.set(name, { kind: 'timer', name, ...counts });
+    for (const name of migrations)
+      this.#migrations.set(name, { kind: 'migration', name, ...counts });
   }
 
   get handlers(): HandlerCount[] {
-    return [...this.#operations.values(), ...this.#timers.values()].map((one) => ({ ...one }));
+    return [
+      ...this.#operations.values(),
+      ...this.#timers.values(),
+      ...this.#migrations.values(),
+    ].map((one) => ({ ...one }));
   }
 
   /** Undefined for an operation that only the earlier version has. */
@@ -52,6 +60,11 @@ export class Progress {
     return withTimerRuns(spec, (name) => {
       if (this.#isNew) this.ran(name);
     });
+  }
+
+  migrated(name: string): void {
+    const count = this.#migrations.get(name);
+    if (count !== undefined) count.accepted += 1;
   }
 
   ran(timer: string): void {

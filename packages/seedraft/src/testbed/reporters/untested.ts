@@ -34,7 +34,7 @@ function withFaultsAsOne(untested: readonly Untested[]): readonly Untested[] {
 export function exercisedLines({ writtenFaults = [], handlers = [] }: Exercised): string[] {
   const calls = handlers.map(({ kind, name, accepted, rejected }) => {
     const counts = `${number(accepted)} accepted, ${number(rejected)} rejected`;
-    return `${kind} ${name}: ${kind === 'timer' ? plural(accepted, 'run') : counts}`;
+    return `${kind} ${name}: ${kind === 'timer' || kind === 'migration' ? plural(accepted, 'run') : counts}`;
   });
   const faults = writtenFaults
     .filter(({ struck, missed }) => struck > 0 && missed > 0)

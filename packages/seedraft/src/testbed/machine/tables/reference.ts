@@ -363,10 +363,20 @@ export class TableReference {
 
   #note({ task, seed }: Ran, kept: Outcome): void {
     const { timeline, progress } = this.#parts;
-    const { index, date: time } = this.#last;
+    const { index, date: time, version } = this.#last;
     if (task.kind === 'timer' && kept.failure === null) {
       timeline.timer(task.name, seed);
       progress.ran(task.name);
+    }
+    if (task.kind === 'migration' && kept.failure === null && !version.isEarlier)
+      progress.migrated(task.name);
+    // The switch migrates all fields at once.
+    if (
+      task.kind === 'catalog' &&
+      kept.writes.some(([name]) => name === FIELDS) &&
+      !version.isEarlier
+    ) {
+      for (const name of version.executor.declarations.fields) progress.migrated(name);
     }
     if (task.kind !== 'command' || kept.failure?.thrown instanceof EntryFull) return;
     const [request, answer] = [task.subject as Request, answerOf(kept)];

@@ -20,7 +20,8 @@ export function tableRun(
   const checker = new Checker(MACHINE_CHECKS);
   const current = new Version(spec, false, checker.watch);
   const before = earlier && new Version(earlier, true, checker.watch);
-  const progress = new Progress(spec);
+  const isSwitch = earlier !== undefined && earlier.version < spec.version;
+  const progress = new Progress(spec, isSwitch ? spec.migrations.keys() : []);
   const seeds = new Seeds(root);
   const timeline = new Timeline(spec, seeds);
   const reference = new TableReference({ current, checker, progress, seeds, timeline, latestDate });
