@@ -19,7 +19,7 @@ const shop = { machine: upgraded.machine, model: upgraded.model };
 const PASS = { verdict: 'pass', sentence: null };
 
 test('a migration and a rollback agree with the model, in memory and on disk', () => {
-  const result = simulate(upgraded, UPGRADE, 1);
+  const result = simulate(upgraded, UPGRADE, 2);
   expect(result).toMatchObject({ ...PASS, untested: [], faults: { rollback: expect.any(Number) } });
   expect(result.warnings).toBeUndefined();
 });
