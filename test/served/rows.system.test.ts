@@ -76,14 +76,17 @@ const manyUsers = (count) =>
 test('status, the page and the metrics show tables and handlers; the log has few, readable stacks', async () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
-  const { node, seedraft, page, data } = await serve({ log: undefined });
+  const { node, seedraft, page, data } = await serve({
+    log: undefined,
+    apis: { http: '127.0.0.1:0' },
+  });
   expect((await seedraft('call', 'add', '"ada"')).code).toBe(0);
   await expect(node.commands.add('')).rejects.toThrow('EMPTY');
   const began = performance.now();
+  const url = `http://${node.apis.http}/commands/${encodeURIComponent(ODD_NAME)}`;
+  const body = JSON.stringify(`\u001b${'x'.repeat(9000)}`);
   for (let n = 0; n < 30; n += 1)
-    await expect(node.commands[ODD_NAME](`\u001b${'x'.repeat(9000)}`)).rejects.toThrow(
-      'MACHINE_ERROR',
-    );
+    expect((await fetch(url, { method: 'POST', body })).status).toBe(500);
 
   const stacks = warn.mock.calls.map(([, text]) => text).filter((text) => text.includes('failed'));
   expect(stacks.length).toBeLessThanOrEqual(2 * Math.ceil((performance.now() - began) / 10_000));
