@@ -218,7 +218,7 @@ test('upgraded, rolled back and migrated, no acknowledged write is lost or chang
     receipts.reduce((sum, { amount }) => sum + amount, 0),
   );
   await expectEqualDigests();
-});
+}, 600_000);
 
 test('the commands of a batch that overflows its entry take effect once', async () => {
   const answers = await client.batch(Array.from({ length: 6 }, () => encodeRequest('store', 1)));

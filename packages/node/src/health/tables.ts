@@ -1,5 +1,5 @@
 /** Tells the operator how far the deployment of a definition with tables has come. */
-import type { Evaluation, MachineInfo, Replica, TableStatus } from 'seedraft/replica';
+import type { Evaluation, Replica, TableStatus } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
 
@@ -32,7 +32,7 @@ function readableTables(evaluation: Evaluation): readonly TableStatus[] {
 
 export function describeOutdated({ machine }: NodeEnvironment): string | null {
   const { version } = machine.evaluation!.head();
-  const own = machine.machineInfo as MachineInfo;
+  const own = machine.machineInfo!;
   if (version <= own.version) return null;
   return `The rows have version ${version}, and this member runs version ${own.version} of the machine. It stores and votes, but cannot lead or answer queries. The switch cannot be undone: start it with version ${version} or later.`;
 }
