@@ -40,20 +40,35 @@ type HasTables<State> = true extends {
   ? true
   : false;
 
+/** With tables there is no `state` to read, since only handlers can read rows. */
+export type MachineOf<State extends object> = DefinedMachine<
+  HasTables<State> extends true ? never : State
+>;
+
+/**
+ * The signatures that tables put before those of MachineDefinition. Inside it, the condition would
+ * keep a definition from being assigned to one of a wider state.
+ */
+type WithTables<State, Commands, Queries> =
+  HasTables<State> extends true
+    ? {
+        (): DefinedMachine<never>;
+        /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
+        isRejection(
+          error: unknown,
+        ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection>;
+      }
+    : unknown;
+
 /** A function that creates the StateMachine, so it serves wherever `machine` is asked for. */
 export interface MachineDefinition<
   State extends object = object,
   Commands = unknown,
   Queries = unknown,
 > {
-  (): HasTables<State> extends true ? TableMachine : DefinedMachine<State>;
+  (): DefinedMachine<State>;
   /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
-  isRejection(
-    error: unknown,
-  ): error is
-    | Errors<Commands>
-    | Errors<Queries>
-    | (HasTables<State> extends true ? ErrorOf<TableRejection> : never);
+  isRejection(error: unknown): error is Errors<Commands> | Errors<Queries>;
   /** @internal */
   readonly spec: Spec;
   /** @internal */
@@ -83,15 +98,16 @@ export function defineMachine<
     readonly commands: Handlers<NoInfer<State>, CommandSchemas> & Commands;
     readonly queries?: Handlers<NoInfer<State>, QuerySchemas> & Queries;
   },
-): MachineDefinition<State, Commands, Queries> {
+): WithTables<State, Commands, Queries> & MachineDefinition<State, Commands, Queries> {
   const spec = specOf(definition);
   const isOperation = (name: string): boolean => spec.commands.has(name) || spec.queries.has(name);
-  return Object.assign(() => machineOf(spec) as never, {
+  const defined = Object.assign(() => machineOf(spec) as never, {
     spec,
     isRejection: (error: unknown): error is never =>
       error instanceof RejectedError && isOperation(error.operation),
     calls: (transport: Transport) => callsOf(spec, transport) as Calls<Commands, Queries>,
   });
+  return defined as WithTables<State, Commands, Queries> & typeof defined;
 }
 
 function machineOf(spec: Spec): TableMachine | DefinedMachine {

@@ -4,6 +4,7 @@ export {
   defineMachine,
   isMachineDefinition,
   type MachineDefinition,
+  type MachineOf,
   type Transport,
 } from './define.ts';
 export { DefinedMachine } from './machine.ts';

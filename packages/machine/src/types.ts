@@ -32,20 +32,20 @@ export type Handlers<State, Schemas> = {
   readonly [Name in keyof Schemas]: Handler<State, Schemas[Name]> | Handler<State>['run'];
 };
 
-/** Acts at a cluster time that follows from the state. */
+/** Acts at a time that follows from the state. */
 export interface Timer<State> {
   /** When `run` is due, or undefined for never. Called after every command. */
   readonly at: (state: State) => number | undefined;
   /**
-   * Changes the state so that `at` moves on. `time` is what `at` returned, unless that had passed
-   * by then.
+   * Changes the state so that `at` moves on. With tables, `time` is the current one. Otherwise it is
+   * what `at` returned, unless that had passed by then.
    */
   readonly run: (state: State, context: HandlerContext) => void;
 }
 
-export interface MigrationContext {
+export interface MigrationContext<K = Key> {
   /** The key of the row, or the name of the field. */
-  readonly key: Key;
+  readonly key: K;
   /**
    * Turns a stored `time` into a date. It changes only the cluster times of a definition that had
    * no tables.
@@ -54,22 +54,22 @@ export interface MigrationContext {
 }
 
 /** Converts a row or a field of an earlier version. It must depend on its arguments alone. */
-export type Migration<Value = unknown> = (
+export type Migration<Value = unknown, K = Key> = (
   // biome-ignore lint/suspicious/noExplicitAny: the type of an earlier row is gone.
   value: any,
   version: number,
-  context: MigrationContext,
+  context: MigrationContext<K>,
 ) => Value;
 
 type Migrations<State> = {
-  readonly [Name in keyof State]?: Migration<
-    State[Name] extends AnyTable<infer Row> ? Row : State[Name]
-  >;
+  readonly [Name in keyof State]?: State[Name] extends Table<infer K, infer Row, infer _>
+    ? Migration<Row, K>
+    : Migration<State[Name], Name>;
 };
 
 /** Matches a table whatever its keys and indexes are. */
 // biome-ignore lint/suspicious/noExplicitAny: keys are given and returned, so none other matches.
-export type AnyTable<Row = any> = Table<any, Row, any>;
+export type AnyTable = Table<any, any, any>;
 
 export interface MachineOptions<State> {
   /** With a name, a data directory or backup refuses to open under another machine. */

@@ -4,7 +4,7 @@ import type { Ticket } from 'seedraft/client';
 import type { RaftConfig } from 'seedraft/core';
 import type { Address, ClientRole, NodeEvent, NodeOptions, Start, StartCode } from 'seedraft/node';
 import type { StateMachine } from 'seedraft/replica';
-import type { Calls, MachineDefinition } from '#machine';
+import type { Calls, MachineDefinition, MachineOf } from '#machine';
 import { isBundled, KEEP_OUTSIDE_BUNDLE } from '../support/bundled.ts';
 import { withLocalCommands } from '../support/shell.ts';
 import type { MemberOptions } from './member-options.ts';
@@ -177,7 +177,7 @@ export class NodeStartError extends Error {
  */
 export function createNode<State extends object, Commands, Queries>(
   options: WithMachine<MachineDefinition<State, Commands, Queries>>,
-): Promise<TypedNodeHandle<ReturnType<MachineDefinition<State>>> & Calls<Commands, Queries>>;
+): Promise<TypedNodeHandle<MachineOf<State>> & Calls<Commands, Queries>>;
 /** Starts a member whose `propose` and `query` have the types of the class. */
 export function createNode<Machine extends StateMachine>(
   options: WithMachine<() => Machine>,
