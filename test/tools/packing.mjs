@@ -70,8 +70,8 @@ test('the matchers', () => {
 `;
 
 /** The bug in the machine that `init` writes. */
-const BUG = '!seats.has(seat) &&';
-const FIX = `${BUG} ![...seats.values()].includes(guest) &&`;
+const BUG = 'table<number, string>()';
+const FIX = `${BUG}.unique('guest', (guest) => guest)`;
 
 function edit(file, old, replacement) {
   const text = readFileSync(file, 'utf8');

@@ -14,14 +14,14 @@ export interface Template {
 }
 
 /** The README shows this text. Its bug is for `fuzz` to find: a guest can book two seats. */
-const MACHINE = `import { defineMachine } from 'seedraft';
+const MACHINE = `import { defineMachine, table } from 'seedraft';
 import { z } from 'zod';
 
 export default defineMachine({
-  state: () => ({ seats: new Map<number, string>() }),
+  state: () => ({ seats: table<number, string>() }),
   commands: {
     book: {
-      input: z.object({ seat: z.int().min(1).max(50), guest: z.string() }),
+      input: z.object({ seat: z.int().min(1).max(50), guest: z.string().max(100) }),
       run: ({ seats }, { seat, guest }) => !seats.has(seat) && Boolean(seats.set(seat, guest)),
     },
   },
