@@ -171,7 +171,8 @@ const replayed = defineMachine({
 });
 replayed satisfies AnyDefinition;
 replayed().state.seats satisfies Map<number, string>;
-if (replayed.isRejection(error)) error.code satisfies 'TAKEN' | 'UNKNOWN_OPERATION' | 'INVALID_INPUT';
+if (replayed.isRejection(error))
+  error.code satisfies 'TAKEN' | 'UNKNOWN_OPERATION' | 'INVALID_INPUT';
 
 export async function generic<State extends object>(state: () => State): Promise<State[]> {
   const machine = defineMachine({ state, migrate: state, commands });

@@ -53,7 +53,9 @@ type WithTables<State, Commands, Queries> =
   HasTables<State> extends true
     ? {
         (): DefinedMachine<never>;
-        /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
+        /**
+         * Whether an operation of this machine was rejected with this error. Narrows its `code`.
+         */
         isRejection(
           error: unknown,
         ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection>;

@@ -37,8 +37,8 @@ export interface Timer<State> {
   /** When `run` is due, or undefined for never. Called after every command. */
   readonly at: (state: State) => number | undefined;
   /**
-   * Changes the state so that `at` moves on. With tables, `time` is the current one. Otherwise it is
-   * what `at` returned, unless that had passed by then.
+   * Changes the state so that `at` moves on. With tables, `time` is the current one. Otherwise it
+   * is what `at` returned, unless that had passed by then.
    */
   readonly run: (state: State, context: HandlerContext) => void;
 }

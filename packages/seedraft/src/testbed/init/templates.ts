@@ -64,7 +64,7 @@ testScenario('scenarios/leader-crashes.yaml', { config, seeds: 5 });
 
 test('any commands keep the invariants, even after a snapshot', async () => {
   await fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
-});
+}, 60_000);
 `;
 
 /** Returns the files to create. A CommonJS project gets `.mts`, which marks an ES module. */
