@@ -4,6 +4,7 @@ import type { UserSystem } from 'seedraft/sim';
 import { hasTables, isMachineDefinition, type Spec } from '#machine';
 import { MACHINE_CHECKS } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
 import { Checker } from './checker.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
 import { DateProbe } from './date-probe.ts';
@@ -58,7 +59,7 @@ function complete(config: DefinitionConfig): UserSystem {
   };
   if (earlier !== undefined && isTransactional(earlier) !== isTransactional(spec)) {
     throw new UsageError(
-      'before and machine must both have tables, or both have none: data gets from one kind to the other by `npx seedraft migrate`, not by a rolling upgrade. Remove before',
+      `before and machine must both have tables, or both have none: data gets from one kind to the other by \`${commandLine('migrate')}\`, not by a rolling upgrade. Remove before`,
     );
   }
   if (earlier !== undefined && isTransactional(spec) && earlier.version > spec.version) {
