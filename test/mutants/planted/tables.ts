@@ -105,4 +105,12 @@ export const TABLES: readonly ProgramMutant[] = [
     replace: '    if (found === undefined) throw',
     test: { file, name: 'a leader stops at an old row from its disk' },
   },
+  {
+    id: 'OWN-DATE',
+    title: 'a leader whose clock is a year ahead moves the date',
+    file: 'packages/replica/src/evaluation/announcements.ts',
+    find: 'reached + MAX_SKEW)',
+    replace: 'reached + Infinity)',
+    test: LOST_ENTRIES,
+  },
 ];
