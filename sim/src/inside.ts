@@ -60,6 +60,7 @@ export {
   withTimeOf,
 } from './machine/system.ts';
 export { largestDrift } from './plan/settings.ts';
+export { FIRST_DATE } from './plan/wall-clocks.ts';
 export { seconds } from './properties/rule.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
@@ -83,7 +84,6 @@ export {
 export { type DatedTimers, type FarDeadlines, TIMER_HORIZON } from './time/deadlines.ts';
 export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from './time/host.ts';
 export { formatDuration } from './time/units.ts';
-export { FIRST_DATE } from './time/wall-clocks.ts';
 export { type Difference, firstDifferingPart } from './values/compare.ts';
 export { isRecord, sorted } from './values/copy.ts';
 export { shown } from './values/show.ts';

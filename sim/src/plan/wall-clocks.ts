@@ -3,10 +3,10 @@
  * runs one is a year ahead. Apart from that they follow true time, whatever monotonic clocks do.
  */
 import type { MemberId } from 'seedraft/core';
-import type { Plan } from '../plan/plan.ts';
-import { largestDrift } from '../plan/settings.ts';
-import type { Micros } from './clock.ts';
-import type { Randomness } from './random.ts';
+import type { Micros } from '../time/clock.ts';
+import type { Randomness } from '../time/random.ts';
+import type { Plan } from './plan.ts';
+import { largestDrift } from './settings.ts';
 
 /** A run begins at noon of 1 January 2030, UTC. Drawn dates lie on both sides of that. */
 export const FIRST_DATE = 1_893_499_200_000;
