@@ -199,6 +199,11 @@ test('a field cannot become a table, which would seem to be empty', () => {
   expect(alone.command('remove', 1).details).toContain('state.fee cannot change');
 });
 
+test('from version 3 on, a migration that ignores the version is refused', () => {
+  const migrate = { users: (user) => ({ cents: 100 * user.cents }) };
+  expect(() => version(3, () => ({ users: users() }), migrate)).toThrow('migrate.users must test');
+});
+
 test('no handler runs on rows of a later version', () => {
   const alone = filled();
   alone.restart(second());

@@ -80,6 +80,12 @@ function validated(definition: unknown): Spec {
     timers: groupOf('timers', groups.timers, timerOf),
     invariants: groupOf('invariants', groups.invariants, functionOf<() => unknown>),
   };
+  const [blind] = [...spec.migrations].find(([, { length }]) => length === 1) ?? [];
+  if (blind !== undefined && spec.version > 2) {
+    fail(
+      `migrate.${blind} must test its second parameter, or it would convert the rows of an earlier migration again: (row, version) => (version < 2 ? ... : row)`,
+    );
+  }
   if (spec.commands.size === 0) fail('commands must have at least one command');
   const twice = [...spec.queries.keys()].find((query) => spec.commands.has(query));
   if (twice !== undefined) fail(`${twice} is both a command and a query: rename one of them`);
