@@ -183,7 +183,7 @@ test('a migration that would fail is found on a backup, and keeps a member from 
 
   expect(await tried(2, '(user) => user')).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('1,500 rows were tried'),
+    stdout: expect.stringContaining('passed on 1,500 rows'),
   });
   // The two rows lie in different chunks.
   const twice = '(user, _, { key }) => (key % 1400 === 7 ? { email: "same" } : user)';

@@ -2,6 +2,7 @@
  * `seedraft migrate`: tries a migration on a backup with tables, or converts the backup of a
  * definition without them. Needs no running member.
  */
+
 import { defaultConfig } from 'seedraft/core';
 import { describeMachine, mayContinue } from 'seedraft/node';
 import { machineChunksIn } from 'seedraft/replica';
@@ -12,6 +13,7 @@ import { machineOfBackup, partsOf, whyUnrestorable } from '../../server/restore.
 import { sanitize, sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
+import { plural } from '../../testbed/reporters/layout.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { holdBackup } from '../shared/local-backup.ts';
@@ -108,7 +110,7 @@ function dryRun(
   if (flags.json) outObject({ passed: true, from, to, rows, changedIndexes, dropped });
   else {
     const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
-    out(`The dry run ${versions} has passed: ${rows.toLocaleString('en')} rows were tried.`);
+    out(`The dry run ${versions} has passed on ${plural(rows, 'row')}.`);
   }
   return EXIT.pass;
 }
@@ -159,7 +161,7 @@ function printConversion(
     const what =
       rows === null
         ? kept
-        : `a table of ${rows.toLocaleString('en')} rows, ${from === null ? kept : `from ${from}`}`;
+        : `a table of ${plural(rows, 'row')}, ${from === null ? kept : `from ${from}`}`;
     return `${name}: ${what}${isMigrated ? `, through migrate.${name}` : ''}`;
   });
   const next =
