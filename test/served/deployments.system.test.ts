@@ -5,7 +5,7 @@
  * others.
  *
  * The tests share one cluster. `OTHER_NODES=/a/bin/node,/b/bin/node` runs members 2 and 3 on those.
- * With that or SOAK_TESTS, the upgrade and its rollback reach all members, and otherwise one.
+ * With that or SOAK_TESTS, all tests run, and the upgrade and its rollback reach every member.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -231,24 +231,27 @@ test('the commands of a batch that overflows its entry take effect once', async 
   expect(await client.queries.total('stored')).toBe(ran + 6);
 });
 
-test('a new member gets the rows, and its state limit refuses only what would add to them', async () => {
-  for (const { clients } of members) await client.snapshot({ address: clients });
-  const joining = await addMember();
-  joining.release = 'cents';
-  start(joining, '--join', members[0].clients, '--max-state', '5MiB');
-  await joining.process.said(/members as of entry \d+: 1, 2, 3, 4\n/);
-  await expectEqualDigests();
+test.runIf(IS_THOROUGH)(
+  'a new member gets the rows, and its state limit refuses only what would add to them',
+  async () => {
+    for (const { clients } of members) await client.snapshot({ address: clients });
+    const joining = await addMember();
+    joining.release = 'cents';
+    start(joining, '--join', members[0].clients, '--max-state', '5MiB');
+    await joining.process.said(/members as of entry \d+: 1, 2, 3, 4\n/);
+    await expectEqualDigests();
 
-  const codeOfStore = () => client.commands.store(1).catch(({ code }) => code);
-  await expect.poll(codeOfStore).toBe('STATE_LIMIT');
-  await client.commands.purge();
-  await expect.poll(codeOfStore).toBe(undefined);
-});
+    const codeOfStore = () => client.commands.store(1).catch(({ code }) => code);
+    await expect.poll(codeOfStore).toBe('STATE_LIMIT');
+    await client.commands.purge();
+    await expect.poll(codeOfStore).toBe(undefined);
+  },
+);
 
 const earlier = (bytes) =>
   Buffer.from(Buffer.from(bytes).toString('latin1').replace('mark 1', 'mark 0'), 'latin1');
 
-test.each([
+test.runIf(IS_THOROUGH).each([
   ['an old', (key, bytes) => sealRow(key, earlier(openRow(key, bytes).value))],
   ['a flipped', (_, bytes) => earlier(bytes)],
 ])('%s row stops its member, which then recovers from the others', async (_, damage) => {

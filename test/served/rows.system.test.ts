@@ -169,65 +169,68 @@ test('rows come back as they were imported, which only an admin may do', async (
   expect(await node.queries.size()).toBe(706);
 });
 
-test('a migration that would fail is found on a backup, and keeps a member from being ready', async () => {
-  const { node, start, cwd, seedraft, page } = await serve();
-  for (let from = 0; from < 1500; from += 250)
-    await node.propose(
-      encodeImport({ table: 'users', rows: manyUsers(1500).slice(from, from + 250) }),
+test.runIf(process.env.SOAK_TESTS)(
+  'a migration that would fail is found on a backup, and keeps a member from being ready',
+  async () => {
+    const { node, start, cwd, seedraft, page } = await serve();
+    for (let from = 0; from < 1500; from += 250)
+      await node.propose(
+        encodeImport({ table: 'users', rows: manyUsers(1500).slice(from, from + 250) }),
+      );
+    await seedraft('backup', 'monday.backup');
+    const tried = (version, migrate) => {
+      writeMachine(cwd, version, migrate);
+      return seedraft(...documented('migrate monday.backup --machine app.ts'));
+    };
+
+    expect(await tried(2, '(user) => user')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('passed on 1,500 rows'),
+    });
+    // The two rows lie in different chunks.
+    const twice = '(user, _, { key }) => (key % 1400 === 7 ? { email: "same" } : user)';
+    expect(await tried(2, twice)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('the row 1407: DUPLICATE_KEY'),
+    });
+
+    await node.stop();
+    const failing = await start({
+      machine: users({ version: 2, migrate: { users: (user) => user.name.first } }),
+    });
+    await expect
+      .poll(() => page('readyz'))
+      .toMatch(/^This member runs version 2.*\nThe dry run of users fails/);
+    expect(await page('metrics')).toContain('seedraft_dry_run{status="failed"} 1');
+    await failing.stop();
+
+    // This one passes its dry run, and then gets stuck half way.
+    let machine;
+    const halting = (user, _, { key }) =>
+      key >= 600 && machine.rows.head.version === 2 ? undefined : { ...user, isNew: true };
+    const halted = await start({
+      machine: () => (machine = users({ version: 2, migrate: { users: halting } })()),
+    });
+    await until('the problem', () =>
+      halted.status().problems.some(({ code }) => code === 'MIGRATION_FAILS'),
     );
-  await seedraft('backup', 'monday.backup');
-  const tried = (version, migrate) => {
-    writeMachine(cwd, version, migrate);
-    return seedraft(...documented('migrate monday.backup --machine app.ts'));
-  };
+    expect((await seedraft('status')).stdout).toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
+    expect(await seedraft('rows', 'export', 'users')).toMatchObject({
+      code: 64,
+      stdout: '',
+      stderr: expect.stringContaining('Give --machine FILE with version 2'),
+    });
+    await seedraft('backup', 'monday.backup', '--force');
+    writeMachine(cwd, 2, '(user) => ({ ...user, isNew: !user.isNew })');
+    expect(
+      (await seedraft(...documented('rows export users --backup monday.backup --machine app.ts')))
+        .stdout,
+    ).toBe(linesOf(manyUsers(1500).map(([key, user]) => [key, { ...user, isNew: true }])));
+    await halted.stop();
 
-  expect(await tried(2, '(user) => user')).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining('passed on 1,500 rows'),
-  });
-  // The two rows lie in different chunks.
-  const twice = '(user, _, { key }) => (key % 1400 === 7 ? { email: "same" } : user)';
-  expect(await tried(2, twice)).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('the row 1407: DUPLICATE_KEY'),
-  });
-
-  await node.stop();
-  const failing = await start({
-    machine: users({ version: 2, migrate: { users: (user) => user.name.first } }),
-  });
-  await expect
-    .poll(() => page('readyz'))
-    .toMatch(/^This member runs version 2.*\nThe dry run of users fails/);
-  expect(await page('metrics')).toContain('seedraft_dry_run{status="failed"} 1');
-  await failing.stop();
-
-  // This one passes its dry run, and then gets stuck half way.
-  let machine;
-  const halting = (user, _, { key }) =>
-    key >= 600 && machine.rows.head.version === 2 ? undefined : { ...user, isNew: true };
-  const halted = await start({
-    machine: () => (machine = users({ version: 2, migrate: { users: halting } })()),
-  });
-  await until('the problem', () =>
-    halted.status().problems.some(({ code }) => code === 'MIGRATION_FAILS'),
-  );
-  expect((await seedraft('status')).stdout).toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
-  expect(await seedraft('rows', 'export', 'users')).toMatchObject({
-    code: 64,
-    stdout: '',
-    stderr: expect.stringContaining('Give --machine FILE with version 2'),
-  });
-  await seedraft('backup', 'monday.backup', '--force');
-  writeMachine(cwd, 2, '(user) => ({ ...user, isNew: !user.isNew })');
-  expect(
-    (await seedraft(...documented('rows export users --backup monday.backup --machine app.ts')))
-      .stdout,
-  ).toBe(linesOf(manyUsers(1500).map(([key, user]) => [key, { ...user, isNew: true }])));
-  await halted.stop();
-
-  await start();
-  await expect
-    .poll(() => page('readyz'))
-    .toMatch(/the rows have version 2\. Start it with version 2/);
-});
+    await start();
+    await expect
+      .poll(() => page('readyz'))
+      .toMatch(/the rows have version 2\. Start it with version 2/);
+  },
+);
