@@ -74,7 +74,7 @@ describe('the feature level', () => {
   test('of a new cluster of a definition rises by itself, and that of the store does not', () => {
     const { cluster, call } = clusterOf({ all: wallet() });
     call('deposit', 1);
-    expect(cluster.replica(cluster.leader()).level).toBe(3);
+    expect(cluster.replica(cluster.leader()).level).toBe(4);
     const store = clusterOf({ all: () => new KvMachine() }).cluster;
     store.run(1000);
     expect(store.replica(1).level).toBe(1);
@@ -110,7 +110,7 @@ describe('the feature level', () => {
     cluster.run(1000);
     expect(cluster.replica(1).level).toBe(1);
     expect(call('deposit', '\ud800').details).toMatch(/need feature level 3/);
-    expect(cluster.call(1, { type: 'RaiseLevel' }).value).toBe(3);
+    expect(cluster.call(1, { type: 'RaiseLevel' }).value).toBe(4);
     call('deposit', 1);
     expect(times).toEqual([0, 0, cluster.replica(1).clusterTime]);
     expect(times[2]).toBeGreaterThan(1000);
