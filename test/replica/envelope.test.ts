@@ -56,8 +56,8 @@ describe('a command envelope', () => {
   test('a newer format stops the member with a message', () => {
     const data = encodeRequest(COMMAND_REQUEST, 1)!;
     // The version is the first element of the tuple: the byte after the array's header.
-    data[1] = 4;
-    expect(() => decodeEnvelope(entryOf(data))).toThrow(/format 4.*upgrade/);
+    data[1] = 9;
+    expect(() => decodeEnvelope(entryOf(data))).toThrow(/format 9.*upgrade/);
   });
 
   test.each([

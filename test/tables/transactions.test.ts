@@ -193,7 +193,8 @@ test('commands that do not fit into the entry are told to try again, and have no
   const batch = [0, 1, 2, 3].map((n) => ['fill', [n, 1, 'x'.repeat(20_000)]]);
   const again = { rejected: 'TRY_AGAIN', details: 'the leader is busy' };
   expect(alone.evaluate(batch)).toEqual([[undefined, undefined, again, again]]);
-  expect(encode(alone.pending[0]).length).toBeLessThan(alone.maxBytes);
+  const [{ commands, results, change }] = alone.pending;
+  expect(encode([commands, results, change]).length).toBeLessThan(alone.maxBytes);
   alone.apply();
   expect(alone.query('size')).toBe(2);
 });

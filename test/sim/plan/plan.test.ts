@@ -40,14 +40,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "a512c254 548514d3",
+        "c62ecd98 d1f0ef72",
         "36c90b19 afa417ee",
-        "d1913108 f6b5d5c8",
-        "a4ee9307 33fd8cd7",
-        "ac9bf6e2 ff9445f2",
+        "53ffc19a 770b0bf7",
+        "63625e5d 804f343a",
+        "3f78a404 e8d498d7",
         "a77eb884 64498fe3",
-        "3209e9a8 729f726",
-        "fd78eb94 84a42e3d",
+        "d8335375 f62ae4b6",
+        "de5de1b 95a010d8",
       ]
     `);
   });
