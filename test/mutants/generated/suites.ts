@@ -21,7 +21,7 @@ const inFolder = (folder: string, names: string): string[] =>
 export const SUITES: Partial<Record<PackageName, readonly string[]>> = {
   machine: inFolder(
     'machine',
-    'edges formats machine values guards upgrades counts hosts mistakes',
+    'edges formats machine values guards upgrades.sim counts.sim hosts.sim mistakes.sim',
   ),
   servers: inFolder(
     'servers',

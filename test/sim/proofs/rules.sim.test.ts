@@ -1,7 +1,7 @@
 /**
  * Proves that every built-in rule fails in a real run of every kind that offers it: it catches a
  * planted bug, and passes the same run without the bug. A new rule needs a proof in rules.ts. The
- * checks of MACHINE have theirs in test/machine/mistakes.test.ts.
+ * checks of MACHINE have theirs in test/machine/mistakes.sim.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';

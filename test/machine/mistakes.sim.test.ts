@@ -10,7 +10,7 @@ import { MACHINE_CHECKS } from '#simulator';
 import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith, seatTable } from './fixtures.ts';
 
 const README = new URL('../../packages/seedraft/src/testbed/machine/README.md', import.meta.url);
-const HERE = expect.stringMatching(/^mistakes\.test\.ts:\d+:\d+$/);
+const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
 const invariants = {
   'one seat a guest': ({ seats }) => new Set(seats.values()).size === seats.size,
@@ -133,7 +133,7 @@ const MISTAKES = [
     () => seatsWith(booking(({ seats }, { seat }) => void seats.set(seat, Date.now()))),
     'ambient onThrow',
     { operation: BOOK, location: HERE },
-    /called Date\.now\(\) at mistakes\.test\.ts.* cluster time/,
+    /called Date\.now\(\) at mistakes\.sim\.test\.ts.* cluster time/,
   ],
   [
     'randomness in a query',
@@ -203,7 +203,7 @@ const MISTAKES = [
     () => seatsWith(booking(({ seats }, { seat }) => seats.get(seat).length)),
     'exception onThrow',
     { operation: BOOK, location: HERE },
-    /threw TypeError: Cannot read properties of undefined .* at mistakes\.test\.ts/,
+    /threw TypeError: Cannot read properties of undefined .* at mistakes\.sim\.test\.ts/,
   ],
   [
     'a timer that stays due',

@@ -382,7 +382,7 @@ describe('the contract of a member', () => {
     [
       'ambient time',
       () => ({ deadline: Date.now() }),
-      /Date.now was called during a simulated run.*protocol\.test\.ts:\d+/,
+      /Date.now was called during a simulated run.*protocol\.sim\.test\.ts:\d+/,
     ],
     ['ambient chance', () => ({ deadline: Math.random() }), /Math.random was called/],
     ['a promise', async () => ({}), /a member must be synchronous/],
@@ -422,7 +422,7 @@ describe('the contract of a member', () => {
       () => {
         throw new RangeError('no such row');
       },
-      /it threw RangeError: no such row \(at .*protocol\.test\.ts:\d+:\d+\)/,
+      /it threw RangeError: no such row \(at .*protocol\.sim\.test\.ts:\d+:\d+\)/,
     ],
   ])('%s is a finding, with its location', (_, step, sentence) => {
     const result = runOf(withMember(step));

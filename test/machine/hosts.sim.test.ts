@@ -148,7 +148,7 @@ describe('the time zone and the locale', () => {
     const workload = () => ({ next: () => ({ f: 'hour', command: 1 }) });
     expect(simulate({ machine, model, workload }, CALM, 1)).toMatchObject({
       verdict: 'violation',
-      warnings: [expect.stringMatching(/^hosts.test.ts:\d+:\d+ uses getHours\(\)/)],
+      warnings: [expect.stringMatching(/^hosts.sim.test.ts:\d+:\d+ uses getHours\(\)/)],
     });
   });
 
@@ -192,7 +192,7 @@ test.each([
     (_, text) => text.localeCompare('b', 'en'),
     /localeCompare\(\), .* versions of Node/,
   ],
-  ['Math.exp', z.int(), () => Math.exp(1), /^hosts.test.ts:\d+:\d+ uses Math.exp\(\)/],
+  ['Math.exp', z.int(), () => Math.exp(1), /^hosts.sim.test.ts:\d+:\d+ uses Math.exp\(\)/],
   ['a URL', z.url(), () => 1, /^the schema of put uses .*URL/],
   ['the environment', z.int(), () => process.env.NO_SUCH_LIMIT, /uses process.env.NO_SUCH_LIMIT/],
   [
