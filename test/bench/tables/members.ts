@@ -13,7 +13,7 @@ import bank from './bank.ts';
 export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 export const MACHINE = fileURLToPath(new URL('bank.js', import.meta.url));
 export const CALLERS = 64;
-const ROWS_PER_COMMAND = 1000;
+const ROWS_PER_COMMAND = 250;
 
 export class BankMember {
   readonly peer: string;
