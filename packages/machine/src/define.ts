@@ -45,22 +45,21 @@ export type MachineOf<State extends object> = DefinedMachine<
   HasTables<State> extends true ? never : State
 >;
 
+/** What a definition with tables has besides MachineDefinition: its built-in rejections. */
+export interface TableDefinition<Commands = unknown, Queries = unknown> {
+  (): DefinedMachine<never>;
+  /** Whether an operation of this machine was rejected with this error. Narrows its `code`. */
+  isRejection(
+    error: unknown,
+  ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection>;
+}
+
 /**
- * The signatures that tables put before those of MachineDefinition. Inside it, the condition would
- * keep a definition from being assigned to one of a wider state.
+ * Inside MachineDefinition, the condition would keep it from being assigned to one of a wider
+ * state.
  */
 type WithTables<State, Commands, Queries> =
-  HasTables<State> extends true
-    ? {
-        (): DefinedMachine<never>;
-        /**
-         * Whether an operation of this machine was rejected with this error. Narrows its `code`.
-         */
-        isRejection(
-          error: unknown,
-        ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection>;
-      }
-    : unknown;
+  HasTables<State> extends true ? TableDefinition<Commands, Queries> : unknown;
 
 /** A function that creates the StateMachine, so it serves wherever `machine` is asked for. */
 export interface MachineDefinition<

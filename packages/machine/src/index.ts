@@ -5,6 +5,7 @@ export {
   isMachineDefinition,
   type MachineDefinition,
   type MachineOf,
+  type TableDefinition,
   type Transport,
 } from './define.ts';
 export { DefinedMachine } from './machine.ts';

@@ -28,6 +28,7 @@ export {
   RejectedError,
   reject,
   type Table,
+  type TableDefinition,
   table,
 } from '#machine';
 export {
