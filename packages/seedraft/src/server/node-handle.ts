@@ -29,7 +29,12 @@ import {
 import { callsOf, DefinedMachine, TableMachine, type Transport } from '#machine';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
-import type { Probes } from './serve/probes.ts';
+
+/** The type in serve/probes.ts would make users' type checks need the optional SDK of S3. */
+interface Probes {
+  readonly address: string;
+  close(): Promise<void>;
+}
 
 const TIMEOUT_MS = 10_000;
 const BRIEF = { digest: false } as const;
