@@ -5,6 +5,7 @@
  * - `x.sim.test.ts` has long seeded runs.
  * - `x.system.test.ts` needs processes, servers, browsers or compilers.
  *
+ * `x.soak.test.ts` is a system test that CI has no time for; `npm run soak -- tests` runs those.
  * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
  */
 import { availableParallelism } from 'node:os';
@@ -83,7 +84,7 @@ function compiledTier(name: string, include: string[]): TestProjectInlineConfigu
 }
 
 /** Tiers with longer files start first, so that no worker is left alone with one at the end. */
-const ORDER = ['system', 'sim', 'bookkeeping', 'quick'];
+const ORDER = ['soak', 'system', 'sim', 'bookkeeping', 'quick'];
 class SlowTiersFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = (file: TestSpecification): number => ORDER.indexOf(file.project.name);
@@ -95,10 +96,11 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,bookkeeping}.test.ts']),
+      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,soak,bookkeeping}.test.ts']),
       sourceTier('bookkeeping', 'test/**/*.bookkeeping.test.ts'),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
+      compiledTier('soak', ['test/**/*.soak.test.ts']),
     ],
     sequence: { sequencer: SlowTiersFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
