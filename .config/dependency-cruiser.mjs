@@ -71,7 +71,8 @@ const LAYERS = {
   'packages/store/src': 'format leveldb-reader backup rows log recovery level',
   'packages/replica/src':
     'contract sessions rows state member.ts membership snapshots guards evaluation clients',
-  'packages/machine/src/tables': 'rows transactions table.ts state.ts evaluation',
+  'packages/machine/src/tables':
+    'operations.ts rows transactions table.ts built-in state.ts evaluation callers.ts effects live',
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader servers shims run',
   'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',

@@ -31,6 +31,14 @@ export type {
   ResetSide,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
+export type {
+  Application,
+  Backlog,
+  HostedMachine,
+  InternalCommand,
+  LiveClient,
+  MachineHost,
+} from './machine/application.ts';
 export { BuiltInChanged, BuiltIns, INHERITED } from './machine/built-ins.ts';
 export { MACHINE_CHECKS } from './machine/checks.ts';
 export {
@@ -56,12 +64,15 @@ export {
   runUserCode,
   type SampledMachine,
   type Sampling,
+  type SoloMachine,
   snapshotOf,
   withTimeOf,
 } from './machine/system.ts';
 export { largestDrift } from './plan/settings.ts';
+export { isMigrationSeed, isSoloSeed, migrationSeeds, soloSeeds } from './plan/solo-seeds.ts';
 export { FIRST_DATE } from './plan/wall-clocks.ts';
 export { seconds } from './properties/rule.ts';
+export { TABLE_RULES } from './properties/table-rules.ts';
 export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { userPatch } from './recording/format/user-state.ts';
@@ -74,7 +85,6 @@ export { StateLog } from './recording/recorder/state-log.ts';
 export { withSubject } from './recording/subject/about.ts';
 export { fieldsIn, fieldValue, mentions, wordsOf } from './recording/subject/matcher.ts';
 export { Run } from './run/run.ts';
-export { isSoloSeed, soloSeeds } from './scenario/machine.ts';
 export {
   AmbientAccess,
   type Substitutes,
@@ -86,7 +96,8 @@ export { current, HOSTS, type Host, type HostUse, onHost, setHostTraps } from '.
 export { formatDuration } from './time/units.ts';
 export { type Difference, firstDifferingPart } from './values/compare.ts';
 export { isRecord, sorted } from './values/copy.ts';
-export { shown } from './values/show.ts';
-export { MachineFailure } from './violations/machine.ts';
+export { asTable, shown } from './values/show.ts';
+export { BrokenRule, MachineFailure } from './violations/machine.ts';
 export { join, msg, ref } from './violations/text.ts';
+export { violated } from './violations/violation.ts';
 export { fitsLog, WorkloadDraw } from './workloads/user-workload.ts';

@@ -4,7 +4,13 @@
  * protocols.
  */
 import { isUtf8 } from 'node:buffer';
-import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import type { Duplex } from 'node:stream';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
@@ -24,6 +30,9 @@ export interface HttpRequest {
   readonly body: Buffer;
   /** The role of the token in `Authorization: Bearer`. */
   readonly access: Access;
+  /** That token, or ''. */
+  readonly token: string;
+  readonly headers: IncomingHttpHeaders;
 }
 
 export type HttpContext = Pick<ProtocolContext, 'limits' | 'gate' | 'origins' | 'access'>;
@@ -33,6 +42,10 @@ export interface HttpAnswer {
   readonly type?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
+  /**
+   * In place of the body: takes over the response after its headers, also if it is closed by then.
+   */
+  readonly stream?: (response: ServerResponse) => void;
 }
 
 export interface HttpService {
@@ -47,7 +60,7 @@ export interface HttpService {
     head: Buffer,
     access: Access,
   ): HttpAnswer | null;
-  /** Close the upgraded connections: the first gracefully, the second at once. */
+  /** Close the upgraded connections and streams: the first gracefully, the second at once. */
   drainUpgraded?(): Promise<void>;
   closeUpgraded?(): void;
 }
@@ -198,33 +211,38 @@ export class HttpDialect implements Dialect {
         contentType: request.headers['content-type'] ?? '',
         body,
         access: this.#accessOf(request),
+        token: tokenOf(request),
+        headers: request.headers,
       });
     } finally {
       this.#busy.delete(request.socket);
     }
   }
 
-  #accessOf({ headers }: IncomingMessage): Access {
-    const bearer = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '');
-    return this.#context.access(bearer?.[1] ?? '');
+  #accessOf(request: IncomingMessage): Access {
+    return this.#context.access(tokenOf(request));
   }
 
   #send(request: IncomingMessage, response: ServerResponse, result: HttpAnswer): void {
-    if (response.destroyed) return;
-    const { status, type = 'text/plain; charset=utf-8', headers, body } = result;
+    const { status, type = 'text/plain; charset=utf-8', headers, body, stream } = result;
+    if (response.destroyed) {
+      stream?.(response);
+      return;
+    }
     // Otherwise the unread rest of the body would be taken for the next request.
-    const isLast = this.#isDraining || !request.complete;
+    const isLast = this.#isDraining || !request.complete || stream !== undefined;
     response.writeHead(status, {
       ...headers,
       ...(status === 401 && { 'www-authenticate': 'Bearer' }),
       ...corsHeaders(request.headers, this.#context.origins),
       'content-type': type,
-      'content-length': Buffer.byteLength(body),
+      ...(stream === undefined && { 'content-length': Buffer.byteLength(body) }),
       ...(isLast && { connection: 'close' }),
     });
 
     const sent = request.method === 'HEAD' ? '' : body;
-    if (request.complete) response.end(sent);
+    if (stream !== undefined) stream(response);
+    else if (request.complete) response.end(sent);
     else {
       response.write(sent);
       endAfterRequest(request, response);
@@ -261,6 +279,9 @@ export class HttpDialect implements Dialect {
     endWith(socket, rawAnswer(this.#service.error(status, code, message)));
   }
 }
+
+const tokenOf = ({ headers }: IncomingMessage): string =>
+  /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1] ?? '';
 
 /** Ends a response that was sent early, once the request has ended or after LINGER_MS. */
 function endAfterRequest(request: IncomingMessage, response: ServerResponse): void {

@@ -41,4 +41,8 @@ export { parseJson } from './json-value.ts';
 /** @internal */
 export { RateGate } from './limits.ts';
 /** @internal */
+export { livePortOf } from './machine/live-port.ts';
+/** @internal */
+export { isTransient } from './member-gateway.ts';
+/** @internal */
 export { openMachineApi, openNativePort } from './open-api.ts';

@@ -33,7 +33,7 @@ const SESSION_TIMEOUT = 60_000;
  * Whether a retry may succeed, as after an election, a leadership transfer or back-pressure. A
  * stopped or damaged member will keep refusing.
  */
-function isTransient(code: ClientRefusalCode): boolean {
+export function isTransient(code: ClientRefusalCode): boolean {
   const verdict = verdictOn(code);
   if (code === 'STOPPED' || code === 'MEMBER_DAMAGED') return false;
   return verdict === 'elsewhere' || verdict === 'later';

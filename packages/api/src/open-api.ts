@@ -104,9 +104,11 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
 export async function openMachineApi(
   machine: StateMachine,
   gateway: Gateway,
-  options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins'>,
+  options: Pick<ApiOptions, 'listen' | 'gate' | 'access' | 'origins'> & {
+    readonly warn?: (message: string) => void;
+  },
 ): Promise<Omit<OpenedApi, 'protocol'>> {
-  const { machineHttp } = await import('./machine-http.ts');
+  const { machineHttp } = await import('./machine/http.ts');
   const limits = defaultApiLimits;
   const dialect = machineHttp(machine, {
     gateway,
@@ -114,6 +116,7 @@ export async function openMachineApi(
     gate: new RateGate(limits.requestsPerSecond),
     access: options.access ?? (() => 'admin'),
     origins: options.origins ?? [],
+    warn: options.warn ?? (() => {}),
   });
 
   const listener = await listen(options.listen, dialect, limits, options.gate);

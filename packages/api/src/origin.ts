@@ -39,7 +39,10 @@ export function corsHeaders(
   return {
     'access-control-allow-origin': origin,
     vary: 'Origin',
-    ...(method !== undefined && { 'access-control-allow-methods': method }),
+    ...(method !== undefined && {
+      'access-control-allow-methods': method,
+      'access-control-max-age': '600',
+    }),
     ...(requested !== undefined && { 'access-control-allow-headers': requested }),
   };
 }

@@ -3,6 +3,7 @@ import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { Client, type TypedClient } from './client.ts';
 import { type CallOptions, Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
+import { type LivePort, livePort } from './live.ts';
 import { Sockets, type TlsOptions } from './socket.ts';
 
 export interface Timeouts {
@@ -49,8 +50,8 @@ export interface ConnectOptions {
   /** Maximum number of open calls. Default 16 384. */
   readonly maxCalls?: number;
   /**
-   * How many waiting commands with different keys may share one entry; 1 disables sharing. Default
-   * 64.
+   * How many waiting commands with different keys, or of a definition with tables, may share one
+   * entry; 1 disables sharing. Default 64.
    */
   readonly maxBatch?: number;
   /**
@@ -64,7 +65,14 @@ export interface ConnectOptions {
 interface Definition<Calls> {
   calls(transport: {
     command(request: unknown, options?: CallOptions): Promise<unknown>;
+    sharedCommand(
+      request: unknown,
+      options: CallOptions | undefined,
+      retryAlone: (answer: unknown) => boolean,
+    ): Promise<unknown>;
     query(request: unknown, options?: CallOptions & { readonly mode?: ReadMode }): Promise<unknown>;
+    readonly live: LivePort;
+    readonly timeout: number;
   }): Calls;
 }
 
@@ -126,9 +134,20 @@ export async function connect(
   }
 
   const client = new Client(driver);
+  let sharedCommands = 0;
   const calls = options.machine?.calls?.({
     command: (request, given) => client.command(request, given),
+    sharedCommand: (command, given, retryAlone) => {
+      const apart = String(++sharedCommands);
+      return driver.ask(
+        { type: 'command', command, apart, retryAlone },
+        given,
+        ({ value }) => value,
+      );
+    },
     query: (request, given) => client.query(request, given?.mode, given),
+    live: livePort(driver),
+    timeout: call,
   });
   return Object.assign(client, calls);
 }

@@ -48,6 +48,8 @@ export class Driver {
   readonly #engine: Engine;
   readonly #port: DrivenPort;
   readonly timeout: number;
+  /** The index of the latest write that was answered. */
+  lastIndex = 0;
   readonly #turn = () => this.#onTurn();
   #isScheduled = false;
   #timer: NodeJS.Timeout | undefined;
@@ -155,7 +157,11 @@ export class Driver {
   #begin(ask: Ask, options: CallOptions | undefined, onSettled: (outcome: Outcome) => void): Call {
     if ('address' in ask && ask.address !== null) assertAddress(ask.address);
     const at = now();
-    const call = new Call(ask, at + Math.ceil(options?.timeout ?? this.timeout), onSettled);
+    const isWrite = ask.type === 'command' || ask.type === 'batch';
+    const call = new Call(ask, at + Math.ceil(options?.timeout ?? this.timeout), (outcome) => {
+      if (isWrite && outcome.ok && outcome.index > this.lastIndex) this.lastIndex = outcome.index;
+      onSettled(outcome);
+    });
     this.#engine.ask(at, call);
     this.#schedule();
     return call;

@@ -36,6 +36,6 @@ export {
 /** @internal */
 export { hexOf } from './hash64.ts';
 /** @internal */
-export { asciiDecode, isWellFormed, utf8Decode, utf8Encode, utf8Length } from './text.ts';
+export { asciiDecode, isWellFormed, unitAt, utf8Decode, utf8Encode, utf8Length } from './text.ts';
 /** @internal */
 export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

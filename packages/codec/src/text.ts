@@ -67,7 +67,24 @@ const MAX_CACHED_LENGTH = 32;
 const CACHE_SHIFT = 22;
 const cache: string[] = new Array<string>(1 << (32 - CACHE_SHIFT)).fill('');
 
+/**
+ * V8 concatenates longer texts than this to a tree, which their first reader must flatten. So these
+ * are made by one call, from a lasting list of units for each length.
+ */
+const MAX_CONCATENATED_LENGTH = 12;
+const unitsByLength = Array.from({ length: 65 }, (_, length) => Array.from({ length }, () => 0));
+
 function buildAscii(bytes: Uint8Array, from: number, to: number): string | null {
+  if (to - from > MAX_CONCATENATED_LENGTH && to - from < unitsByLength.length) {
+    const units = unitsByLength[to - from]!;
+    let all = 0;
+    for (let i = from; i < to; i += 1) {
+      units[i - from] = bytes[i]!;
+      all |= bytes[i]!;
+    }
+    return all > 0x7f ? null : String.fromCharCode.apply(null, units);
+  }
+
   let text = '';
   let i = from;
   for (; i + 4 <= to; i += 4) {

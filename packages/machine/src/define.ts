@@ -1,33 +1,33 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
+import { callsOf, type Transport } from './calls.ts';
 import { DefinedMachine } from './machine.ts';
-import { encodeRequest, type Request, resultOf } from './protocol.ts';
-import { RejectedError, reject, type TableRejection } from './rejection.ts';
-import { sendUntilRun } from './retries.ts';
-import { parseInput } from './schema.ts';
-import { type Operation, type Spec, specOf } from './spec.ts';
+import { RejectedError, type TableRejection } from './rejection.ts';
+import { type Spec, specOf } from './spec.ts';
 import { TableMachine } from './tables/machine.ts';
 import { hasTables } from './tables/state.ts';
 import type {
   AnyTable,
+  CallerOptions,
   CallOptions,
+  CommandContext,
+  Effects,
   ErrorOf,
   Errors,
   Handlers,
+  LiveMethods,
   MachineOptions,
   Methods,
+  QueryContext,
   QueryOptions,
+  TimerContext,
 } from './types.ts';
-
-/** Sends requests to a cluster, and resolves with the machine's answers. */
-export interface Transport {
-  command(request: Request, options?: CallOptions): Promise<unknown>;
-  query(request: Request, options?: QueryOptions): Promise<unknown>;
-}
 
 /** A method for each operation of a machine. They throw RejectedError if it is rejected. */
 export interface Calls<Commands, Queries> {
   readonly commands: Methods<Commands, CallOptions>;
   readonly queries: Methods<Queries, QueryOptions>;
+  /** With tables: yields the result of a query, and then each new one. Leave the loop to end it. */
+  readonly live: LiveMethods<Queries>;
 }
 
 type HasTables<State> = true extends {
@@ -94,10 +94,22 @@ export function defineMachine<
   Commands,
   QuerySchemas,
   Queries = Record<never, never>,
+  EffectSchemas = unknown,
+  Caller extends { readonly id: string | number } = never,
 >(
-  definition: MachineOptions<State> & {
-    readonly commands: Handlers<NoInfer<State>, CommandSchemas> & Commands;
-    readonly queries?: Handlers<NoInfer<State>, QuerySchemas> & Queries;
+  definition: MachineOptions<State, TimerContext<NoInfer<EffectSchemas>>> & {
+    readonly commands: Handlers<
+      NoInfer<State>,
+      CommandSchemas,
+      CommandContext<NoInfer<Caller>, NoInfer<EffectSchemas>>
+    > &
+      Commands;
+    readonly queries?: Handlers<NoInfer<State>, QuerySchemas, QueryContext<NoInfer<Caller>>> &
+      Queries;
+    /** With tables: work outside the cluster, which commands and timers emit. */
+    readonly effects?: Effects<EffectSchemas, NoInfer<keyof CommandSchemas>>;
+    /** With tables: turns the token of a request into the `caller` that handlers get. */
+    readonly caller?: CallerOptions<Caller>;
   },
 ): WithTables<State, Commands, Queries> & MachineDefinition<State, Commands, Queries> {
   const spec = specOf(definition);
@@ -106,7 +118,8 @@ export function defineMachine<
     spec,
     isRejection: (error: unknown): error is never =>
       error instanceof RejectedError && isOperation(error.operation),
-    calls: (transport: Transport) => callsOf(spec, transport) as Calls<Commands, Queries>,
+    calls: (transport: Transport) =>
+      callsOf(spec, transport) as unknown as Calls<Commands, Queries>,
   });
   return defined as WithTables<State, Commands, Queries> & typeof defined;
 }
@@ -118,30 +131,4 @@ function machineOf(spec: Spec): TableMachine | DefinedMachine {
 
 export function isMachineDefinition(value: unknown): value is MachineDefinition {
   return typeof value === 'function' && 'spec' in value && 'calls' in value;
-}
-
-type UntypedMethods = Record<string, (input: unknown, options?: QueryOptions) => Promise<unknown>>;
-
-export function callsOf(
-  spec: Spec,
-  { command, query }: Transport,
-): Record<'commands' | 'queries', UntypedMethods> {
-  return { commands: methodsOf(spec.commands, command), queries: methodsOf(spec.queries, query) };
-}
-
-/** Inputs are validated here too, so that an invalid one costs no entry of the log. */
-function methodsOf(
-  operations: ReadonlyMap<string, Operation>,
-  send: Transport['query'],
-): UntypedMethods {
-  const methods = [...operations].map(([name, { input: schema }]) => {
-    const call = async (input: unknown, options?: QueryOptions): Promise<unknown> => {
-      const parsed = parseInput(schema, input);
-      if (!parsed.ok) throw new RejectedError(name, reject('INVALID_INPUT', parsed.message));
-      const request = encodeRequest(name, input);
-      return resultOf(name, await sendUntilRun((left) => send(request, left), options));
-    };
-    return [name, call];
-  });
-  return Object.fromEntries(methods);
 }

@@ -1,13 +1,13 @@
+export { callOperation, callsOf, type Transport } from './calls.ts';
 export {
   type Calls,
-  callsOf,
   defineMachine,
   isMachineDefinition,
   type MachineDefinition,
   type MachineOf,
   type TableDefinition,
-  type Transport,
 } from './define.ts';
+export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
 export { DefinedMachine } from './machine.ts';
 export {
   type Answer,
@@ -26,12 +26,19 @@ export { RejectedError, Rejection, reject } from './rejection.ts';
 export { sendUntilRun } from './retries.ts';
 export { parseInput, type Schema } from './schema.ts';
 export { assertRestorable, SnapshotError, writerOf } from './snapshot.ts';
-export { type Operation, type Spec, specOf } from './spec.ts';
-export { answerOf } from './tables/evaluation/answers.ts';
-export { EntryFull, type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
-export { Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
-export { callTask, deadlineTask } from './tables/evaluation/tasks.ts';
+export { needsTables, type Operation, publicNames, type Spec, specOf } from './spec.ts';
+export type { EffectRow } from './tables/built-in/effects.ts';
+export { type Caller, callerOf } from './tables/callers.ts';
+export type { Ending, Run } from './tables/effects/performer.ts';
+export { answerOf, EntryFull } from './tables/evaluation/answers.ts';
+export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
+export { callTask } from './tables/evaluation/calls.ts';
+export { type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
+export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
+export { UNSUPERVISED } from './tables/evaluation/supervised.ts';
+export { deadlineTask } from './tables/evaluation/tasks.ts';
 export { TableMachine } from './tables/machine.ts';
+export { type Call, type EffectsRequest, isCall, withToken } from './tables/operations.ts';
 export { decodeKey, encodeKey, endOfKey, isKey, type Key } from './tables/rows/keys.ts';
 export {
   CATALOG,
@@ -43,8 +50,11 @@ export {
 } from './tables/rows/layout.ts';
 export { hasTables } from './tables/state.ts';
 export { type Index, Table, table } from './tables/table.ts';
+export { type CheckedInvariant, checkInvariants } from './tables/tools/check-invariants.ts';
 export { type Conversion, convertToTables } from './tables/tools/convert.ts';
+export { type Preview, previewMigration } from './tables/tools/preview-migration.ts';
 export { readChange, TableReader } from './tables/tools/read-rows.ts';
+export { describeRows, type ReadRow, rowsReadLast } from './tables/tools/rows-read-last.ts';
 export { tryMigration } from './tables/tools/try-migration.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';

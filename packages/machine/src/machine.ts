@@ -19,7 +19,7 @@ import {
 } from './protocol.ts';
 import { Rejection, reject } from './rejection.ts';
 import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
-import { infoOf, type Spec } from './spec.ts';
+import { assertReplayable, infoOf, type Spec } from './spec.ts';
 import type { HandlerContext, Timer } from './types.ts';
 import {
   answerToCheck,
@@ -51,11 +51,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
   #restoredVersion = 1;
 
   constructor(spec: Spec, initial: unknown = spec.state()) {
-    if (spec.migrations.size > 0) {
-      throw new TypeError(
-        'without tables, migrate is one function: migrate: (state, version) => ...',
-      );
-    }
+    assertReplayable(spec);
     this.#spec = spec;
     this.#state = stateFrom('state()', initial);
     this.#changed();

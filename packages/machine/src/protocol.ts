@@ -4,6 +4,7 @@
  * - request: `[name]` or `[name, input]`
  * - check: `{ check: request }`, a query that only validates the input of a command
  * - import: `{ import: [table, rows] }`, a command that sets rows, which are `[key, row]`
+ * - with tables, those of tables/operations.ts
  * - answer: `[result]`, `[details, code]`, or `[message, code, true]` for a command that was
  *   applied and whose result cannot be sent, or `[message, code, ms]` for an operation that has not
  *   run, and is to be sent again after that time

@@ -37,7 +37,9 @@ export type TableRejection =
   | Rejection<'LIMIT_EXCEEDED', string>
   | Rejection<'DUPLICATE_KEY', string>
   | Rejection<'STATE_LIMIT', string>
-  | Rejection<'TRY_AGAIN', string | undefined>;
+  | Rejection<'TRY_AGAIN', string | undefined>
+  | Rejection<'TOO_MANY_EFFECTS', string>
+  | Rejection<'TOO_MANY_LIVE_QUERIES', string>;
 
 /** An operation was rejected, and has changed nothing. */
 export class RejectedError<Code extends string = string, Details = unknown> extends Error {

@@ -14,13 +14,12 @@ const MIN_ATTEMPT = 250;
 export async function sendUntilRun<Options extends CallOptions>(
   send: (options: Options | undefined) => Promise<unknown>,
   options?: Options,
+  timeout = DEFAULT_TIMEOUT,
 ): Promise<unknown> {
   const began = performance.now();
   let answer = await send(options);
   for (let delay = retryDelayOf(answer); delay !== undefined; delay = retryDelayOf(answer)) {
-    const left = Math.floor(
-      (options?.timeout ?? DEFAULT_TIMEOUT) - (performance.now() - began) - delay,
-    );
+    const left = Math.floor((options?.timeout ?? timeout) - (performance.now() - began) - delay);
     // An attempt that ends by its timeout would turn a certain outcome into an unknown one.
     if (left < MIN_ATTEMPT) break;
     // The next attempt throws the error for an aborted call.

@@ -1,13 +1,29 @@
 /** A definition after validation, without its types: what the rest of the package works with. */
 import type { MachineInfo } from 'seedraft/replica';
 import type { Schema } from './schema.ts';
-import type { HandlerContext, Migration, Timer } from './types.ts';
+import type { EffectContext, HandlerContext, Migration, Timer } from './types.ts';
 
 export interface Operation {
   readonly input: Schema | undefined;
   readonly run: (state: object, input: unknown, context: HandlerContext) => unknown;
   readonly examples: readonly unknown[] | undefined;
   readonly neverGrows: boolean;
+  readonly isInternal: boolean;
+}
+
+export interface EffectSpec {
+  readonly input: Schema | undefined;
+  readonly run: (input: unknown, context: EffectContext) => unknown;
+  readonly onResult: string | undefined;
+  readonly timeout: number;
+  readonly concurrency: number;
+  readonly isIdempotent: boolean;
+}
+
+export interface CallerSpec {
+  readonly schema: Schema;
+  readonly fromToken: (token: string) => unknown;
+  readonly examples: readonly unknown[] | undefined;
 }
 
 export interface Spec {
@@ -21,10 +37,14 @@ export interface Spec {
   readonly queries: ReadonlyMap<string, Operation>;
   readonly timers: ReadonlyMap<string, Timer<object>>;
   readonly invariants: ReadonlyMap<string, (state: object) => unknown>;
+  readonly effects: ReadonlyMap<string, EffectSpec>;
+  readonly caller: CallerSpec | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
+const DEFAULT_EFFECT = { timeout: 30_000, concurrency: 16 };
+const MAX_EFFECT = { timeout: 86_400_000, concurrency: 1000 };
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
 /**
@@ -40,8 +60,25 @@ export function specOf(definition: unknown, source = 'defineMachine'): Spec {
 }
 
 export function infoOf({ name, version, commands, queries }: Spec): MachineInfo {
-  return { name, version, commands: [...commands.keys()], queries: [...queries.keys()] };
+  return { name, version, commands: publicNames(commands), queries: publicNames(queries) };
 }
+
+export function publicNames(operations: ReadonlyMap<string, Operation>): string[] {
+  return [...operations].filter(([, { isInternal }]) => !isInternal).map(([name]) => name);
+}
+
+/** Throws TypeError if a definition without tables has what needs them. */
+export function assertReplayable({ migrations, effects, caller, commands }: Spec): void {
+  if (migrations.size > 0)
+    fail('without tables, migrate is one function: migrate: (state, version) => ...');
+  const hasInternal = publicNames(commands).length < commands.size;
+  const feature =
+    effects.size > 0 ? 'effects' : caller ? 'callers' : hasInternal && 'internal commands';
+  if (feature) fail(needsTables(feature));
+}
+
+export const needsTables = (features: string): string =>
+  `${features} need a definition with tables: keep its data in a table() of its state`;
 
 function validated(definition: unknown): Spec {
   const {
@@ -59,6 +96,8 @@ function validated(definition: unknown): Spec {
     'queries',
     'timers',
     'invariants',
+    'effects',
+    'caller',
   ]);
   if (name !== undefined && (typeof name !== 'string' || !NAME.test(name))) {
     fail('name must have 1 to 64 letters, digits, dots, dashes or underscores');
@@ -79,7 +118,10 @@ function validated(definition: unknown): Spec {
     queries: groupOf('queries', groups.queries, operationOf),
     timers: groupOf('timers', groups.timers, timerOf),
     invariants: groupOf('invariants', groups.invariants, functionOf<() => unknown>),
+    effects: groupOf('effects', groups.effects, effectOf),
+    caller: groups.caller === undefined ? undefined : callerSpecOf(groups.caller),
   };
+  assertInternal(spec);
   const [blind] = [...spec.migrations].find(([, { length }]) => length === 1) ?? [];
   if (blind !== undefined && spec.version > 2) {
     fail(
@@ -90,6 +132,23 @@ function validated(definition: unknown): Spec {
   const twice = [...spec.queries.keys()].find((query) => spec.commands.has(query));
   if (twice !== undefined) fail(`${twice} is both a command and a query: rename one of them`);
   return spec;
+}
+
+/** A client that could call the command of an effect could forge its result. */
+function assertInternal({ commands, queries, effects }: Spec): void {
+  for (const [name, { onResult }] of effects) {
+    if (onResult === undefined) continue;
+    const command = commands.get(onResult);
+    if (command === undefined) fail(`effects.${name}.onResult must be the name of a command`);
+    if (!command.isInternal)
+      fail(
+        `commands.${onResult} takes the results of the effect ${name}, so no client may call it: add internal: true`,
+      );
+    if (command.input === undefined)
+      fail(`commands.${onResult} needs an input, such as z.object({ input: ..., result: ... })`);
+  }
+  for (const [name, { isInternal }] of queries)
+    if (isInternal) fail(`queries.${name} cannot be internal: remove that, or check its caller`);
 }
 
 function groupOf<T>(
@@ -103,22 +162,53 @@ function groupOf<T>(
 
 function operationOf(path: string, value: unknown): Operation {
   const handler = typeof value === 'function' ? { run: value } : value;
-  const keys = ['input', 'run', 'examples', 'neverGrows'];
-  const { input, run, examples, neverGrows } = fieldsOf(path, handler, keys);
-
-  const schema = input as Schema | undefined;
-  if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function') {
-    fail(`${path}.input must be a Standard Schema, such as z.object({ ... }) of zod`);
-  }
-  if (examples !== undefined && (!Array.isArray(examples) || examples.length === 0)) {
-    fail(`${path}.examples must be a list of at least one input`);
-  }
+  const keys = ['input', 'run', 'examples', 'neverGrows', 'internal'];
+  const { input, run, examples, neverGrows, internal } = fieldsOf(path, handler, keys);
   return {
-    input: schema,
+    input: input === undefined ? undefined : schemaOf(`${path}.input`, input),
+    examples: examplesOf(path, examples, 'input'),
     run: functionOf(`${path}.run`, run),
-    examples,
     neverGrows: neverGrows === true,
+    isInternal: Boolean(internal),
   };
+}
+
+function effectOf(path: string, value: unknown): EffectSpec {
+  const keys = ['input', 'run', 'onResult', 'timeout', 'concurrency', 'idempotent'];
+  const fields = fieldsOf(path, value, keys);
+  const limit = (key: keyof typeof MAX_EFFECT): number => {
+    const given = (fields[key] ?? DEFAULT_EFFECT[key]) as number;
+    if (Number.isInteger(given) && given >= 1 && given <= MAX_EFFECT[key]) return given;
+    return fail(`${path}.${key} must be an integer from 1 to ${MAX_EFFECT[key]}`);
+  };
+  return {
+    input: fields.input === undefined ? undefined : schemaOf(`${path}.input`, fields.input),
+    run: anyFunctionOf(`${path}.run`, fields.run),
+    onResult: fields.onResult as string | undefined,
+    timeout: limit('timeout'),
+    concurrency: limit('concurrency'),
+    isIdempotent: fields.idempotent === true,
+  };
+}
+
+function callerSpecOf(value: unknown): CallerSpec {
+  const fields = fieldsOf('caller', value, ['schema', 'fromToken', 'examples']);
+  return {
+    schema: schemaOf('caller.schema', fields.schema),
+    fromToken: anyFunctionOf('caller.fromToken', fields.fromToken),
+    examples: examplesOf('caller', fields.examples, 'caller'),
+  };
+}
+
+function schemaOf(path: string, value: unknown): Schema {
+  if (typeof (value as Schema | null)?.['~standard']?.validate === 'function')
+    return value as Schema;
+  return fail(`${path} must be a Standard Schema, such as z.object({ ... }) of zod`);
+}
+
+function examplesOf(path: string, value: unknown, noun: string): readonly unknown[] | undefined {
+  if (value === undefined || (Array.isArray(value) && value.length > 0)) return value;
+  return fail(`${path}.examples must be a list of at least one ${noun}`);
 }
 
 function timerOf(path: string, value: unknown): Timer<object> {
@@ -126,12 +216,16 @@ function timerOf(path: string, value: unknown): Timer<object> {
   return { at: functionOf(`${path}.at`, at), run: functionOf(`${path}.run`, run) };
 }
 
-function functionOf<F>(path: string, value: unknown): F {
+function anyFunctionOf<F>(path: string, value: unknown): F {
   if (typeof value !== 'function') fail(`${path} must be a function`);
+  return value as F;
+}
+
+function functionOf<F>(path: string, value: unknown): F {
   if (Object.prototype.toString.call(value) === '[object AsyncFunction]') {
     fail(`${path} must be synchronous: remove async`);
   }
-  return value as F;
+  return anyFunctionOf(path, value);
 }
 
 function fieldsOf(path: string, value: unknown, keys?: readonly string[]): Fields {

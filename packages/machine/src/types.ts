@@ -13,34 +13,96 @@ export interface HandlerContext {
   readonly time: number;
 }
 
+/** What a query gets. */
+export interface QueryContext<Caller = never> extends HandlerContext {
+  /** Undefined for a request without a caller's token. */
+  readonly caller: Caller | undefined;
+}
+
+/** What a timer gets. */
+export interface TimerContext<Effects = unknown> extends HandlerContext {
+  /** Emits an effect, which runs only if this transaction commits. */
+  readonly emit: {
+    readonly [Name in keyof Effects]: undefined extends InputOf<Effects[Name]>
+      ? (input?: InputOf<Effects[Name]>) => void
+      : (input: InputOf<Effects[Name]>) => void;
+  };
+}
+
+/** What a command gets. */
+export interface CommandContext<Caller = never, Effects = unknown>
+  extends QueryContext<Caller>,
+    TimerContext<Effects> {}
+
 type InputOf<S> = S extends Schema<infer Input, unknown> ? Input : undefined;
 type OutputOf<S> = S extends Schema<unknown, infer Output> ? Output : undefined;
 
 /** A command or a query. One without input may be given as its `run` function alone. */
-export interface Handler<State, S = unknown> {
+export interface Handler<State, S = unknown, Context = HandlerContext> {
   /** Any Standard Schema. Default: the operation takes no input. */
   readonly input?: S;
   /** Must be synchronous, and without tables deterministic. A command changes `state` in place. */
-  readonly run: (state: State, input: OutputOf<S>, context: HandlerContext) => unknown;
+  readonly run: (state: State, input: OutputOf<S>, context: Context) => unknown;
   /** Inputs for the simulator, in place of those that it draws from the schema. */
   readonly examples?: readonly NoInfer<InputOf<S>>[];
   /** The command never makes the state larger, so it is accepted while the state is full. */
   readonly neverGrows?: boolean;
+  /** No client can call this command. It takes the results of an effect. */
+  readonly internal?: boolean;
 }
 
-export type Handlers<State, Schemas> = {
-  readonly [Name in keyof Schemas]: Handler<State, Schemas[Name]> | Handler<State>['run'];
+export type Handlers<State, Schemas, Context = HandlerContext> = {
+  readonly [Name in keyof Schemas]:
+    | Handler<State, Schemas[Name], Context>
+    | Handler<State, unknown, Context>['run'];
 };
 
+export interface EffectContext {
+  /** The same in every run of this effect. Pass it on, so that the other side can skip a repeat. */
+  readonly key: string;
+  /** Aborted at the timeout, and when the member stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Work outside the cluster, which the leader does after a commit, at least once. */
+export interface Effect<S = unknown, Command = string> {
+  /** Any Standard Schema. Default: the effect takes no input. */
+  readonly input?: S;
+  /** If it throws, it is run again after a back-off. */
+  readonly run: (input: OutputOf<S>, context: EffectContext) => unknown;
+  /** The internal command that gets `{ input, result }`, exactly once. */
+  readonly onResult?: Command;
+  /** Of one run, in milliseconds. Default 30,000. */
+  readonly timeout?: number;
+  /** The most runs at a time. Default 16. */
+  readonly concurrency?: number;
+  /** A second run does no harm, even though `run` does not use `key`. */
+  readonly idempotent?: boolean;
+}
+
+export type Effects<Schemas, Command> = {
+  readonly [Name in keyof Schemas]: Effect<Schemas[Name], Command>;
+};
+
+/** Who makes a request. */
+export interface CallerOptions<Caller> {
+  /** A caller is an object whose `id` never changes. The simulator draws callers from this. */
+  readonly schema: Schema<unknown, Caller>;
+  /** May do I/O. For a token that is not valid, it throws or returns undefined. */
+  readonly fromToken: (token: string) => unknown;
+  /** Callers for the simulator, in place of those that it draws. */
+  readonly examples?: readonly NoInfer<Caller>[];
+}
+
 /** Acts at a time that follows from the state. */
-export interface Timer<State> {
+export interface Timer<State, Context = HandlerContext> {
   /** When `run` is due, or undefined for never. Called after every command. */
   readonly at: (state: State) => number | undefined;
   /**
    * Changes the state so that `at` moves on. With tables, `time` is the current one. Otherwise it
    * is what `at` returned, unless that had passed by then.
    */
-  readonly run: (state: State, context: HandlerContext) => void;
+  readonly run: (state: State, context: Context) => void;
 }
 
 export interface MigrationContext<K = Key> {
@@ -71,7 +133,7 @@ type Migrations<State> = {
 // biome-ignore lint/suspicious/noExplicitAny: keys are given and returned, so none other matches.
 export type AnyTable = Table<any, any, any>;
 
-export interface MachineOptions<State> {
+export interface MachineOptions<State, Context = HandlerContext> {
   /** With a name, a data directory or backup refuses to open under another machine. */
   readonly name?: string;
   /** Version of the state's shape, from 1. Default 1. */
@@ -84,7 +146,7 @@ export interface MachineOptions<State> {
   readonly migrate?: ((state: any, version: number) => NoInfer<State>) | NoInfer<Migrations<State>>;
   /** Creates the initial state, an object. */
   readonly state: () => State;
-  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>>>>;
+  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, Context>>>;
   /** Conditions that the simulator checks after every command. Members do not run them. */
   readonly invariants?: Readonly<Record<string, (state: NoInfer<State>) => boolean>>;
 }
@@ -114,15 +176,32 @@ export interface CallOptions {
   /** Milliseconds. */
   readonly timeout?: number;
   readonly signal?: AbortSignal;
+  /** The token of the caller on whose behalf this is called. */
+  readonly token?: string;
 }
+
+export type LiveOptions = Omit<CallOptions, 'timeout'>;
 
 export interface QueryOptions extends CallOptions {
   /** Default `linearizable`. */
   readonly mode?: ReadMode;
 }
 
+type Method<H, Options, Returned> =
+  undefined extends Input<H>
+    ? (input?: Input<H>, options?: Options) => Returned
+    : (input: Input<H>, options?: Options) => Returned;
+
 export type Methods<All, Options> = {
-  readonly [Name in keyof All]: undefined extends Input<All[Name]>
-    ? (input?: Input<All[Name]>, options?: Options) => Promise<Result<All[Name]>>
-    : (input: Input<All[Name]>, options?: Options) => Promise<Result<All[Name]>>;
+  readonly [Name in keyof All as All[Name] extends { readonly internal: true }
+    ? never
+    : Name]: Method<All[Name], Options, Promise<Result<All[Name]>>>;
+};
+
+export type LiveMethods<All, Options = LiveOptions> = {
+  readonly [Name in keyof All]: Method<
+    All[Name],
+    Options,
+    AsyncIterableIterator<Result<All[Name]>>
+  >;
 };

@@ -13,7 +13,7 @@ import {
 } from './protocol.ts';
 import { type Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput } from './schema.ts';
-import type { Operation, Spec } from './spec.ts';
+import { type Operation, publicNames, type Spec } from './spec.ts';
 
 /**
  * - `true`: valid
@@ -33,15 +33,16 @@ const NODE = Number.parseInt(process.versions.node, 10);
 
 type Operations = ReadonlyMap<string, Operation>;
 
-/** `mayEscape`: see `decodeValue`. */
+/** `mayEscape`: see `decodeValue`. For a client, an internal command does not exist. */
 export function callOf(
   operations: Operations,
   request: unknown,
   mayEscape = true,
+  isFromClient = true,
 ): Call | Rejection<string, string> {
   const operation = isRequest(request) ? operations.get(request[0]) : undefined;
-  if (operation === undefined) {
-    const known = [...operations.keys()].join(', ') || 'none';
+  if (operation === undefined || (operation.isInternal && isFromClient)) {
+    const known = publicNames(operations).join(', ') || 'none';
     return reject('UNKNOWN_OPERATION', `the machine has: ${known}`);
   }
   const parsed = parseRequest(operation, request as Request, mayEscape);

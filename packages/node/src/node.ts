@@ -94,7 +94,7 @@ export class Member implements RunningNode {
       const { driver, peers } = this.#wiring;
       const { replica } = driver;
       this.#replica = replica;
-      this.#requests = new LocalRequests(driver);
+      this.#requests = new LocalRequests(this.#wiring.requests);
 
       if (storage.warning !== null) log({ type: 'StorageWarning', sentence: storage.warning });
       problems.watch('DAMAGED', () => this.#describeDamage());
@@ -191,6 +191,7 @@ export class Member implements RunningNode {
         uptime,
         stateDigest,
       ),
+      leaderCommitIndex: this.#wiring.driver.leaderCommitIndex,
       ...rowsStatus(this.#environment, this.#replica),
       httpAddress: options.advertise?.http ?? '',
       // A getter, because polling for problems takes several system calls.
@@ -388,6 +389,7 @@ export class Member implements RunningNode {
     this.#wiring.clients.close(code, reason);
     this.#wiring.peers.stop();
     this.#replica.watches.loseAll();
+    this.#environment.machine.evaluation?.effects.stop();
   }
 
   /**

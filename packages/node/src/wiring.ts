@@ -5,8 +5,10 @@ import { type Event, type MemberId, memberOf } from 'seedraft/core';
 import type { ReplicaOptions } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections } from './clients/clients.ts';
-import { ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
+import { type Requests, withCallers } from './driver/callers.ts';
+import { type Asker, ReplicaDriver, type ReplicaDriverOptions } from './driver/driver.ts';
 import { servedMachine } from './driver/served-machine.ts';
+import type { TableSupervisor } from './driver/supervisor.ts';
 import { stuckWatch } from './health/machine-guards.ts';
 import { entriesOf } from './health/status.ts';
 import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
@@ -41,6 +43,8 @@ export class Wiring {
   readonly peers: Peers;
   readonly clients: ClientConnections;
   readonly driver: ReplicaDriver;
+  /** Takes the requests of clients, and of the program that runs the member. */
+  readonly requests: Requests;
   /** While true, nothing passes between the replica and its peers. */
   isIsolated = false;
 
@@ -50,9 +54,27 @@ export class Wiring {
     this.driver = this.#createDriver(context);
 
     const { environment } = context;
+    this.requests = withCallers(this.driver, environment.machine.evaluation);
+    if (environment.supervisor !== null) this.#connect(environment.supervisor, environment);
     environment.driver = this.driver;
     environment.onPeer = (socket) => this.peers.accept(socket);
     environment.onClient = (socket) => this.clients.accept(socket);
+  }
+
+  #connect(supervisor: TableSupervisor, { turn }: NodeEnvironment): void {
+    supervisor.wake = (): void => turn.request();
+    supervisor.propose = (command, done): void => {
+      const request = {
+        type: 'Command',
+        sessionId: 0,
+        sequence: 0,
+        firstIncomplete: 0,
+        command,
+      } as const;
+      const answered: Asker['answered'] = (_, reply) =>
+        done(reply.type === 'Ok' ? reply.value : undefined);
+      this.driver.request(request, { answered }, 0);
+    };
   }
 
   #createPeers({ environment, storage, onPeerDown, onRefused }: WiringContext): Peers {
@@ -111,9 +133,9 @@ export class Wiring {
       status,
       whyNoLeader,
       definition: environment.machine.definedMachine,
-      isImport: environment.machine.evaluation?.isImport,
+      senderOf: environment.machine.evaluation?.senderOf,
       entries: (range) => entriesOf(this.driver.replica.raft.log, range),
-      ask: (request, asker, tag) => this.driver.request(request, asker, tag),
+      ask: (request, asker, tag) => this.requests.request(request, asker, tag),
     });
   }
 

@@ -12,12 +12,20 @@ import { rowsUnreadable } from './contract/stopped.ts';
 import type { Member } from './member.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 
+/**
+ * A few bytes of an entry with tables change a row, so one input applies only this many. The next
+ * tick goes on.
+ */
+const MAX_BYTES_OF_ROWS = 32 * 1024;
+
 export class Applier {
   readonly #components: Components;
   readonly #member: Member;
   readonly #snapshots: Snapshots;
   readonly #clients: Clients;
   readonly #backlog: Backlog;
+  /** When to go on with entries that wait for nothing but another input, on the local clock. */
+  dueAt = Infinity;
 
   constructor(components: Components) {
     this.#components = components;
@@ -33,6 +41,12 @@ export class Applier {
     this.#backlog.add(entries);
     this.#snapshots.committed();
     if (!mustWait) this.#apply(entries);
+  }
+
+  runDue(): void {
+    if (this.dueAt === Infinity) return;
+    this.dueAt = Infinity;
+    if (this.#isReady()) this.#apply(this.#backlog);
   }
 
   /** Notifies everything that depends on the state, including the core. */
@@ -112,10 +126,16 @@ export class Applier {
   #apply(entries: Iterable<Entry>): void {
     const { member, jump, replay, comparison, tables } = this.#components;
     const { state, tracer } = member;
+    let bytes = 0;
     for (const entry of entries) {
       // A snapshot that arrived since the commit already contains this entry.
       if (entry.index <= state.index) continue;
       if (entry.index !== state.index + 1) throw gap(state.index, entry.index);
+      if (tables !== null && bytes >= MAX_BYTES_OF_ROWS) {
+        this.dueAt = member.now;
+        break;
+      }
+      bytes += entry.data.length;
 
       const outcome = state.isFull ? null : state.apply(entry, member.now);
       if (outcome === null) break;

@@ -16,6 +16,9 @@ export interface WatchConnection {
   reply(requestId: number, reply: ClientReply): void;
 }
 
+const UNKNOWN_WATCH =
+  'The state machine does not support this watch. To follow a query of a definition with tables, use client.live.NAME(input).';
+
 /** @internal */
 export class ClientWatches {
   readonly #replica: Replica;
@@ -44,7 +47,7 @@ export class ClientWatches {
       onLost: () => this.#refuse(requestId, 'WATCH_LOST'),
     });
     if (watch === null) {
-      this.#refuse(requestId, 'BAD_REQUEST');
+      this.#end(requestId, { ...this.#refusal('BAD_REQUEST'), reason: UNKNOWN_WATCH });
       return;
     }
 
@@ -72,7 +75,11 @@ export class ClientWatches {
   }
 
   #refuse(requestId: number, code: ClientRefusalCode): void {
-    this.#end(requestId, { type: 'Refused', code, leader: this.#replica.raft.leader });
+    this.#end(requestId, this.#refusal(code));
+  }
+
+  #refusal(code: ClientRefusalCode): Extract<ClientReply, { type: 'Refused' }> {
+    return { type: 'Refused', code, leader: this.#replica.raft.leader };
   }
 
   #end(requestId: number, reply: ClientReply): void {

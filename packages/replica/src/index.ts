@@ -6,7 +6,7 @@
  */
 
 export type { ReplicaOptions } from './components.ts';
-export type { TableStatus } from './contract/evaluation.ts';
+export type { EffectsStatus, TableStatus } from './contract/evaluation.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {
@@ -50,8 +50,12 @@ export {
   type EvaluatedEntry,
   type Evaluation,
   type EvaluationContext,
+  type FinishedWork,
   HAS_NO_TABLES,
   HAS_TABLES,
+  type LiveQueries,
+  type Refusal,
+  type Sender,
   type Supervisor,
   type TransactionKind,
   type TransactionReport,

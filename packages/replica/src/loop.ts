@@ -90,6 +90,7 @@ export class Loop {
         tasks.writes.failed(input.at);
         this.#step(input);
         clients.onFullDisk();
+        if (this.#components.tables !== null) member.state.watches.loseAll();
         break;
       case 'Persisted':
         tasks.writes.done(input.seq);
@@ -136,6 +137,7 @@ export class Loop {
       return;
     }
     this.#step(input);
+    this.#applier.runDue();
     tasks.runDue(input.at);
     comparison.runDue(input.at);
     tables?.runDue(input.at);

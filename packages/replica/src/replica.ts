@@ -102,7 +102,8 @@ export class Replica {
   get deadline(): number {
     const { bootstrap, tasks, comparison, tables } = this.#components;
     if (bootstrap.isUnderWay) return bootstrap.dueAt;
-    return Math.min(this.raft.deadline, tasks.dueAt, comparison.dueAt, tables?.dueAt ?? Infinity);
+    const dueAt = Math.min(this.raft.deadline, tasks.dueAt, comparison.dueAt);
+    return tables === null ? dueAt : Math.min(dueAt, tables.dueAt, this.#applier.dueAt);
   }
 
   /** @internal The members whose state differed from this one's when they were last compared. */
@@ -120,8 +121,8 @@ export class Replica {
    * command or query, or both.
    */
   get running(): { readonly entry: string | null; readonly operation: unknown } {
-    const { runningEntry, runningOperation: operation } = this.#state;
-    return { entry: runningEntry && entryId(runningEntry), operation };
+    const { runningEntry, calls } = this.#state;
+    return { entry: runningEntry && entryId(runningEntry), operation: calls.runningOperation };
   }
 
   /** @internal Why this member's version of a definition with tables cannot serve, or null. */
@@ -166,6 +167,16 @@ export class Replica {
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
     limits.noteAlive(message.from, at);
     this.#loop.enter({ type: 'Receive', at, rpc: message });
+  }
+
+  /** @internal The proposals that `receive` passes on from other members are evaluated at once. */
+  receiveTogether(receive: () => void): void {
+    const { tables, member } = this.#components;
+    if (tables === null || !member.isLeader) receive();
+    else {
+      tables.gather(receive);
+      this.#loop.run(member.now, () => {});
+    }
   }
 
   #onDigest(at: number, incarnation: string, message: StateDigest): void {

@@ -4,7 +4,7 @@
  * readers ignore unknown ones.
  */
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
-import type { MachineInfo, TableStatus } from 'seedraft/replica';
+import type { EffectsStatus, MachineInfo, TableStatus } from 'seedraft/replica';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {
@@ -22,7 +22,7 @@ export interface Problem {
 
 /** The runs of one command, query or timer on one member. */
 export interface HandlerStatus {
-  readonly kind: 'command' | 'query' | 'timer';
+  readonly kind: 'command' | 'query' | 'timer' | 'effect';
   /** Empty for imports, and for operations that the machine lacks. */
   readonly name: string;
   readonly ok: number;
@@ -58,6 +58,8 @@ export interface MemberStatus {
   /** The leader's address for clients, or '' if unknown. */
   readonly leaderAddress: string;
   readonly commitIndex: Index;
+  /** The last entry that a leader has reported as committed. This member may lack it. */
+  readonly leaderCommitIndex?: Index;
   readonly appliedIndex: Index;
   readonly lastIndex: Index;
   /** Term of the entry at lastIndex. */
@@ -88,6 +90,10 @@ export interface MemberStatus {
     readonly tables: readonly TableStatus[];
     /** Since this member started. Commands and timers run on the leader only. */
     readonly handlers: readonly HandlerStatus[];
+    /** Null while the rows cannot be read. */
+    readonly effects: EffectsStatus | null;
+    /** The subscribers that this member serves. */
+    readonly liveQueries: number;
   };
   /**
    * The last index at which another member had the same state; 0 if none. Undefined before 0.4.0.

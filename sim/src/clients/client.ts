@@ -6,6 +6,7 @@ import type { Stream } from '../time/random.ts';
 import type { Invocation } from '../workloads/history.ts';
 import type { ClientWorkload, Intent } from '../workloads/kv.ts';
 import type { ClientDriver } from './driver.ts';
+import type { LiveCalls } from './live-calls.ts';
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -13,6 +14,8 @@ export interface Client {
   readonly index: number;
   readonly workload: ClientWorkload;
   readonly driver: ClientDriver;
+  /** Shared like the driver. Null for a client that follows no queries. */
+  readonly live: LiveCalls | null;
   readonly arrival: Stream;
   operation: Mutable<Invocation> | null;
   nextArrival: Micros;
@@ -29,6 +32,6 @@ export interface Client {
    * ordinary client.
    */
   readonly core: readonly MemberId[] | null;
-  /** The remaining operations of a liveness client. An ordinary client draws them instead. */
-  readonly queue: Intent[];
+  /** The remaining operations of a liveness client. Null stands for one that it draws. */
+  readonly queue: (Intent | null)[];
 }

@@ -16,6 +16,7 @@ import { UserMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
+import { isSoloSeed } from '../plan/solo-seeds.ts';
 import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Stream } from '../time/random.ts';
@@ -23,10 +24,11 @@ import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
 import type { Intent, Subject } from '../workloads/kv.ts';
-import type { Client } from './client.ts';
+import type { Client, Mutable } from './client.ts';
 import type { Submission, Submitted } from './connection.ts';
 import { ClientDriver, type DriverOptions } from './driver.ts';
 import { Invocations } from './invocations.ts';
+import { LIVE_TIMER, LiveCalls } from './live-calls.ts';
 import { Pace } from './pace.ts';
 import { Watches } from './rules/watches.ts';
 
@@ -104,10 +106,18 @@ export class Clients extends Invocations implements ClientHandlers {
     const driver =
       this.#clients[owner]?.driver ??
       new ClientDriver(this.#world, index, this.#options(index, core, traits));
+    // The last result must arrive, so the client must know all members. One machine alone has none.
+    const mayFollow =
+      this.subject.application !== undefined &&
+      core === null &&
+      !(isForeign || isNewcomer || isSticky || isSoloSeed(plan.seed));
+    const own = mayFollow && index === owner ? new LiveCalls(this.#world, index, driver) : null;
+    const live = this.#clients[owner]?.live ?? own;
     const client: Client = {
       index,
       workload: this.subject.client(plan, randomness, index, { hasSession, isReader, isWatcher }),
       driver,
+      live,
       arrival: randomness.stream('client.arrival', index),
       operation: null,
       nextArrival: 0,
@@ -174,7 +184,8 @@ export class Clients extends Invocations implements ClientHandlers {
   wake(index: number, token: number): void {
     const client = this.#clients[index]!;
     if (token < 0) {
-      if (this.#isActive(client)) client.driver.wake(token);
+      if (token === LIVE_TIMER) client.live!.wake();
+      else if (this.#isActive(client)) client.driver.wake(token);
       return;
     }
     if (token !== client.token || this.#retired) return;
@@ -185,7 +196,35 @@ export class Clients extends Invocations implements ClientHandlers {
     if (intent === null) this.#idle(client);
     else this.#invoke(client, intent);
     if (client.watching !== null) this.#watch(client, client.watching);
+    if (client.live !== null && intent?.readOnly && intent.isChecked) this.#offer(client, intent);
     client.driver.turn();
+  }
+
+  /** Each read of a live query is an operation of a process of its own. */
+  #offer({ index, driver, live }: Client, drawn: Intent): void {
+    const port = live!.portFor((query, onSettled) => {
+      const ask = { type: 'query', mode: 'linearizable', query } as const;
+      const intent = { ...drawn, mode: ask.mode, ask };
+      const operation = this.invoked({ client: index, process: this.tally.newProcess(), intent });
+      return driver.ask(operation, ask, Infinity, (outcome) => {
+        if (!outcome.ok) this.#end(operation, 'fail', 0, undefined);
+        else this.#end(operation, 'ok', outcome.index, this.subject.outputOf(drawn, outcome.value));
+        onSettled(outcome);
+      });
+    });
+    const ask = this.subject.askFor(drawn);
+    if (ask.type === 'query') this.subject.application!.offer(index, ask.query, port);
+  }
+
+  get hasLiveQueries(): boolean {
+    return this.#clients.some(({ live }) => live?.isUsed);
+  }
+
+  /** On a link that is healed, a frame may overtake an earlier one of its connection. */
+  onLiveness(core: readonly MemberId[]): void {
+    for (const { index, driver, live } of this.#clients) {
+      if (index % this.#callers === 0 && live?.isUsed) driver.disconnect(core);
+    }
   }
 
   #watch({ index, driver }: Client, watching: Stream): void {
@@ -208,8 +247,8 @@ export class Clients extends Invocations implements ClientHandlers {
   }
 
   /** Whether a client still runs. After the safety phase it only finishes its open operations. */
-  #isActive({ driver }: Client): boolean {
-    return driver.isBusy || !this.#retired;
+  #isActive({ driver, live }: Client): boolean {
+    return driver.isBusy || !this.#retired || live?.isUsed === true;
   }
 
   /** Breaks the connection of a lost frame. The client is notified, unless the link is blocked. */
@@ -229,11 +268,11 @@ export class Clients extends Invocations implements ClientHandlers {
     });
   }
 
-  /** Starts no more operations; open ones continue until they end. */
+  /** Starts no more operations; open ones continue until they end, and live queries go on. */
   retire(): void {
     this.#retired = true;
-    for (const { index, driver } of this.#clients) {
-      if (index % this.#callers === 0) driver.close();
+    for (const { index, driver, live } of this.#clients) {
+      if (index % this.#callers === 0 && !live?.isUsed) driver.close();
     }
   }
 
@@ -309,13 +348,17 @@ export class Clients extends Invocations implements ClientHandlers {
 
   #complete(client: Client, outcome: Completion, index: number, output: unknown): void {
     const operation = client.operation!;
-    this.ended(operation, outcome, index, output);
+    this.#end(operation, outcome, index, output);
     if (outcome === 'ok') client.workload.learn(operation.f, operation.input, output);
     else if (outcome === 'info') client.process = this.tally.newProcess();
+    this.#idle(client);
+  }
+
+  #end(operation: Mutable<Invocation>, outcome: Completion, index: number, output: unknown): void {
+    this.ended(operation, outcome, index, output);
     this.#world.choices.mix(markOf(operation.id, outcome));
     this.#world.choices.mix(index | 0);
     for (const observer of this.#world.observers.complete) observer.onComplete(operation);
-    this.#idle(client);
   }
 
   #idle(client: Client): void {
@@ -340,12 +383,18 @@ export class Clients extends Invocations implements ClientHandlers {
     return () => client.queue.length + (client.operation === null ? 0 : 1);
   }
 
+  /** Starts operations of the workload. Returns a function that tells whether all have ended. */
+  submitDrawn(core: readonly MemberId[], count: number): () => boolean {
+    const client = this.#assign(core, core[0]!, Array<null>(count).fill(null));
+    return () => client.operation === null;
+  }
+
   /** Names of the reads that show the results of the run's writes, in the order of first use. */
   writtenKeys(): readonly string[] {
     return [...this.subject.readsBack(this.operations).keys()];
   }
 
-  #assign(core: readonly MemberId[], first: MemberId, queue: readonly Intent[]): Client {
+  #assign(core: readonly MemberId[], first: MemberId, queue: Client['queue']): Client {
     const index = this.#world.plan.workload.clients + this.#fresh;
     this.#fresh += 1;
     for (const id of core) this.#world.network.addClient(index, id);
@@ -362,6 +411,6 @@ export class Clients extends Invocations implements ClientHandlers {
     if (intent === undefined) return;
     const id = this.operations.length + 1;
     this.#world.executed(EventKind.ClientInvoke, CLIENT_BASE + client.index, 0, id);
-    this.#invoke(client, intent);
+    this.#invoke(client, intent ?? client.workload.next(id)!);
   }
 }

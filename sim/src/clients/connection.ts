@@ -74,6 +74,8 @@ export interface Submitted {
 
 /** The part of a member's status that clients read. */
 export interface Status {
+  /** Only live queries need it. */
+  readonly leader?: MemberId;
   readonly configuration: { readonly members: readonly { readonly clientAddress: string }[] };
 }
 
@@ -83,6 +85,7 @@ interface ConnectedMember {
   readonly epoch: number;
   readonly raft: Raft | null;
   readonly replica: Replica | null;
+  readonly hasTables: boolean;
 }
 
 /**
@@ -154,9 +157,9 @@ export class MemberConnections {
   }
 
   #status(): ClientReply {
-    const { configuration, lastApplied } = this.#member.raft!;
+    const { configuration, lastApplied, leader } = this.#member.raft!;
     const members = configuration.members.map(({ id }) => ({ clientAddress: addressOf(id) }));
-    const value: Status = { configuration: { members } };
+    const value: Status = { configuration: { members }, ...(this.#member.hasTables && { leader }) };
     return { type: 'Ok', index: lastApplied, value };
   }
 
@@ -183,16 +186,18 @@ export class MemberConnections {
       return null;
     };
 
+    // The watches of a definition with tables are live queries, which have their own rules and
+    // limit.
+    const { id, epoch, replica, hasTables } = this.#member;
     const event = (requestId: number, index: Index, value: unknown): null => {
-      this.watches.sent(submissions.get(requestId)!, index, value);
+      if (!hasTables) this.watches.sent(submissions.get(requestId)!, index, value);
       return send(requestId, { type: 'event', requestId, index, value });
     };
     const reply = (requestId: number, last: ClientReply): void => {
       this.watches.ended(submissions.get(requestId)!, last);
       send(requestId, last);
     };
-    const { id, epoch, replica } = this.#member;
-    const most = MAX_WATCHES[(id + epoch) % MAX_WATCHES.length]!;
+    const most = hasTables ? Infinity : MAX_WATCHES[(id + epoch) % MAX_WATCHES.length]!;
     const watches = new ClientWatches(replica!, { event, reply }, most);
 
     this.#watches.set(connection, { watches, submissions });

@@ -91,6 +91,8 @@ interface Asked {
 }
 
 export class ClientDriver implements Port {
+  /** The index in the answer to its latest command. */
+  lastIndex = 0;
   readonly #world: Engine<Process>;
   readonly #client: number;
   readonly #options: DriverOptions;
@@ -172,13 +174,16 @@ export class ClientDriver implements Port {
     return Math.floor(this.#world.now / 1000);
   }
 
-  /** Submits an operation. The client gives up after `within` ms, which may be Infinity. */
+  /**
+   * Submits an operation, and returns a function that aborts it. The client gives up after `within`
+   * ms, which may be Infinity.
+   */
   ask(
     operation: Mutable<Invocation>,
     ask: Ask,
     within: number,
     onSettled: (outcome: Outcome) => void,
-  ): void {
+  ): () => void {
     this.#isAsking = true;
     const deadline = this.#now() + within;
     const call = new Call(ask, deadline, (outcome) => {
@@ -186,7 +191,7 @@ export class ClientDriver implements Port {
       this.#progressRules.onSettled(this.#now(), operation, deadline, outcome);
       if (!outcome.ok) {
         this.#abandoned.set(call.unit, [...(this.#abandoned.get(call.unit) ?? []), asked]);
-      }
+      } else if (!operation.readOnly) this.lastIndex = Math.max(this.lastIndex, outcome.index);
       this.#limitRules.onSettled(operation, ask, outcome);
       onSettled(outcome);
     });
@@ -195,6 +200,7 @@ export class ClientDriver implements Port {
     this.#asked.add(asked);
     if (this.#connections.size === 0) this.#limitRules.onSearch(this.#world.now);
     this.#engine.ask(this.#now(), call);
+    return () => this.#engine.abort(call);
   }
 
   /** Number of open watches. */
@@ -202,14 +208,16 @@ export class ClientDriver implements Port {
     return this.#watches.size;
   }
 
-  /** Starts a watch, whose first event must arrive within `within` ms. */
-  watch(ask: Ask, within: number, onSettled: (outcome: Outcome) => void): void {
+  /** Like `ask` for a watch, whose first event must arrive within `within` ms. */
+  watch(ask: Ask, within: number, onSettled: (outcome: Outcome) => void): () => void {
+    this.#isAsking = true;
     const call = new Call(ask, this.#now() + within, (outcome) => {
       this.#watches.delete(call);
       onSettled(outcome);
     });
     this.#watches.add(call);
     this.#engine.ask(this.#now(), call);
+    return () => this.#engine.abort(call);
   }
 
   /** Ends the watch at this position among the open ones. */
@@ -294,6 +302,15 @@ export class ClientDriver implements Port {
 
   lost({ id }: Connection): void {
     this.#world.scheduleClient(this.#client, this.#world.now + LOSS_DELAY, -id);
+  }
+
+  /** Breaks its connections to these members. */
+  disconnect(members: readonly MemberId[]): void {
+    for (const connection of this.#connections.values()) {
+      if (!members.includes(connection.member)) continue;
+      connection.isBroken = true;
+      this.lost(connection);
+    }
   }
 
   #onClosed(id: number, reason: string): void {

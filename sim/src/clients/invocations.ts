@@ -128,7 +128,18 @@ export abstract class Invocations implements Observer {
 
     const timeOf = clusterTimes(this.#applied);
     const timed = ({ input }: Invocation, index: number): object => withTime(input, timeOf(index));
-    return historyOf(this.operations, this.#setting.plan, claimOf, inputAt ?? timed);
+    const history = historyOf(this.operations, this.#setting.plan, claimOf, inputAt ?? timed);
+    // No client knows when these began or ended, so only the log places them.
+    const internal = this.subject.application?.internalCommands ?? [];
+    return history.concat(
+      internal.map(({ index, ...command }, at) => ({
+        ...command,
+        process: -1 - at,
+        invoked: -1 - at,
+        returned: Infinity,
+        witness: { read: false, index },
+      })),
+    );
   }
 
   /** Counts the open operations at the end of a run. */

@@ -93,11 +93,11 @@ export interface MissedFault extends Pick<FaultPlan, 'id' | 'fault' | 'at'> {
 }
 
 export interface HandlerCount {
-  readonly kind: 'command' | 'query' | 'timer' | 'migration';
+  readonly kind: 'command' | 'query' | 'timer' | 'migration' | 'effect';
   readonly name: string;
   /**
-   * For a timer or a migration: its runs. An entry of the log counts once, however many members
-   * apply it.
+   * For a timer or a migration: its runs. For an effect: how often it was emitted. An entry of the
+   * log counts once, however many members apply it.
    */
   readonly accepted: number;
   readonly rejected: number;

@@ -30,7 +30,11 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
         const problem = `${operation} broke the invariant "${invariant}".`;
         const advice = `An invariant must return true or false, and this one returned ${shown(returned)}.`;
         const state = shown(given.state);
-        return { problem, operation, invariant, state, ...(returned !== false && { advice }) };
+        const finding = { problem, operation, invariant, state };
+        if (returned !== false) return { ...finding, advice };
+        const read = given.readLast?.(invariant);
+        if (!read) return finding;
+        return { ...finding, advice: `The invariant read last: ${read.text}.`, rows: read.rows };
       }
       return null;
     },
@@ -160,6 +164,13 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
           'Likely cause: migrate puts entries in another order than the commands do. Sort them before their order matters.',
       });
     },
+    onEffect(run) {
+      if (run.misfit === null || !run.isOfEarlier) return null;
+      const problem = `The earlier version has emitted ${run.operation()}, which would wait for ever: ${run.misfit}.`;
+      const advice =
+        'Effects wait across an upgrade. Keep the effect and its command as they were until none waits, and give a new shape a new name.';
+      return { problem, advice, operation: run.operation(), effect: run.name };
+    },
     onThrow(given) {
       const { thrown, operation, isUnreadable, isMigration, isRollback } = given;
       if (isMigration) return { ...blamed(given, threwText(given)), advice: MIGRATE };
@@ -167,6 +178,27 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (!isUnreadable) return null;
       const problem = `The current version cannot open a snapshot of the earlier one: ${(thrown as Error).message}.`;
       return { problem, operation };
+    },
+  },
+  {
+    id: 'MACHINE.effect',
+    definition: 'The command of an effect accepts its input, together with a result.',
+    onEffect(run) {
+      if (run.misfit === null) return null;
+      const problem = `No run can end ${run.operation()}: ${run.misfit}.`;
+      const advice =
+        'The command gets { input, result }. Give its input the schema of the effect: z.object({ input: ..., result: ... }).';
+      return { problem, advice, operation: run.operation(), effect: run.name };
+    },
+  },
+  {
+    id: 'MACHINE.idempotent',
+    definition: 'An effect that reaches the outside twice uses its key, or is idempotent.',
+    onEffect(run) {
+      if (run.repeat === null || run.mayRepeat) return null;
+      const problem = `The outside got ${run.operation()}, twice, and cannot tell that it is a repeat: ${run.repeat}.`;
+      const advice = `Effects run at least once, and effects.${run.name}.run does not use its key. Pass it on as an idempotency key: run: (input, { key }) => ... If a second run does no harm, set idempotent: true.`;
+      return { problem, advice, operation: run.operation(), effect: run.name };
     },
   },
   {
@@ -198,6 +230,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       return differs(trial.operation(), difference, {
         sides: ['on the committed rows', 'on the member that ran it'],
         advice:
+          trial.cause?.() ??
           'Likely cause: module state, such as a cache outside of the state. A handler may run more than once, and on any member. Move it into state(). If there is none, report this as a bug of seedraft.',
       });
     },
@@ -269,6 +302,7 @@ function notRepeatable(trial: Repeatable, repetitions: number): MachineFinding |
     return differs(trial.operation(), difference, {
       sides: ['at first', 'when it is repeated in the same state'],
       advice:
+        trial.cause?.() ??
         'Likely cause: module state, a variable outside of the state, which members do not share and no snapshot holds. Move it into state().',
     });
   }

@@ -4,7 +4,7 @@
  * that finds nothing costs nearly nothing.
  */
 import type { Host } from '../time/host.ts';
-import type { Difference } from '../values/compare.ts';
+import type { Difference, Path } from '../values/compare.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 
 /** The argument of each hook, in the order in which a step meets them. */
@@ -21,6 +21,8 @@ export interface HookArguments {
   onMismatch: Mismatch;
   /** With tables: the reference has taken an entry that wrote these rows. */
   onRows: Rows;
+  /** With tables: a member of the current version begins a run of an effect. */
+  onEffect: EffectRun;
   /** The user's code has thrown, in the reference or in a member. */
   onThrow: Thrown;
 }
@@ -49,6 +51,8 @@ export interface Repeatable {
   readonly usesHost: boolean;
   /** Runs it again, and returns how the outcome differs from the first. */
   repeat(host?: Host): Difference | null;
+  /** With tables: the advice for outcomes that differ, if the reference can find their cause. */
+  cause?(): string | null;
 }
 
 export interface Start extends Repeatable {
@@ -74,6 +78,8 @@ export interface State {
   readonly invariants: readonly string[];
   /** Returns what an invariant returns for this state. */
   evaluate(invariant: string): unknown;
+  /** With tables: the rows at which an invariant has failed, unless the state shows them well. */
+  readLast?(invariant: string): { readonly text: string; readonly rows: readonly Path[] } | null;
 }
 
 export interface Taken {
@@ -117,6 +123,20 @@ export interface Rows {
 export interface Misindexed extends Difference {
   /** Such as `holds.end`. */
   readonly index: string;
+}
+
+export interface EffectRun {
+  readonly name: string;
+  /** Such as `the effect 3f2a91c0, charge({"seat":3})`. */
+  operation(): string;
+  /** Why this version cannot run it, or cannot take its result. */
+  readonly misfit: string | null;
+  /** The earlier version has emitted it. */
+  readonly isOfEarlier: boolean;
+  /** If it reaches the outside once more: who has run it, and why it runs again. */
+  readonly repeat: string | null;
+  /** Its handler may see `key`, or is declared idempotent. */
+  readonly mayRepeat: boolean;
 }
 
 export interface Thrown {

@@ -13,6 +13,7 @@ import { encodedOr } from '../values/copy.ts';
 import { shown } from '../values/show.ts';
 import { MachineFailure } from '../violations/machine.ts';
 import {
+  type SoloMachine,
   type UserClient,
   type UserDraw,
   type UserOperation,
@@ -34,7 +35,9 @@ interface Options {
   readonly startsEarlier?: boolean;
   /** The root of the random values that the handlers of a definition with tables get. */
   readonly root?: Root;
-  /** Called before the machine runs. */
+  /** After the last step, waits for the effects of a definition with tables. */
+  readonly finishesEffects?: boolean;
+  /** Called before the machine runs, and after the result of an effect. */
   onOperation?(f: string, input: unknown): void;
   onRestore?(): void;
 }
@@ -54,7 +57,7 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
   const { root = [0, 0, 0, 0] } = options;
   const checked = user.forRun?.({ isUpgraded: () => isUpgraded, root, latestDate: () => Infinity });
   const { machine: current, workload } = checked ?? user;
-  const create = (): StateMachine => {
+  const create = (): SoloMachine => {
     const created = (isUpgraded ? current : (checked?.before ?? current))();
     return checked?.alone?.(created) ?? created;
   };
@@ -62,6 +65,17 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
   const clients = new Map<number, UserClient>();
   const history: Operation[] = [];
   let machine = create();
+  let internal = 0;
+  /** Adds the results of effects that have come since the last call. `steps` have come before. */
+  const addInternal = (steps: number): void => {
+    for (const { f, input, output } of checked?.application?.internalCommands.slice(internal) ??
+      []) {
+      const invoked = 2 * (steps + internal++);
+      history.push({ process: -1, f, input, output, invoked, returned: invoked + 1 });
+      options.onOperation?.(f, (input as { readonly input: unknown }).input);
+    }
+  };
+  let last = 0;
   for (const step of steps) {
     if (typeof step === 'string') {
       options.onRestore?.();
@@ -80,8 +94,11 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
     const { f } = operation;
     const input =
       operation.input === undefined ? (operation.query ?? operation.command) : operation.input;
-    options.onOperation?.(f, input);
+    if (checked?.application === undefined) options.onOperation?.(f, input);
     machine.onTime?.(time, index);
+    addInternal(index - 1);
+    if (checked?.application !== undefined) options.onOperation?.(f, input);
+    last = index;
     const output = execute(machine, operation, { index, time, sessionId: 1 + process });
 
     const placed = { f, input, readOnly: operation.command === undefined, trailing: 0 };
@@ -89,10 +106,12 @@ function play(user: UserSystem, steps: Iterable<SoloStep>, options: Options): Op
       checked?.inputAt?.(placed, machine.evaluation!.head().index) ??
       withTimeOf(user)?.(input, time) ??
       input;
-    const invoked = 2 * (index - 1);
+    const invoked = 2 * (index - 1 + internal);
     history.push({ process, f, input: recorded, output, invoked, returned: invoked + 1 });
     client.learn?.({ f, input }, output);
   }
+  if (options.finishesEffects) machine.finishEffects?.();
+  addInternal(last);
   return history;
 }
 
@@ -119,7 +138,7 @@ function execute(machine: StateMachine, operation: UserOperation, context: Apply
   return operation.output === undefined ? (answer ?? null) : operation.output(answer);
 }
 
-function throughSnapshot(machine: StateMachine, create: () => StateMachine): StateMachine {
+function throughSnapshot(machine: StateMachine, create: () => SoloMachine): SoloMachine {
   const chunks: unknown[] = [];
   const all = machine.snapshot();
   // A machine may use one object for every chunk.

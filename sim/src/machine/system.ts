@@ -12,6 +12,7 @@ import type { RunResult } from '../engine/result.ts';
 import { UserMistake } from '../engine/stop-reason.ts';
 import type { Root } from '../time/random.ts';
 import { Violation } from '../violations/violation.ts';
+import type { Application } from './application.ts';
 
 /**
  * The next operation of a client. The model gets `f`, `input` and the output; the state machine
@@ -27,6 +28,8 @@ export type UserOperation = {
   output?(answer: unknown): unknown;
   /** @internal If false, the operation is left out of the history. */
   readonly isChecked?: boolean;
+  /** @internal What the log holds of the command, if that is not all of it. */
+  readonly logged?: unknown;
 } & (
   | { readonly command: unknown; readonly query?: undefined }
   /** By default, `mode` is drawn from the plan's mix of read modes. */
@@ -123,6 +126,12 @@ export interface PlacedOperation {
   readonly trailing: number;
 }
 
+/** @internal */
+export interface SoloMachine extends StateMachine {
+  /** Lets time pass until the effects that wait have ended. */
+  finishEffects?(): void;
+}
+
 /** @internal The machines and clients of one run. */
 export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   /** Creates the earlier version, on which members start. */
@@ -132,7 +141,9 @@ export interface CheckedRun extends Pick<UserSystem, 'machine' | 'workload'> {
   /** With tables: the input of an operation for the model, since cluster time does not tell it. */
   readonly inputAt?: (operation: PlacedOperation, index: number) => object;
   /** With tables: makes a member's machine run commands and timers without a cluster. */
-  readonly alone?: (machine: StateMachine) => StateMachine;
+  readonly alone?: (machine: StateMachine) => SoloMachine;
+  /** With tables. */
+  readonly application?: Application;
   observed(): Pick<RunResult, 'handlers' | 'warnings'>;
 }
 
@@ -149,6 +160,8 @@ export interface MachineView {
   request(request: unknown): string;
   /** Like `result`, for what the state machine returned. */
   answer(answer: unknown): string;
+  /** @internal With tables: the timers and commands of an entry that this machine has applied. */
+  entry?(machine: StateMachine, index: number): readonly string[];
   /** The state of a member's machine. It must not be changed. */
   state(machine: StateMachine): unknown;
 }

@@ -141,6 +141,8 @@ export interface Observer {
     kind: 'executed' | 'duplicate' | 'expired',
     index: number,
   ): void;
+  /** @internal An effect is committed, or a run of it begins or ends. `line` says so for people. */
+  onEffect?(member: MemberView, effect: string, line: string): void;
   onInvoke?(operation: ClientOperation): void;
   onComplete?(operation: ClientOperation): void;
   /** A fault begins or ends. `message` describes it for people, and `facts` for programs. */

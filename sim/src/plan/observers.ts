@@ -24,6 +24,8 @@ export class Observers {
   readonly reset: readonly Watching<'onReset'>[];
   readonly read: readonly Watching<'onRead'>[];
   readonly session: readonly Watching<'onSession'>[];
+  /** @internal */
+  readonly effect: readonly Watching<'onEffect'>[];
   readonly invoke: readonly Watching<'onInvoke'>[];
   readonly complete: readonly Watching<'onComplete'>[];
   readonly fault: readonly Watching<'onFault'>[];
@@ -48,6 +50,7 @@ export class Observers {
     this.reset = watching('onReset');
     this.read = watching('onRead');
     this.session = watching('onSession');
+    this.effect = watching('onEffect');
     this.invoke = watching('onInvoke');
     this.complete = watching('onComplete');
     this.fault = watching('onFault');

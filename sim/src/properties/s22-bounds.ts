@@ -19,7 +19,7 @@ import {
   type Term,
 } from 'seedraft/core';
 import { BOUNDS } from '../violations/checks.ts';
-import { MachineFailure, MachineViolation } from '../violations/machine.ts';
+import { BrokenRule, MachineFailure, MachineViolation } from '../violations/machine.ts';
 import type { Text } from '../violations/text.ts';
 import { msg, ref } from '../violations/text.ts';
 import { Violation, violated } from '../violations/violation.ts';
@@ -283,6 +283,7 @@ function hasEntries(message: PeerMessage): boolean {
  */
 export function unhandledError(name: string, error: unknown): Violation {
   if (error instanceof MachineFailure) return new MachineViolation(name, error);
+  if (error instanceof BrokenRule) return error.violation;
 
   const member = { name };
   if (error instanceof InvariantError && error.rule !== 'local') {

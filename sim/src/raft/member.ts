@@ -37,6 +37,7 @@ import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
+import type { HostedMachine } from '../machine/application.ts';
 import type { Digest, MemberView, RowStep } from '../plan/observer.ts';
 import { OLDEST_LEVEL } from '../plan/settings.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
@@ -51,6 +52,7 @@ import type { CheckedStore } from './checked-store.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { checkHandshakeFrames } from './handshake.ts';
 import { Limits } from './limits.ts';
+import { MemberHost } from './member-host.ts';
 import { MemberProgressRules } from './member-progress-rules.ts';
 import { checkOrderedChange } from './ordered-changes.ts';
 import { throughOldWire, type Versions } from './versions.ts';
@@ -60,6 +62,8 @@ import type { World } from './world.ts';
 export interface Order {
   readonly request: AskedRequest['request'];
   readonly answer: (reply: ClientReply) => void;
+  /** It comes from the member's own machine, which gets the answer at once. */
+  readonly isOwn?: boolean;
 }
 
 type ClientsRequest = AskedRequest & { readonly request: ClientRequest };
@@ -121,6 +125,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   readonly #requests = new Map<number, Submission | Order>();
   #progressRules: MemberProgressRules | null = null;
   #limits: Limits | null = null;
+  /** Null unless its machine has tables. */
+  #host: MemberHost | null = null;
   readonly #connections = new MemberConnections(this, (submitted) =>
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
   );
@@ -150,7 +156,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   }
   get deadline(): number {
     try {
-      return this.replica!.deadline;
+      const { deadline } = this.replica!;
+      return this.#host === null ? deadline : Math.min(deadline, this.#host.deadline);
     } catch (thrown) {
       throw unhandledError(this.name, thrown);
     }
@@ -170,9 +177,15 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   // --- life cycle
 
-  started(replica: Replica, machine: StateMachine, recovered: RecoveredMember): void {
+  started(
+    replica: Replica,
+    machine: StateMachine & Partial<HostedMachine>,
+    recovered: RecoveredMember,
+  ): void {
     this.replica = replica;
     this.machine = machine;
+    this.#host = machine.evaluation ? new MemberHost(this, this.#world) : null;
+    if (this.#host !== null) machine.connect?.(this.#host);
     this.#progressRules = new MemberProgressRules(this, this.#world.plan);
     this.#limits = new Limits(this, this.#world.plan);
     this.busyUntil = this.#world.now;
@@ -224,6 +237,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
       replica.receive(at, incarnation, this.#inOwnVersion(message));
     } else if (kind === EventKind.Tick) {
+      this.#host?.runDue(at);
       replica.tick(at);
       this.#progressRules!.check(replica, this.#requests);
     } else if (kind === EventKind.Persisted) {
@@ -321,6 +335,16 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     }
   }
 
+  /** See `MachineHost.propose`. */
+  propose(command: unknown, done: (answer: unknown) => void): void {
+    const { requestId, request } = this.#open({
+      request: { type: 'Command', sessionId: 0, sequence: 0, firstIncomplete: 0, command },
+      answer: (reply) => done(reply.type === 'Ok' ? reply.value : undefined),
+      isOwn: true,
+    })!;
+    this.replica!.request(this.clock(), requestId, request);
+  }
+
   #onSealed(replica: Replica, at: number, id: string): void {
     this.store!.sealed(id);
     replica.snapshotSealed(at, id);
@@ -346,7 +370,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
     this.#limits!.asked(requestId, asked.request, this.#requests.size);
-    if (!('client' in asked)) {
+    if (!('client' in asked) && !asked.isOwn) {
       if (asked.request.type === 'Capture') this.rows?.wanted('backup');
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
     }
@@ -382,9 +406,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#requests.delete(requestId);
     if ('client' in asked) {
       this.#world.network.sendReply(this.id, asked.client, { submission: asked, reply });
-    } else {
-      this.#world.answered(asked, reply);
-    }
+    } else if (asked.isOwn) asked.answer(reply);
+    else this.#world.answered(asked, reply);
     this.#world.hosting -= 1;
   }
 

@@ -18,6 +18,7 @@ import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import type { Subject } from '../workloads/kv.ts';
 import { subjectOf } from '../workloads/subject.ts';
+import { ApplicationEnd } from './application-end.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
 import { Rollout } from './rollout.ts';
@@ -90,10 +91,17 @@ export class RaftSystem implements System {
 
   *heal(): Phase<RunOutcome> {
     if (!this.world.plan.liveness) return PASS;
+    const application = this.#run?.application;
+    application?.heal();
     const verdict = yield* livenessPhase(this.#nemesis, this.#rulebook.ledger);
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
     this.#live = verdict.checks;
-    if (this.#user?.settled !== undefined) yield* this.#settle(this.#user, verdict.core);
+    const end = application && new ApplicationEnd(this.world, this.clients, application, verdict);
+    if (end !== undefined) {
+      yield* end.finishLiveQueries();
+      yield* end.finishEffects();
+    }
+    if (this.#user?.settled !== undefined) yield* this.#settle(this.#user, verdict.core, end);
     return PASS;
   }
 
@@ -101,8 +109,10 @@ export class RaftSystem implements System {
    * Runs the user's `settled` check on the machine that has applied most. The others are equal, or
    * another rule is broken.
    */
-  *#settle(own: UserSystem, core: readonly MemberId[]): Phase<void> {
+  *#settle(own: UserSystem, core: readonly MemberId[], end?: ApplicationEnd): Phase<void> {
     yield { until: this.world.now + (own.settles ?? 0) * 1_000, isMet: null };
+    // Timers may have emitted further ones meanwhile.
+    if (end !== undefined) yield* end.finishEffects();
     const appliedBy = (id: MemberId): number => this.world.member(id).replica?.appliedIndex ?? 0;
     const latest = core.reduce((best, id) => (appliedBy(id) > appliedBy(best) ? id : best));
     const { machine } = this.world.member(latest);
@@ -139,7 +149,12 @@ export class RaftSystem implements System {
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,
-      rules: { ...this.#rulebook.checks(), ...this.#live, LIN: this.#checked },
+      rules: {
+        ...this.#rulebook.checks(),
+        ...this.#run?.application?.checks(),
+        ...this.#live,
+        LIN: this.#checked,
+      },
       messages,
       sometimes: this.#rulebook.sometimes(),
       ...(handlers !== undefined && { handlers }),

@@ -1,7 +1,7 @@
 /** What a plan needs for a definition with tables. What its scenario gives stays. */
 import type { Plan } from '../plan/plan.ts';
+import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { Randomness } from '../time/random.ts';
-import { isSoloSeed } from './machine.ts';
 import type { Scenario } from './schema.ts';
 
 /** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */

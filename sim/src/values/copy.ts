@@ -1,7 +1,7 @@
 /** Copies, encodes and freezes the values of users. */
 /* eslint-disable no-restricted-globals -- states hold users' Dates; no clock is read. */
 import { tryEncode } from 'seedraft/codec';
-import { shown } from './show.ts';
+import { asTable, isTable, shown } from './show.ts';
 
 /** Deeper parts are left out, which also ends cycles. */
 const MAX_DEPTH = 12;
@@ -21,8 +21,10 @@ export function copyOf(value: unknown, above: readonly object[] = []): unknown {
   const copy = (one: unknown): unknown => copyOf(one, inner);
   if (Array.isArray(value)) return value.map(copy);
   if (value instanceof Set) return new Set(Array.from(value, copy));
-  if (value instanceof Map)
-    return new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
+  if (value instanceof Map) {
+    const map = new Map(Array.from(value, ([key, one]) => [copy(key), copy(one)]));
+    return isTable(value) ? asTable(map) : map;
+  }
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copy(one)]));
 }
 

@@ -6,6 +6,16 @@ const FIELD = 300;
 /** States grow and are shown at every step, so only the ends of a long collection are read. */
 const KEPT_ITEMS = { first: 20, last: 40 } as const;
 
+const tables = new WeakSet<object>();
+
+/** Marks a Map that holds the rows of a table, so that it is shown as one. */
+export function asTable<Rows extends ReadonlyMap<unknown, unknown>>(rows: Rows): Rows {
+  tables.add(rows);
+  return rows;
+}
+
+export const isTable = (rows: object): boolean => tables.has(rows);
+
 /**
  * Like JSON, with `Map {1 => "a"}`, `Set {1}`, `Date("…")` and `1n`. Never throws. With the limit
  * Infinity, two storable values have the same text only if they are equal.
@@ -47,7 +57,8 @@ function literalOf(root: unknown, isWhole: boolean): string {
     if (Array.isArray(value)) return `[${list(value, show).join()}]`;
     if (value instanceof Date) return `Date(${show(value.toJSON())})`;
     if (value instanceof Set) return `Set {${list([...value], show).join(', ')}}`;
-    if (value instanceof Map) return `Map {${list([...value], entry).join(', ')}}`;
+    if (value instanceof Map)
+      return `${isTable(value) ? 'Table' : 'Map'} {${list([...value], entry).join(', ')}}`;
     if (ArrayBuffer.isView(value)) {
       const items = value as Uint8Array;
       if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;

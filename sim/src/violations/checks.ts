@@ -1,6 +1,6 @@
 /**
- * The checks that have a sub-id. S22, S23 and S25 each cover several subjects, so every one of
- * their violations names its check. In other rules, only checks of efficiency have a sub-id.
+ * The checks that have a sub-id. S22, S23, S25 and S30 to S32 each cover several subjects, so every
+ * one of their violations names its check. In other rules, only checks of efficiency have a sub-id.
  *
  * A check of efficiency compares the product with a setting of the run, or with one of the bounds
  * below. It never repeats a tuning constant of the product: a better back-off is not a bug.
@@ -160,6 +160,32 @@ const DEFINITIONS = {
   'S26.delay': efficiency(
     `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover.`,
   ),
+
+  'S30.commit': safety(
+    'A member runs only effects that wait in the rows that it has applied, each with the key and input of its commit.',
+  ),
+  'S30.concurrency': safety(
+    "A member's runs stay within the effect's `concurrency`, and no two of them have one key.",
+  ),
+  'S30.paused': safety('No run begins while effects are paused after a restore.'),
+  'S30.result': safety(
+    'An effect ends only after a run has succeeded, and its command takes exactly one result.',
+  ),
+  'S30.end': safety('Within the bound the healed core runs every effect that is due.'),
+
+  'S31.once': safety('A command with an idempotency key runs once, even if it is rejected.'),
+  'S31.answer': safety(
+    "A repeat gets the first answer, and another command or input gets `KEY_REUSED`. No caller meets another's keys.",
+  ),
+
+  'S32.result': safety("A live result is the query's result for that caller at its index."),
+  'S32.order': safety(
+    "A live result is never older than the one before it, or than the client's last answered command.",
+  ),
+  'S32.latest': safety(
+    'A member sends every live query its latest result, and within the bound that reaches the client of a healed core.',
+  ),
+  'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;

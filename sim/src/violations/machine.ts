@@ -1,5 +1,6 @@
 /** The rule MACHINE: a machine of `defineMachine` checks itself, and reports in its own terms. */
 import { MachineError } from 'seedraft/replica';
+import type { CheckId } from './checks.ts';
 import { Text } from './text.ts';
 import { Violation } from './violation.ts';
 
@@ -14,12 +15,16 @@ export interface MachineFinding {
   readonly invariant?: string;
   /** The state that breaks the invariant. */
   readonly state?: string;
+  /** With tables: the rows that the invariant read last, such as `['.seats', '.get(3)']`. */
+  readonly rows?: readonly (readonly string[])[];
   /** The value that cannot be stored, or at which two outcomes differ: `state.seats.get(3)`. */
   readonly path?: string;
   readonly expected?: string;
   readonly actual?: string;
   /** The place in the user's code: `machine.ts:7:3`. */
   readonly location?: string;
+  /** The name of the effect that the finding is about. */
+  readonly effect?: string;
 }
 
 /** Thrown for a class that broke its contract, which is a violation of S22. */
@@ -29,6 +34,16 @@ export class BrokenMachine extends MachineError {
   constructor(index: number, message: string, finding: MachineFinding) {
     super(index, message);
     this.finding = finding;
+  }
+}
+
+/** Takes a violation that a machine's reference has found through the replica. */
+export class BrokenRule extends MachineError {
+  readonly violation: Violation;
+
+  constructor(check: CheckId, message: Text) {
+    super(0, String(message));
+    this.violation = new Violation(check, message);
   }
 }
 

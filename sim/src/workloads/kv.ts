@@ -94,6 +94,7 @@ export interface Subject {
   readonly withTime: WithTime | null;
   /** Takes the place of `withTime`. */
   readonly inputAt?: CheckedRun['inputAt'];
+  readonly application?: CheckedRun['application'];
 }
 
 export interface Weighted<T> {

@@ -43,11 +43,12 @@ const QUERY_TRIES = 32;
 interface UserIntent extends Intent {
   readonly ask: OperationAsk;
   readonly output: (answer: unknown) => unknown;
+  readonly logged?: unknown;
 }
 
 /** The operations of clients for a user's state machine. */
 export function userSubject(
-  user: UserSystem & Pick<CheckedRun, 'inputAt'>,
+  user: UserSystem & Pick<CheckedRun, 'inputAt' | 'application'>,
   isSampled = false,
 ): Subject {
   const { machine, model } = user;
@@ -85,6 +86,7 @@ export function userSubject(
     claimsOf,
     withTime: withTimeOf(user),
     inputAt: user.inputAt,
+    application: user.application,
   };
 }
 
@@ -152,8 +154,8 @@ function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map
   return claims;
 }
 
-function keyOf({ ask }: UserIntent): string {
-  return ask.type === 'command' ? encode(ask.command).join() : '';
+function keyOf({ ask, logged }: UserIntent): string {
+  return ask.type === 'command' ? encode(logged ?? ask.command).join() : '';
 }
 
 function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
@@ -220,6 +222,7 @@ class UserWorkload implements ClientWorkload {
       readOnly: isQuery,
       mode,
       isChecked: operation.isChecked ?? true,
+      logged: operation.logged,
       ask: isQuery
         ? { type: 'query', mode: mode as ReadMode, query: frozen(query) }
         : { type: 'command', command: frozen(command), apart: null },

@@ -6,20 +6,30 @@ import {
   type MachineOnDisk,
   MemberStopped,
   type StateMachine,
+  type Supervisor,
   type TableStatus,
 } from 'seedraft/replica';
-import { type Answer, checkedBy, isImport, tryAgain } from '../protocol.ts';
+import { type Answer, checkedBy, tryAgain } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
 import { answerToCheck } from '../validation.ts';
+import { concernsEffects, statusOfEffects } from './built-in/effects.ts';
+import { reading } from './built-in/tables.ts';
+import { Callers } from './callers.ts';
+import { EffectRunner } from './effects/runner.ts';
 import { answerOf, describeThrown } from './evaluation/answers.ts';
+import { callTask } from './evaluation/calls.ts';
 import { capacityOf } from './evaluation/draft.ts';
 import { DryRun } from './evaluation/dry-run.ts';
 import { Executor, NO_CHANGE, type Outcome } from './evaluation/executor.ts';
+import { finishedAtOnce } from './evaluation/finished-at-once.ts';
 import { Leader } from './evaluation/leader.ts';
 import { Supervised } from './evaluation/supervised.ts';
-import { callTask, catalogTask } from './evaluation/tasks.ts';
+import { catalogTask } from './evaluation/tasks.ts';
+import { LiveQueries, type Notify } from './live/live-queries.ts';
+import { watchLive } from './live/watch.ts';
+import { fieldsOf, isCall, senderOf } from './operations.ts';
 import { AppliedRows } from './rows/applied-rows.ts';
 import { AFTER, encodeKey } from './rows/keys.ts';
 import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
@@ -41,7 +51,12 @@ export class TableMachine implements StateMachine {
   readonly machineInfo: MachineInfo;
   /** @internal */
   readonly evaluation: Evaluation;
+  /** @internal */
+  readonly effects: EffectRunner;
+  /** @internal */
+  readonly callers: Callers;
   readonly disk: MachineOnDisk;
+  readonly #live: LiveQueries;
   readonly #supervised: Supervised;
   #storage!: Storage;
   #applied!: AppliedRows;
@@ -56,10 +71,20 @@ export class TableMachine implements StateMachine {
     this.executor = new Executor(spec, initial);
     this.machineInfo = { ...infoOf(spec), hasTables: true };
     this.#supervised = new Supervised(this.executor, () => this.#applied.clearCaches());
+    const supervisor = (): Supervisor => this.#supervised.supervisor;
+    this.effects = new EffectRunner(spec, supervisor);
+    this.callers = new Callers(spec.caller, supervisor);
+    this.#live = new LiveQueries(this.#supervised, () => ({
+      view: this.#applied,
+      date: this.#applied.head.date,
+      changedIndexes: this.#changedIndexes(),
+    }));
     this.#open(new MemoryStorage());
     this.#assertInitialRows();
     this.evaluation = this.#evaluation();
     this.disk = {
+      // The tree keeps its pages. Only large values need the cache of the rows.
+      cacheShare: 3 / 4,
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
       ranges: () => [],
@@ -100,6 +125,7 @@ export class TableMachine implements StateMachine {
     this.#applied = new AppliedRows(storage);
     this.#leader?.resign();
     this.#leader = new Leader(this.#supervised, this.#applied);
+    this.effects.dueAt = -Infinity;
     this.#dryRun = null;
   }
 
@@ -117,7 +143,15 @@ export class TableMachine implements StateMachine {
       restartDryRun: () => {
         this.#dryRun = null;
       },
-      isImport,
+      live: this.#live,
+      effects: {
+        dueAt: () => this.effects.dueAt,
+        start: (date) => this.effects.start(this.#applied, date),
+        status: () => statusOfEffects(reading(this.#applied)),
+        stop: () => this.effects.stop(),
+      },
+      senderOf,
+      authenticate: (operation) => this.callers.authenticate(operation),
       tables: () => this.#tables(),
       supervise: (supervisor) => {
         this.#supervised.supervisor = supervisor;
@@ -129,10 +163,13 @@ export class TableMachine implements StateMachine {
   #write(change: readonly unknown[], index: number): void {
     const applied = this.#applied;
     let { version } = applied.head;
+    const before = change.includes(CATALOG) ? this.executor.catalogOf(applied) : null;
     for (let at = 1; at < change.length; at += 2) {
       const [name, value] = [change[at] as string, change[at + 1] as Uint8Array | null];
       applied.put([name, value]);
       this.#dryRun?.noteWrite(name);
+      this.#live.noteWrite(name);
+      if (concernsEffects(name)) this.effects.dueAt = -Infinity;
       if (name === CATALOG) ({ version } = decodeCatalog(value!));
     }
     if (version !== applied.head.version) {
@@ -140,6 +177,12 @@ export class TableMachine implements StateMachine {
       this.#supervised.recovered({ kind: 'dry run', name: '' });
     }
     applied.head = { version, index, date: change[0] as number };
+    this.#live.noteDate(applied.head.date);
+    if (before === null) return;
+    const { executor } = this;
+    this.#supervised.supervisor.onMigration?.(
+      finishedAtOnce(before, executor.catalogOf(applied), executor.declarations),
+    );
   }
 
   #currentDryRun(): DryRun | null {
@@ -180,6 +223,11 @@ export class TableMachine implements StateMachine {
     if (began < this.#queriesAt)
       return tryAgain(Math.ceil(this.#queriesAt - began), 'the member is busy');
 
+    // A live query that would be refused gets no first result.
+    const isLive = isCall(query) && fieldsOf(query).after !== undefined;
+    const refusal = isLive ? this.#live.refusalOf(query.call) : null;
+    if (refusal !== null) return refusal;
+
     const applied = this.#applied;
     const dated = {
       get time(): number {
@@ -206,6 +254,10 @@ export class TableMachine implements StateMachine {
       checkedBy(query) === undefined && !(outcome.failure?.thrown instanceof IndexNotBuilt);
     if (hasRun) this.#supervised.report(task, outcome, milliseconds);
     return answerOf(outcome);
+  }
+
+  watch(query: unknown, notify: Notify): (() => void) | null {
+    return watchLive(this.#live, this.callers, query, notify);
   }
 
   snapshot(): Iterator<unknown> {

@@ -1,7 +1,8 @@
 /** From what `state()` returns to the declarations, and to the state that handlers get. */
 import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
-import { propertyStep } from '../values/storable.ts';
+import { propertyStep } from '../values/kinds.ts';
+import { isBuiltInName } from './built-in/tables.ts';
 import { layoutOf } from './rows/layout.ts';
 import { Table } from './table.ts';
 import type { Declarations, TableDeclaration } from './transactions/declarations.ts';
@@ -30,6 +31,9 @@ export function declarationsOf(
       `migrate.${unknown} is not in the state; use ${Object.keys(state).join(', ')}`,
     );
   }
+
+  const reserved = Object.keys(state).find(isBuiltInName);
+  if (reserved !== undefined) throw new TypeError(`state.${reserved} is built in: rename yours`);
 
   const all = Object.entries(state);
   const fields = all.filter(([, value]) => !(value instanceof Table));

@@ -2,7 +2,8 @@
  * The digests of a value. They cover what a handler can observe, but not which objects are shared.
  */
 import { type Digest, Hash64 } from 'seedraft/codec';
-import { assertStorable, MAX_DEPTH } from './storable.ts';
+import { MAX_DEPTH } from './kinds.ts';
+import { assertStorable } from './storable.ts';
 
 /** `add` visits an object once for each reference. This bounds what that may cost. */
 const MAX_EXPANSION = 8;

@@ -1,8 +1,9 @@
 /**
- * JSON forms of storable values, for the command line, HTTP and histories. A value that JSON lacks
- * is an object with one key that begins with `$`: `{"$date": "2030-01-01T00:00:00.000Z"}`.
+ * JSON forms of storable values, for the command line, HTTP, browsers and histories. A value that
+ * JSON lacks is an object with one key that begins with `$`: `{"$date":
+ * "2030-01-01T00:00:00.000Z"}`.
  */
-import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './storable.ts';
+import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { [key: string]: Json };
 
@@ -18,7 +19,7 @@ export function toJson(value: unknown): Json {
   if (value instanceof Date) return { $date: value.toISOString() };
   if (value instanceof Map) return { $map: Array.from(value, toJson) };
   if (value instanceof Set) return { $set: Array.from(value, toJson) };
-  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') };
+  if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
   if (ArrayBuffer.isView(value)) {
     return { [`$${value.constructor.name}`]: Array.from(value as Int8Array, toJson) };
   }
@@ -104,12 +105,23 @@ function readDate(text: string): unknown {
   return isFiner ? new Inexact('a date holds whole milliseconds: write 3 decimals at most') : date;
 }
 
-/** `Buffer` drops the characters and bits that do not fill a byte. Padding is optional. */
+/** Browsers have no `Buffer`. */
+function toBase64(bytes: Uint8Array): string {
+  let text = '';
+  for (let at = 0; at < bytes.length; at += 8192)
+    text += String.fromCharCode.apply(null, bytes.subarray(at, at + 8192) as never);
+  return btoa(text);
+}
+
+/** `atob` drops the bits that do not fill a byte. Padding is optional. */
 function readBytes(text: string): unknown {
-  const bytes = Buffer.from(text, 'base64');
-  const padded = bytes.toString('base64');
-  const isWhole = text === padded || text === padded.replace(/=+$/, '');
-  return isWhole ? new Uint8Array(bytes) : new Inexact('the base64 text is cut off or damaged');
+  const damaged = new Inexact('the base64 text is cut off or damaged');
+  const bare = text.replace(/={1,2}$/, '');
+  if (bare.length % 4 === 1) return damaged;
+  const characters = atob(bare);
+  const padded = btoa(characters);
+  if (text !== padded && text !== padded.replace(/={1,2}$/, '')) return damaged;
+  return new Uint8Array(characters.length).map((_, at) => characters.charCodeAt(at));
 }
 
 function validateKeys(keys: readonly unknown[]): Inexact | null {

@@ -2,7 +2,7 @@
  * Checks the structure of CBOR from a client before cbor-x decodes it. The decoder trusts lengths,
  * recurses without a limit, and knows tags that build regular expressions and cycles.
  */
-import { MAX_BIGINT_BYTES, MAX_DEPTH } from './storable.ts';
+import { MAX_BIGINT_BYTES, MAX_DEPTH } from './kinds.ts';
 import { RECORD_TAG, TEXT_TAG } from './tags.ts';
 
 const BYTES = 2;

@@ -4,28 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isWellFormed } from 'seedraft/codec';
+import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
 
-/** Keeps the recursion of every walk far from the limit of the stack, which varies by host. */
-export const MAX_DEPTH = 512;
 /** Leaves room for the levels that a state or a result puts around an input. */
 const MAX_INPUT_DEPTH = 256;
-/** cbor-x takes quadratic time for a bigint. */
-export const MAX_BIGINT_BYTES = 1024;
 const BIGINT_LIMIT = 1n << BigInt(8 * MAX_BIGINT_BYTES);
-
-export const TYPED_ARRAYS = {
-  Uint8Array,
-  Uint8ClampedArray,
-  Int8Array,
-  Uint16Array,
-  Int16Array,
-  Uint32Array,
-  Int32Array,
-  Float32Array,
-  Float64Array,
-  BigUint64Array,
-  BigInt64Array,
-} as const;
 
 const TYPED_PROTOTYPES: ReadonlySet<unknown> = new Set(
   Object.values(TYPED_ARRAYS).map(({ prototype }) => prototype),
@@ -99,12 +82,14 @@ function inside(problem: Problem, step: string): Problem {
 const LEVELS = 1024;
 const MAX_EXPANDED_LENGTH = 2 ** 40;
 const BEING_VISITED = -1;
+/** Stays empty. */
+const NONE = new Set<object>();
 
 /** Visits each object once. */
 class Walk implements Traits {
   hasNegativeZero = false;
   needsEscapes = false;
-  readonly shared = new Set<object>();
+  shared = NONE;
   readonly typedArrays: ArrayBufferView[] = [];
   length = 0;
   /** What repeated references add to the length. */
@@ -117,7 +102,8 @@ class Walk implements Traits {
 
   constructor(root: string) {
     this.#isState = root === 'state';
-    this.#maxDepth = ['state', 'result', 'details'].includes(root) ? MAX_DEPTH : MAX_INPUT_DEPTH;
+    this.#maxDepth =
+      this.#isState || root === 'result' || root === 'details' ? MAX_DEPTH : MAX_INPUT_DEPTH;
   }
 
   get expandedLength(): number {
@@ -156,6 +142,7 @@ class Walk implements Traits {
     }
     const deepest = Math.max(this.#deepest, reached);
     if (known !== undefined) {
+      if (this.shared === NONE) this.shared = new Set();
       this.shared.add(object);
       this.#repeated += Math.floor(known / LEVELS);
       this.#deepest = deepest;
@@ -263,10 +250,6 @@ function describeForeign(value: object): string {
   if (value instanceof Promise) return 'it is a promise. Handlers must be synchronous';
   if (value instanceof Uint8Array) return `it is a ${name}. Use new Uint8Array(value)`;
   return `it is an instance of ${name}, and would lose its class. Use a plain object`;
-}
-
-export function propertyStep(key: string): string {
-  return /^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
 }
 
 /** The step to the value of a Map's entry, whose position is `at`. */

@@ -3,7 +3,8 @@
  * they are written here too.
  */
 import { addExtension, Tag } from 'cbor-x/index-no-eval';
-import { needsEscape, needsEscapeAsKey, TYPED_ARRAYS } from './storable.ts';
+import { TYPED_ARRAYS } from './kinds.ts';
+import { needsEscape, needsEscapeAsKey } from './storable.ts';
 
 /** Value sharing (cbor.schmorp.de/value-sharing): ids count the shared values from 0. */
 export const SHARED_TAG = 28;

@@ -26,6 +26,7 @@ import {
   readClientFrame,
   WIRE_VERSION,
 } from 'seedraft/wire';
+import { operationsOf } from '../driver/callers.ts';
 import type { Asker } from '../driver/driver.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
@@ -37,6 +38,9 @@ import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
 
 const TOO_LARGE = 'its result is larger than the 16 MiB of a reply';
+
+/** Above the limit for the whole member, whose refusal is final, while clients retry this one. */
+const MAX_LIVE_QUERIES = 65_536;
 
 const WRITES: readonly RequestFrame['request']['type'][] = [
   'OpenSession',
@@ -70,7 +74,7 @@ export class ClientConnection implements SocketOwner, Asker {
         event: (requestId, index, value) => this.#sendEvent(requestId, index, value),
         reply: (requestId, reply) => this.#endWatch(requestId, reply),
       },
-      limits.maxWatches,
+      context.senderOf === undefined ? limits.maxWatches : MAX_LIVE_QUERIES,
     );
     this.#cancelHello = clock.after(limits.handshake, () => {
       this.#refuse('BAD_FRAME', 'the client sent no hello in time');
@@ -236,17 +240,19 @@ export class ClientConnection implements SocketOwner, Asker {
 
   #refusalOf(request: RequestFrame['request']): ClientRefusalCode | null {
     if (this.#role === 'none' || !isAllowed(this.#role, request.type)) return 'UNAUTHORIZED';
-    if (this.#role !== 'admin' && this.#imports(request)) return 'UNAUTHORIZED';
+    if (!this.#maySend(request)) return 'UNAUTHORIZED';
     if (this.#isDraining) return 'NOT_READY';
     return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
   }
 
-  /** An import passes by the handlers, and so by every rule of the application. */
-  #imports(request: RequestFrame['request']): boolean {
-    const { isImport } = this.#context;
-    if (isImport === undefined) return false;
-    if (request.type === 'Batch') return request.commands.some(isImport);
-    return request.type === 'Command' && isImport(request.command);
+  /** Not even an admin may name a caller, or send the result of an effect. */
+  #maySend(request: RequestFrame['request']): boolean {
+    const { senderOf } = this.#context;
+    if (senderOf === undefined) return true;
+    return operationsOf(request).every((operation) => {
+      const sender = senderOf(operation);
+      return sender === 'client' || (sender === 'admin' && this.#role === 'admin');
+    });
   }
 
   /** Replies with this member's local data, without going through the replica. */

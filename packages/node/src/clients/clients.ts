@@ -3,7 +3,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Entry, MemberId } from 'seedraft/core';
-import type { AskedRequest, Definition, Replica } from 'seedraft/replica';
+import type { AskedRequest, Definition, Replica, Sender } from 'seedraft/replica';
 import { encodeClient } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
 import { type SocketContext, turnAway } from '../net/frame-socket.ts';
@@ -43,7 +43,7 @@ export interface ClientContext {
   closed(connection: ClientConnection): void;
   readonly definition?: Definition | undefined;
   /** Present for a definition with tables. */
-  readonly isImport?: ((command: unknown) => boolean) | undefined;
+  readonly senderOf?: ((operation: unknown) => Sender) | undefined;
 }
 
 export interface ClientMetrics {

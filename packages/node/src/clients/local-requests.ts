@@ -1,7 +1,8 @@
 /** Requests from the program that runs this member. Each is resolved, even if the member stops. */
 
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
-import type { Asker, ReplicaDriver } from '../driver/driver.ts';
+import type { Requests } from '../driver/callers.ts';
+import type { Asker } from '../driver/driver.ts';
 
 const UNKNOWN: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 
@@ -11,13 +12,13 @@ interface OpenRequest {
 }
 
 export class LocalRequests implements Asker {
-  readonly #driver: ReplicaDriver;
+  readonly #driver: Requests;
   readonly #open = new Map<number, OpenRequest>();
   #lastTag = 0;
   /** Set once the member has stopped. */
   #refusal: ClientReply | null = null;
 
-  constructor(driver: ReplicaDriver) {
+  constructor(driver: Requests) {
     this.#driver = driver;
   }
 

@@ -52,6 +52,12 @@ interface Pending {
   readonly tag: number;
 }
 
+/**
+ * After these ms a turn leaves its other messages to the next, so that answers go out. A member
+ * that catches up gets megabytes at once.
+ */
+const MAX_MESSAGE_TIME = 20;
+
 export interface DriverMetrics {
   turns: number;
   steps: number;
@@ -96,6 +102,9 @@ export class ReplicaDriver implements Transport, Tracer {
   readonly #pending = new Map<number, Pending>();
   readonly #issued: { readonly seq: number; readonly at: number }[] = [];
   #messages: Input[] = [];
+  #leaderCommitIndex = 0;
+  /** What the last turn has left of its messages. */
+  #leftMessages: Input[] = [];
   #requests: AskedRequest[] = [];
   #lastRequest = 0;
   #leader: MemberId = 0;
@@ -135,7 +144,18 @@ export class ReplicaDriver implements Transport, Tracer {
 
   // --- inputs
 
+  /** The core forgets the leader's commit index where that is beyond its own log. */
+  get leaderCommitIndex(): number {
+    return this.#leaderCommitIndex;
+  }
+
   receive(incarnation: string, message: MemberMessage): void {
+    if (message.type === 'AppendEntries') this.#leaderCommitIndex = message.leaderCommit;
+    else if (message.type === 'InstallSnapshot')
+      this.#leaderCommitIndex = Math.max(
+        this.#leaderCommitIndex,
+        message.snapshot.lastIncludedIndex,
+      );
     this.#messages.push((replica, at) => replica.receive(at, incarnation, message));
     this.#wake();
   }
@@ -173,11 +193,12 @@ export class ReplicaDriver implements Transport, Tracer {
     try {
       this.#deliver(this.#inbox.take());
       this.#notePersisted(this.#inbox.persistedSeq);
-      const messages = this.#messages;
-      this.#messages = [];
-      this.#deliver(messages);
+      if (this.#messages.length + this.#leftMessages.length > 0)
+        this.replica.receiveTogether(() => this.#deliverMessages());
       this.#deliverRequests();
-      if (this.replica.deadline <= this.#clock.now()) this.replica.tick(this.#clock.now());
+      const mayTick = this.#leftMessages.length === 0 || this.#leader === this.replica.id;
+      if (mayTick && this.replica.deadline <= this.#clock.now())
+        this.replica.tick(this.#clock.now());
 
       this.#noteBootstrap();
       this.#noteConfiguration();
@@ -248,6 +269,20 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#leader = leader;
     this.#isFollowing = leader !== 0 && leader !== this.replica.id;
     this.#host.onLeader();
+  }
+
+  #deliverMessages(): void {
+    if (this.#leftMessages.length === 0)
+      [this.#leftMessages, this.#messages] = [this.#messages, this.#leftMessages];
+    const messages = this.#leftMessages;
+    let at = this.#clock.now();
+    let done = 0;
+    for (const end = at + MAX_MESSAGE_TIME; done < messages.length && at < end; done += 1) {
+      messages[done]!(this.replica, at);
+      at = this.#clock.now();
+    }
+    messages.splice(0, done);
+    if (messages.length + this.#messages.length > 0) this.#wake();
   }
 
   #deliverRequests(): void {

@@ -1,6 +1,7 @@
 /**
  * What a real member adds to a definition with tables: a timeout for the user's code, the log and
- * the problems for its failures, and the counts for the metrics.
+ * the problems for its failures, and the counts for the metrics. `wake` and `propose` are set once
+ * there is a driver.
  */
 import { createContext, Script } from 'node:vm';
 import type { Supervisor, TransactionKind, TransactionReport } from 'seedraft/replica';
@@ -13,13 +14,23 @@ type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Ke
 /** A task that times out runs once more alone, and both must end well before an election. */
 const SHARE_OF_ELECTION_TIMEOUT = 1 / 4;
 /** The frames from here downwards are the member's. */
-const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\]evaluation[/\\]/;
+const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\](evaluation|effects|callers)\b/;
 /** An error may quote a client's input of several MiB, also in lines that look like frames. */
 const MAX_LOGGED_LENGTH = 4000;
+
+type Kind = TransactionReport['kind'];
+
+const CONSEQUENCES: Partial<Record<Kind, string>> = {
+  effect: 'failed, and is tried again',
+  caller: 'threw, so a token was refused',
+};
 
 export class TableSupervisor implements Supervisor {
   readonly timeout: number;
   readonly now = (): number => performance.now();
+  wake: Supervisor['wake'] = () => {};
+  propose: Supervisor['propose'] = () => {};
+  onMigration: NonNullable<Supervisor['onMigration']> = () => {};
   readonly #metrics = new Map<string, HandlerMetrics>();
   readonly #problems: Problems;
   readonly #log: EventLog;
@@ -56,7 +67,7 @@ export class TableSupervisor implements Supervisor {
   }
 
   onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {
-    if (kind === 'command' || kind === 'query' || kind === 'timer') {
+    if (kind === 'command' || kind === 'query' || kind === 'timer' || kind === 'effect') {
       const metrics = this.#metricsOf(kind, name);
       metrics[outcome] += 1;
       metrics.milliseconds += milliseconds;
@@ -67,7 +78,10 @@ export class TableSupervisor implements Supervisor {
     const frames = error.frames.slice(0, end === -1 ? undefined : end);
     const subject = subjectOf(kind, name);
     const message = error.message.slice(0, MAX_LOGGED_LENGTH / 4);
-    const lines = [`${subject} failed, and changed nothing: ${message}`, ...frames];
+    const lines = [
+      `${subject} ${CONSEQUENCES[kind] ?? 'failed, and changed nothing'}: ${message}`,
+      ...frames,
+    ];
     this.#log({
       type: 'MachineFailed',
       handler: subject,
@@ -98,10 +112,12 @@ export class TableSupervisor implements Supervisor {
   }
 }
 
-function subjectOf(kind: TransactionKind, name: string): string {
+function subjectOf(kind: Kind, name: string): string {
   switch (kind) {
     case 'deadline':
       return `The timer ${name}`;
+    case 'caller':
+      return 'caller.fromToken';
     case 'catalog':
       return 'Recording the tables and fields of this version';
     case 'migration':
@@ -113,11 +129,10 @@ function subjectOf(kind: TransactionKind, name: string): string {
 }
 
 function problemOf(
-  kind: TransactionKind,
+  kind: Kind,
   name: string,
 ): readonly ['TIMER_FAILS' | 'MIGRATION_FAILS', string] | null {
   if (kind === 'timer' || kind === 'deadline') return ['TIMER_FAILS', name];
-  return kind === 'command' || kind === 'query'
-    ? null
-    : ['MIGRATION_FAILS', kind === 'dry run' ? '' : name];
+  if (kind === 'dry run') return ['MIGRATION_FAILS', ''];
+  return kind === 'migration' || kind === 'catalog' ? ['MIGRATION_FAILS', name] : null;
 }

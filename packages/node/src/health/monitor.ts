@@ -14,7 +14,13 @@ import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
 import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeDifferences, describeLargeState } from './machine-guards.ts';
-import { describeOutdated } from './tables.ts';
+import { MigrationLog } from './migration-log.ts';
+import {
+  describeFailingEffects,
+  describeOutdated,
+  describePausedEffects,
+  describeTimeAhead,
+} from './tables.ts';
 import { describeTooOld } from './upgrade.ts';
 
 /** How often the commit index is saved. It is only a hint, so it may lag by this much. */
@@ -31,6 +37,7 @@ export interface MonitorContext {
 export class Monitor {
   readonly #context: MonitorContext;
   readonly #commits: CommitMemory;
+  readonly #migrations: MigrationLog | null = null;
   readonly #stopCorrections: Cancel;
   #cancelCheckpoint: Cancel = () => {};
   /** The new address of a cluster's only member, which no peer can discover, or '' if unchanged. */
@@ -55,8 +62,22 @@ export class Monitor {
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('STATE_DIVERGED', () => describeDifferences(replica));
     problems.watch('STATE_LARGE', () => describeLargeState(environment));
-    if (environment.supervisor !== null)
+    if (environment.supervisor !== null) {
+      const { evaluation, machineInfo } = environment.machine;
+      const migrations = new MigrationLog(
+        evaluation!,
+        machineInfo!.version,
+        raft.log.lastIndex,
+        environment.log,
+      );
+      this.#migrations = migrations;
+      environment.supervisor.onMigration = (finished) => migrations.check(finished);
+      migrations.check();
       problems.watch('MACHINE_OUTDATED', () => describeOutdated(environment));
+      problems.watch('TIME_AHEAD', () => describeTimeAhead(environment));
+      problems.watch('EFFECT_FAILS', () => describeFailingEffects(environment));
+      problems.watch('EFFECTS_PAUSED', () => describePausedEffects(environment));
+    }
     problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
 
     this.#scheduleCheckpoint();
@@ -86,6 +107,8 @@ export class Monitor {
   #scheduleCheckpoint(): void {
     this.#cancelCheckpoint = this.#context.environment.clock.after(CHECKPOINT_INTERVAL_MS, () => {
       this.#checkpoint();
+      // A snapshot changes the rows without a call of onMigration.
+      this.#migrations?.check();
       this.#scheduleCheckpoint();
     });
   }

@@ -1,7 +1,10 @@
-/** Tells the operator how far the deployment of a definition with tables has come. */
-import type { Evaluation, Replica, TableStatus } from 'seedraft/replica';
+/** What an operator is told about a definition with tables. */
+import type { Replica } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
+
+/** In ms. Well above the 2 s by which a leader may be ahead of the other clocks. */
+const MAX_TIME_AHEAD = 10_000;
 
 /** Empty without tables. */
 export function rowsStatus(
@@ -15,19 +18,33 @@ export function rowsStatus(
       version: evaluation.head().version,
       dryRun: dryRun && { status: dryRun.status, rows: dryRun.rows },
       whyNoQueries,
-      tables: readableTables(evaluation),
+      tables: ifReadable(evaluation.tables) ?? [],
       handlers: supervisor!.metrics,
+      effects: ifReadable(evaluation.effects.status),
+      liveQueries: evaluation.live.size,
     },
   };
 }
 
 /** A member that has stopped, or whose rows are damaged, still has a status. */
-function readableTables(evaluation: Evaluation): readonly TableStatus[] {
+export function ifReadable<T>(read: () => T): T | null {
   try {
-    return evaluation.tables();
+    return read();
   } catch {
-    return [];
+    return null;
   }
+}
+
+export function describeFailingEffects({ machine }: NodeEnvironment): string | null {
+  const failing = ifReadable(machine.evaluation!.effects.status)?.failing ?? 0;
+  if (failing === 0) return null;
+  const subject = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
+  return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: mend their cause, or drop the effects.`;
+}
+
+export function describePausedEffects({ machine }: NodeEnvironment): string | null {
+  if (ifReadable(machine.evaluation!.effects.status)?.isPaused !== true) return null;
+  return 'Effects are paused since a restore or a forced configuration, because the old cluster may have run them. Look at them with `npx seedraft effects list`, then run `npx seedraft effects resume`.';
 }
 
 export function describeOutdated({ machine }: NodeEnvironment): string | null {
@@ -35,4 +52,12 @@ export function describeOutdated({ machine }: NodeEnvironment): string | null {
   const own = machine.machineInfo!;
   if (version <= own.version) return null;
   return `The rows have version ${version}, and this member runs version ${own.version} of the machine. It stores and votes, but cannot lead or answer queries. The switch cannot be undone: start it with version ${version} or later.`;
+}
+
+export function describeTimeAhead({ machine }: NodeEnvironment): string | null {
+  const { date } = machine.evaluation!.head();
+  if (date - Date.now() <= MAX_TIME_AHEAD) return null;
+  // A problem is logged again whenever its message changes.
+  const [day] = new Date(date).toISOString().split('T');
+  return `The time of the tables, on ${day} UTC, is ahead of this member's clock. If that clock is wrong, set it. Otherwise a clock was ahead before: time stands still until the date has caught up, and no later timer runs. Wait, or move each table to a new cluster with \`npx seedraft rows export\` and \`rows import\`, which leave out the state's other fields. A restored backup would keep the time.`;
 }

@@ -26,6 +26,10 @@ type EventBody =
    * operator must.
    */
   | { readonly type: 'StorageWarning'; readonly sentence: string }
+  /** About a request to a port for another protocol. */
+  | { readonly type: 'ApiWarning'; readonly sentence: string }
+  /** With tables: a dry run has passed, the switch, or a migration begins or ends. */
+  | { readonly type: 'Migration'; readonly sentence: string }
   /** The state moves between disk and memory. After `inMemory`, 0.1.0 can open the directory. */
   | {
       readonly type: 'StateMove';
@@ -112,8 +116,10 @@ export type NodeEvent = EventBody & { readonly level: 'debug' | 'info' | 'warn' 
 const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeEvent['level']>> = {
   Started: 'info',
   StorageWarning: 'warn',
+  ApiWarning: 'warn',
   NameUnresolved: 'warn',
   StateMove: 'info',
+  Migration: 'info',
   ProblemCleared: 'info',
   MachineFailed: 'warn',
   Raft: 'info',

@@ -90,7 +90,10 @@ export const PROBLEMS = {
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
   MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
   MIGRATION_FAILS: { level: 'error', meaning: 'rows cannot be migrated or indexed' },
+  EFFECT_FAILS: { level: 'error', meaning: 'an effect of the machine keeps failing' },
+  EFFECTS_PAUSED: { level: 'warn', meaning: 'effects wait for an operator after a restore' },
   TIMER_FAILS: { level: 'error', meaning: 'a timer of a definition with tables keeps failing' },
+  TIME_AHEAD: { level: 'warn', meaning: "the time of the tables is ahead of this member's clock" },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },
   // Members that start together find each other within a second.
   FOUNDING: {

@@ -32,7 +32,8 @@ import type { KnownPeers } from '../membership/known-peers.ts';
 import type { RaiseLevel } from '../membership/raise-level.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Capture } from '../state/capture.ts';
-import { describe, type Outcome } from '../state/state.ts';
+import type { Outcome } from '../state/execution.ts';
+import { describe } from '../state/machine-calls.ts';
 import { CommandWindow } from './command-window.ts';
 import { whyInvalid } from './invalid-change.ts';
 import { whyMalformed } from './malformed-change.ts';
@@ -368,7 +369,7 @@ export class Clients {
     const validates = this.#raiseLevel.validates();
     if (validates !== true) return validates === null ? null : undefined;
     const whoLacks = (name: string): string | null => this.#peers.whoLacks(name);
-    return commands.map((command) => state.validate(command, whoLacks));
+    return commands.map((command) => state.calls.validate(command, whoLacks));
   }
 
   #raise(at: number, requestId: number, proposals: Proposal[]): ClientReply | null {
@@ -425,7 +426,7 @@ export class Clients {
     if (reason !== null)
       return { type: 'Refused', code: 'NOT_READY', leader: this.#member.raft.leader, reason };
     if (!isWhole && state.disk !== null) {
-      const waits = this.#catchQueryError(() => (state.hasRowsFor(query) ? READY : null));
+      const waits = this.#catchQueryError(() => (state.calls.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;
     }
 
@@ -433,7 +434,7 @@ export class Clients {
       const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
       return { type: 'Ok', index: state.index, value };
     });
-    const mayTick = !isWhole && state.hasReadTime && !this.#jump.isPending;
+    const mayTick = !isWhole && state.calls.hasReadTime && !this.#jump.isPending;
     if (mayTick && this.#queryTime.defers(read)) return LATER;
     tracer?.onRead?.(requestId, mode, readIndex, state.index);
     return reply;

@@ -20,7 +20,7 @@ import {
   type Term,
 } from 'seedraft/core';
 import type { ClientReply } from '../contract/request.ts';
-import { type Outcome, RESULT_LOST } from '../state/state.ts';
+import { type Outcome, RESULT_LOST } from '../state/execution.ts';
 
 interface OpenProposal {
   readonly requestId: number;

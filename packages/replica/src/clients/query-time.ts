@@ -3,9 +3,8 @@
  * cluster it stands still. The leader's estimate would not do: the next leader's may be lower, and
  * the timers that are due by then have not run.
  */
-import { crc32c } from 'seedraft/codec';
-import { encodeEnvelope, TICK } from '../contract/envelope.ts';
 import type { Tables } from '../evaluation/tables.ts';
+import { proposeTick } from '../evaluation/tick.ts';
 import type { Member } from '../member.ts';
 import type { OpenRead } from './reads.ts';
 
@@ -35,13 +34,7 @@ export class QueryTime {
 
     read.hasTicked = true;
     if (this.#waiting.push(read) > 1) return true;
-    this.#id = member.nextId();
-    const data = encodeEnvelope(TICK, time, 0, 0, 0, null)!;
-    member.put({
-      type: 'Propose',
-      at,
-      proposals: [{ id: this.#id, data, checksum: crc32c(data) }],
-    });
+    this.#id = proposeTick(member, at);
     return true;
   }
 

@@ -3,6 +3,7 @@
  * so members may differ in their code, clocks and randomness. `apply` and `onTime` are not called.
  */
 import type { Index } from 'seedraft/core';
+import type { ClientRefusalCode } from './request.ts';
 
 /** @internal */
 export interface Evaluation {
@@ -32,10 +33,56 @@ export interface Evaluation {
   dryRun(): DryRun | null;
   restartDryRun(): void;
 
-  /** Whether the command sets rows without a handler, which only an admin may do. */
-  isImport(command: unknown): boolean;
+  readonly live: LiveQueries;
+  readonly effects: Effects;
+
+  /** Who may send this command, query or watch. */
+  senderOf(operation: unknown): Sender;
+  /**
+   * For a driver: replaces the token of a command or query with its caller. Null if it has none.
+   */
+  authenticate(operation: unknown): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
   tables(): readonly TableStatus[];
   supervise(supervisor: Supervisor): void;
+}
+
+/** @internal */
+export type Sender = 'client' | 'admin' | 'member';
+
+/** @internal */
+export interface Refusal {
+  readonly code: ClientRefusalCode;
+  readonly reason: string;
+}
+
+/** @internal The watches of the machine. They are notified from `run`, not while it writes. */
+export interface LiveQueries {
+  readonly size: number;
+  /** Whether one of them changes with the time alone. */
+  readonly readsTime: boolean;
+  /** `index` is the last applied one. */
+  isDue(index: Index): boolean;
+  /** Runs some of those that are due, and returns the ms that this took. */
+  run(index: Index): number;
+}
+
+/** @internal */
+export interface Effects {
+  /** The date from which `start` has something to do. */
+  dueAt(): number;
+  /** For a leader with the current rows. The endings go to `Supervisor.propose`. */
+  start(date: number): void;
+  status(): EffectsStatus;
+  stop(): void;
+}
+
+/** The effects of a definition that have been emitted, and have no result yet. */
+export interface EffectsStatus {
+  readonly waiting: number;
+  /** Those of them that have failed three times or more. */
+  readonly failing: number;
+  /** After a restore or a forced configuration, until an operator resumes them. */
+  readonly isPaused: boolean;
 }
 
 /** @internal */
@@ -46,6 +93,8 @@ export interface EvaluationContext {
   readonly maxBytes: number;
   /** Whether the state is at its limit. */
   readonly isFull: boolean;
+  /** Whether nothing has changed the state since a restore or a forced configuration. */
+  readonly isRestored?: boolean;
 }
 
 /** @internal */
@@ -81,7 +130,10 @@ export interface TableStatus {
   readonly unbuiltIndexes: readonly string[];
 }
 
-/** @internal `deadline` is a timer's `at`, and `catalog` records the tables that the code has. */
+/**
+ * @internal `deadline` is a timer's `at`, `catalog` records the tables that the code has, and
+ * `bookkeeping` changes the built-in tables.
+ */
 export type TransactionKind =
   | 'command'
   | 'query'
@@ -89,12 +141,16 @@ export type TransactionKind =
   | 'deadline'
   | 'catalog'
   | 'migration'
-  | 'dry run';
+  | 'dry run'
+  | 'bookkeeping';
 
 /** @internal */
 export interface TransactionReport {
-  readonly kind: TransactionKind;
-  /** Of the command, query, timer or table. Empty for an operation that the machine lacks. */
+  /** The last two are no transactions: a run of an effect, and the check of a token. */
+  readonly kind: TransactionKind | 'effect' | 'caller';
+  /**
+   * Of the command, query, timer, effect or table. Empty for an operation that the machine lacks.
+   */
   readonly name: string;
   readonly milliseconds: number;
   readonly outcome: 'ok' | 'rejected' | 'failed';
@@ -113,6 +169,14 @@ export interface Supervisor {
   onTransaction(report: TransactionReport): void;
   /** A timer, a migration or the catalog has succeeded after a failure. */
   onRecovered(kind: TransactionKind, name: string): void;
+  /** A dry run has passed, or `head().version` or a migration in `tables()` may have changed. */
+  onMigration?(finishedAtOnce?: readonly FinishedWork[]): void;
+  /** Reports that the replica's deadline may have moved without an input. */
+  wake(): void;
+  /**
+   * Requests a command without a session. `done` gets its answer, or undefined if there is none.
+   */
+  propose(command: unknown, done: (answer: unknown) => void): void;
 }
 
 /** @internal Each completes a sentence whose subject is some data. */
@@ -120,3 +184,9 @@ export const HAS_TABLES = 'is of a definition with tables: start that definition
 /** @internal */
 export const HAS_NO_TABLES =
   'is of a machine without tables. Take a backup with that machine, convert it with `npx seedraft migrate BACKUP --machine FILE --out CONVERTED`, and restore the result';
+
+/** @internal The migration of a table, or the build of one of its indexes. */
+export interface FinishedWork {
+  readonly table: string;
+  readonly index?: string;
+}

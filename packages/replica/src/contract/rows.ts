@@ -70,6 +70,8 @@ export interface Rows {
  * `restorer` take their place.
  */
 export interface MachineOnDisk {
+  /** @internal The share of `--state-cache` that becomes `Rows.cacheBytes`. Default: a quarter. */
+  readonly cacheShare?: number;
   /**
    * Called once, before anything else, with the rows that hold the state. It is never called if the
    * state is in memory.

@@ -3,7 +3,7 @@
  * and the result of their dry run. This keeps what they said, and derives the cluster's date from
  * it.
  */
-import { isVoterIn, type MemberId } from 'seedraft/core';
+import { type Configuration, isVoterIn, type MemberId } from 'seedraft/core';
 import type { About } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
@@ -29,6 +29,8 @@ export class Announcements {
   readonly #wallClock: () => number;
   /** When each member was last heard, and by how much its date was ahead of the local clock. */
   readonly #heard = new Map<MemberId, { readonly at: number; readonly offset: number }>();
+  #known: { readonly configuration: Configuration; readonly voterIds: readonly MemberId[] } | null =
+    null;
 
   constructor(member: Member, peers: KnownPeers, wallClock: () => number) {
     this.#member = member;
@@ -50,9 +52,13 @@ export class Announcements {
     }
   }
 
-  get #voterIds(): MemberId[] {
+  get #voterIds(): readonly MemberId[] {
     const { configuration } = this.#member.raft;
-    return configuration.members.map(({ id }) => id).filter((id) => isVoterIn(configuration, id));
+    if (this.#known?.configuration !== configuration) {
+      const ids = configuration.members.map(({ id }) => id);
+      this.#known = { configuration, voterIds: ids.filter((id) => isVoterIn(configuration, id)) };
+    }
+    return this.#known.voterIds;
   }
 
   get majority(): number {
@@ -62,13 +68,14 @@ export class Announcements {
   /** The other voters that are running. */
   get voters(): Voter[] {
     const { now } = this.#member;
-    return this.#voterIds.flatMap((id) => {
+    const voters: Voter[] = [];
+    for (const id of this.#voterIds) {
       const machine = this.#peers.isConnected(id) ? this.#peers.get(id)?.machine : undefined;
       const isRecent = now - (this.#heard.get(id)?.at ?? -Infinity) <= MAX_SILENCE;
-      return machine?.tables && isRecent
-        ? { id, version: machine.version, isReady: machine.tables.isReady }
-        : [];
-    });
+      if (machine?.tables && isRecent)
+        voters.push({ id, version: machine.version, isReady: machine.tables.isReady });
+    }
+    return voters;
   }
 
   /**

@@ -4,8 +4,8 @@
  *
  * An entry names its own index and its base: the index of the last change that its evaluation saw.
  * By Log Matching these identify the whole state before it. An entry that meets another one has no
- * effect (state.ts), and its client sends it again. Safety rests on that check alone; everything
- * here that predicts the state only saves work.
+ * effect (state/execution.ts), and its client sends it again. Safety rests on that check alone;
+ * everything here that predicts the state only saves work.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Entry, Index, Proposal, Propose, Receive, Reply } from 'seedraft/core';
@@ -40,12 +40,15 @@ export interface Conditions {
   /** The date for an evaluation. Null while the leader cannot evaluate. */
   date(): number | null;
   isFull(): boolean;
+  isRestored(): boolean;
 }
 
 /** Bounds the overlay while a slow disk keeps the leader from applying its entries. */
 const MAX_PENDING_BYTES = 16 << 20;
 
 export class Evaluator {
+  /** While further messages of the same turn follow, proposals wait for them. */
+  isGathering = false;
   readonly #member: Member;
   readonly #machine: Evaluation;
   readonly #conditions: Conditions;
@@ -102,12 +105,12 @@ export class Evaluator {
         output.step(this.#renewed(input));
         continue;
       }
-      if (this.#pause !== null) return;
+      if (this.#pause !== null || this.isGathering) return;
       const date = this.#pendingBytes < MAX_PENDING_BYTES ? this.#conditions.date() : null;
       if (date === null && member.now < input.at + member.config.electionTimeoutMin) return;
-      this.#waiting.shift();
-      if (date === null) this.#refuse(input, output);
-      else this.#append(input, date, output);
+      if (date === null) this.#refuse(this.#waiting.shift()!, output);
+      else if (input.type === 'Propose') this.#append(input, date, output);
+      else this.#appendForwarded(date, output);
     }
   }
 
@@ -132,27 +135,49 @@ export class Evaluator {
     for (const { id } of input.proposals) output.reply({ type: 'ProposalReply', id, result });
   }
 
-  #append(input: Propose | Receive, date: number, output: Output): void {
-    const { now: at, raft } = this.#member;
-    const given = input.type === 'Propose' ? input.proposals : [input.rpc as Proposal];
+  #append({ at, proposals: given }: Propose, date: number, output: Output): void {
     const known = this.#pending.length;
     const proposals = this.#evaluate(given, date);
     const rest = given.slice(proposals.length);
-
-    if (rest.length > 0)
-      this.#waiting.unshift(
-        input.type === 'Propose' ? { type: 'Propose', at: input.at, proposals: rest } : input,
-      );
+    if (rest.length > 0) this.#waiting[0] = { type: 'Propose', at, proposals: rest };
+    else this.#waiting.shift();
     if (proposals.length === 0) return;
-    const added = this.#pending.slice(known);
-    if (input.type === 'Propose') output.step({ type: 'Propose', at, proposals });
-    else {
-      const [{ data, checksum }] = proposals as [Proposal];
-      output.step({ type: 'Receive', at, rpc: Object.assign({}, input.rpc, { data, checksum }) });
-    }
 
-    // What follows an entry that the core has refused was evaluated on a state that never comes.
-    const refused = added.find(({ index, data }) => raft.log.entryAt(index)?.data !== data);
+    const added = this.#pending.slice(known);
+    output.step({ type: 'Propose', at: this.#member.now, proposals });
+    this.#discardRefused(added);
+  }
+
+  /** Each is a step of the core, but they are evaluated together, under one timeout. */
+  #appendForwarded(date: number, output: Output): void {
+    const { now: at, raft } = this.#member;
+    const given: Proposal[] = [];
+    for (const input of this.#waiting) {
+      if (input.type === 'Propose') break;
+      given.push(input.rpc as Proposal);
+    }
+    const known = this.#pending.length;
+    const proposals = this.#evaluate(given, date);
+    const added = this.#pending.slice(known);
+
+    let isAccepted = true;
+    for (const [n, input] of (this.#waiting.splice(0, proposals.length) as Receive[]).entries()) {
+      if (!isAccepted) {
+        this.#refuse(input, output);
+        continue;
+      }
+      const { data, checksum } = proposals[n]!;
+      const index = raft.log.lastIndex + 1;
+      output.step({ type: 'Receive', at, rpc: Object.assign({}, input.rpc, { data, checksum }) });
+      isAccepted = raft.log.entryAt(index)?.data === data;
+    }
+    this.#discardRefused(added);
+  }
+
+  /** What follows an entry that the core has refused was evaluated on a state that never comes. */
+  #discardRefused(added: readonly Pending[]): void {
+    const { log } = this.#member.raft;
+    const refused = added.find(({ index, data }) => log.entryAt(index)?.data !== data);
     if (refused !== undefined && this.#pending.includes(refused))
       this.#discard(this.#pending.indexOf(refused));
   }
@@ -192,7 +217,13 @@ export class Evaluator {
   #run(proposals: readonly (readonly unknown[])[], date: number): readonly EvaluatedEntry[] {
     const { raft, config } = this.#member;
     this.#term = raft.currentTerm;
-    const context = { date, maxBytes: config.maxEntryBytes, isFull: this.#conditions.isFull() };
+    const { isFull, isRestored } = this.#conditions;
+    const context = {
+      date,
+      maxBytes: config.maxEntryBytes,
+      isFull: isFull(),
+      isRestored: isRestored(),
+    };
     const { entries, hasTimedOut } = this.#machine.evaluate(proposals, context);
     // Several endless handlers in a row would keep the heartbeats from going out.
     if (hasTimedOut) this.#pause = { milliseconds: config.heartbeatInterval };

@@ -1,19 +1,20 @@
 /**
  * The part of a member that only a definition with tables has. The loop calls it after each input.
  */
-import { crc32c } from 'seedraft/codec';
 import type { Entry, Propose, Receive } from 'seedraft/core';
-import { decodeProposal, encodeEnvelope, TICK } from '../contract/envelope.ts';
+import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { About } from '../contract/messages.ts';
 import type { MachineInfo } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
-import type { IndexJump } from '../membership/index-jump.ts';
+import { type IndexJump, MIN_JUMP } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Announcements } from './announcements.ts';
 import { Deployment } from './deployment.ts';
 import { Evaluator, type Output } from './evaluator.ts';
+import { LiveSchedule } from './live-schedule.ts';
+import { proposeTick } from './tick.ts';
 
 export interface TablesOptions {
   readonly machine: Evaluation;
@@ -34,6 +35,9 @@ export class Tables {
   readonly #announcements: Announcements;
   readonly #deployment: Deployment;
   readonly #evaluator: Evaluator;
+  readonly #live: LiveSchedule;
+  /** When effects are due, on the local clock. */
+  #effectsAt = Infinity;
   /** When an entry without commands is due, on the local clock; and the id of the one in flight. */
   #tickAt = Infinity;
   #tickId = 0;
@@ -48,6 +52,12 @@ export class Tables {
     this.#evaluator = new Evaluator(member, machine, {
       date: () => this.#dateToEvaluate(),
       isFull,
+      isRestored: () => this.#isRestored,
+    });
+    this.#live = new LiveSchedule(member, machine.live, {
+      hasRows: () => this.#hasRows,
+      canServe: () => this.whyNoQueries === null,
+      isDateOld: (maxAge) => !options.jump.isPending && this.isDateOld(maxAge),
     });
     peers.setMachine(info, () => ({
       date: Math.max(0, Math.floor(wallClock())),
@@ -65,6 +75,11 @@ export class Tables {
     return (
       isLeader && state.term === raft.currentTerm && this.#hasRows && !this.#options.jump.isPending
     );
+  }
+
+  /** Only a jump leaves the last change so far behind. */
+  get #isRestored(): boolean {
+    return this.#member.state.index - this.#options.machine.head().index >= MIN_JUMP;
   }
 
   #dateToEvaluate(): number | null {
@@ -85,21 +100,35 @@ export class Tables {
   /** On the local clock. */
   get dueAt(): number {
     const dryRunAt = this.#hasRows ? this.#deployment.dryRunAt : Infinity;
-    return Math.min(this.#announcements.dueAt, this.#evaluator.dueAt, this.#tickAt, dryRunAt);
+    const leaderAt = Math.min(this.#evaluator.dueAt, this.#tickAt, this.#effectsAt);
+    return Math.min(this.#announcements.dueAt, this.#live.dueAt, leaderAt, dryRunAt);
   }
 
   runDue(at: number): void {
     if (this.#announcements.dueAt <= at) this.#announcements.send();
     if (this.#hasRows && this.#deployment.dryRunAt <= at) this.#deployment.continueDryRun();
+    this.#live.runDue(at);
+    const date = this.#effectsAt <= at ? this.#dateForEffects() : null;
+    if (date !== null) this.#options.machine.effects.start(date);
     if (this.#tickAt > at || !this.#member.isLeader) return;
-    this.#tickId = this.#member.nextId();
     this.#notBefore = at + TICK_INTERVAL;
-    const data = encodeEnvelope(TICK, this.#member.state.time.stamp(at), 0, 0, 0, null)!;
-    this.#member.put({
-      type: 'Propose',
-      at,
-      proposals: [{ id: this.#tickId, data, checksum: crc32c(data) }],
-    });
+    this.#tickId = proposeTick(this.#member, at);
+  }
+
+  /**
+   * The first change after a restore pauses the effects, and that of a later version is the switch.
+   */
+  #dateForEffects(): number | null {
+    const { machine, info } = this.#options;
+    const head = machine.head();
+    const date = head.version === info.version && !this.#isRestored ? this.#dateToEvaluate() : null;
+    return date === null ? null : Math.max(date, head.date);
+  }
+
+  #scheduleEffects(): void {
+    const dueAt = this.#options.machine.effects.dueAt();
+    const date = dueAt === Infinity ? null : this.#dateForEffects();
+    if (date !== null) this.#effectsAt = this.#member.now + Math.max(0, Math.ceil(dueAt - date));
   }
 
   /** See `Evaluator.takes`. The jump of a restored cluster comes before any evaluation. */
@@ -112,11 +141,21 @@ export class Tables {
     return this.#evaluator.takes(input);
   }
 
+  /** See `Replica.receiveTogether`. */
+  gather(receive: () => void): void {
+    this.#evaluator.isGathering = true;
+    receive();
+    this.#evaluator.isGathering = false;
+  }
+
   afterInput(output: Output): void {
     this.#evaluator.drain(output);
+    this.#live.afterInput();
     this.#tickAt = Infinity;
+    this.#effectsAt = Infinity;
     if (!this.#isCurrentLeader) return;
     this.#deployment.transferIfDue();
+    this.#scheduleEffects();
 
     const dueAt = this.#options.machine.dueAt();
     const date = dueAt === Infinity || this.#tickId !== 0 ? null : this.#dateToEvaluate();
@@ -136,7 +175,7 @@ export class Tables {
 
   /** Ends a request to the core, and returns whether it came from here. */
   ended(id: number, isRefused: boolean): boolean {
-    if (id !== this.#tickId) return this.#deployment.ended(id);
+    if (id !== this.#tickId) return this.#deployment.ended(id) || this.#live.ended(id, isRefused);
     this.#tickId = 0;
     const { now, config } = this.#member;
     if (isRefused) this.#notBefore = now + config.heartbeatInterval;

@@ -8,7 +8,7 @@ import type { Entry, Index } from 'seedraft/core';
 import type { ReplayLog, ReplayRecord, StateMachine } from '../contract/ports.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
-import type { Outcome } from '../state/state.ts';
+import type { Outcome } from '../state/execution.ts';
 import { comparableDigest, versionOf } from './comparable.ts';
 
 export class ReplayCheck {

@@ -44,11 +44,17 @@ export class RowTable implements Rows {
   #areas: RowArea[] | null = null;
   #isLoading = false;
 
-  constructor(store: RowStore, reads: RowReads, cacheBytes: number, dropped: readonly string[]) {
+  constructor(
+    store: RowStore,
+    reads: RowReads,
+    cacheBytes: number,
+    dropped: readonly string[],
+    machineShare = 1 / 4,
+  ) {
     this.#store = store;
     this.#reads = reads;
-    this.cacheBytes = cacheBytes / 4;
-    this.#newCache = () => new Recent(() => new PackedMap((3 / 8) * cacheBytes));
+    this.cacheBytes = machineShare * cacheBytes;
+    this.#newCache = () => new Recent(() => new PackedMap((cacheBytes - this.cacheBytes) / 2));
     this.#cache = this.#newCache();
     this.#dropped = dropped;
   }

@@ -100,7 +100,13 @@ export class StateOnDisk {
     this.#machine = machine;
     this.#policy = Object.assign({}, DEFAULTS, policy);
     this.#reads = new RowReads(store, this.#policy.pageRows);
-    this.rows = new RowTable(store, this.#reads, this.#policy.cacheBytes, saved?.dropped ?? []);
+    this.rows = new RowTable(
+      store,
+      this.#reads,
+      this.#policy.cacheBytes,
+      saved?.dropped ?? [],
+      machine.cacheShare,
+    );
     this.lookahead = new Prefetcher(machine, this.rows, this.#policy.fewestPrefetched);
     this.saved = saved;
     machine.open(this.rows);

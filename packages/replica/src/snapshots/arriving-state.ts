@@ -12,6 +12,9 @@ import type { SnapshotChunk, SnapshotMetadata } from 'seedraft/core';
 import type { Member } from '../member.ts';
 import type { ReplicatedState } from '../state/state.ts';
 
+/** While rows are being written, one input loads only this many bytes. The write's end goes on. */
+const MAX_BYTES_AT_ONCE = 512 * 1024;
+
 export class ArrivingState {
   readonly #member: Member;
   /** The snapshot being loaded, or null if there is none or it was abandoned. */
@@ -64,8 +67,10 @@ export class ArrivingState {
       return;
     }
 
-    while (this.#chunks.length > 0 && disk.fill()) {
+    for (let bytes = 0; this.#chunks.length > 0 && disk.fill(); ) {
+      if (bytes >= MAX_BYTES_AT_ONCE && disk.isWriting) break;
       const { offset, data } = this.#chunks.shift()!;
+      bytes += data.length;
       const end = offset + data.length;
       this.#rows ??= state.refill(snapshot, now);
       this.#rows.take(data);

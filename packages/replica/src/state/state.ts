@@ -3,52 +3,35 @@
  * entries change it. The same entries give the same state on every member (Figure 3, State Machine
  * Safety), which `digest` makes verifiable.
  */
-import { CodecError, type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
+import { type Digest, decodeOrThrow, Hash64 } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
-import {
-  BATCH,
-  CLOSE_SESSION,
-  COMMAND,
-  decodeEnvelope,
-  type Envelope,
-  entryId,
-  JUMP,
-  OPEN_SESSION,
-  RAISE_LEVEL,
-  TICK,
-} from '../contract/envelope.ts';
-import { type Evaluation, HAS_NO_TABLES, HAS_TABLES } from '../contract/evaluation.ts';
+import { decodeEnvelope, entryId, JUMP, RAISE_LEVEL } from '../contract/envelope.ts';
+import type { Evaluation } from '../contract/evaluation.ts';
 import { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from '../contract/levels.ts';
 import type {
-  ApplyContext,
   Definition,
   RecoveredMember,
   SavedState,
   StateMachine,
   Tracer,
 } from '../contract/ports.ts';
-import type { ClientRefusalCode } from '../contract/request.ts';
 import {
-  encodePiece,
   HEADER,
   MACHINE,
   type Piece,
   PieceReader,
   readPieces,
   SESSIONS,
-  SESSIONS_PER_PIECE,
 } from '../contract/snapshot-stream.ts';
-import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import { MemberStopped } from '../contract/stopped.ts';
 import { type Capacity, SnapshotMeter, UNLIMITED } from '../rows/capacity.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
 import type { ClusterTime } from '../sessions/cluster-time.ts';
 import { type FrozenSession, Sessions } from '../sessions/sessions.ts';
+import { Execution, NOTHING, type Outcome } from './execution.ts';
+import { MachineCalls } from './machine-calls.ts';
+import { machineChunks, piecesOf } from './pieces.ts';
 import { Watches } from './watches.ts';
-
-/** The outcome of an entry: a result for the client, or a refusal without any effect. */
-export type Outcome =
-  | { readonly refused: null; readonly value: unknown }
-  | { readonly refused: ClientRefusalCode; readonly value?: undefined };
 
 /** The id suffix of a state in rows that this member has applied itself. */
 export const OWN_ROWS = '-rows';
@@ -56,26 +39,20 @@ export const OWN_ROWS = '-rows';
 /** More elections than can pass between proposing a jump and committing it (index-jump.ts). */
 const TERM_JUMP = 1_000_000;
 
-const NOTHING: Outcome = { refused: null, value: undefined };
-/** An entry that was evaluated on another state has no effect, so its client can send it again. */
-const STALE: Outcome = { refused: 'NOT_READY' };
-/** The value of a command that was applied, and whose result no session can remember. */
-export const RESULT_LOST = Symbol('the result is lost');
-const NO_BYTES = new Uint8Array(0);
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
-/** The result of a command that waits for its rows. */
-const WAITS = Symbol('waits for rows');
 const hash = new Hash64();
 
 export class ReplicatedState {
   readonly sessions = new Sessions();
   readonly time: ClusterTime;
   readonly watches: Watches;
+  readonly calls: MachineCalls;
   /** The rows of a state on disk, or null if the state is in memory. */
   readonly disk: StateOnDisk | null;
   readonly definition: Definition | undefined;
   readonly #evaluation: Evaluation | undefined;
   readonly #machine: StateMachine;
+  readonly #execution: Execution;
   readonly #tracer: Tracer | undefined;
   readonly #highestLevel: number;
   /** The largest state that `restore` loads. */
@@ -84,11 +61,8 @@ export class ReplicatedState {
   level = 1;
   /** The ids of entries whose commands are not to be run (`entryId`). */
   skipped: readonly string[] = [];
-  /** The entry being applied, and the command or query being run. They stay after an exception. */
+  /** The entry being applied. It stays after an exception. */
   runningEntry: Entry | null = null;
-  runningOperation: unknown;
-  /** Whether the latest query of a user's machine has read the time. */
-  hasReadTime = false;
   /** Index of the last applied entry, and its term. */
   index: Index = 0;
   term: Term = 0;
@@ -129,6 +103,8 @@ export class ReplicatedState {
     this.time = time;
     this.configuration = configuration;
     this.#tracer = tracer;
+    this.calls = new MachineCalls(machine, time, disk);
+    this.#execution = new Execution(this.calls, machine.evaluation, this.sessions, time, tracer);
   }
 
   /** The earliest cluster time at which a session or something in the state machine expires. */
@@ -201,17 +177,20 @@ export class ReplicatedState {
 
     if (entry.kind === 'command') {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
-      this.#assertOwn(entry, envelope);
+      this.#execution.assertOwn(entry, envelope);
       if (this.disk !== null) this.#partial ??= { results: [], digest: this.digest() };
       this.time.advance(envelope.time, at, leading);
       if (envelope.validations !== undefined) this.#raiseLevel(VALIDATION_LEVEL);
       if (envelope.evaluated !== undefined) this.#raiseLevel(EVALUATION_LEVEL);
       this.runningEntry = entry;
-      if (!this.#expire(entry.index)) outcome = null;
-      else if (this.isSkipped(entry)) outcome = this.#skip(envelope);
-      else outcome = this.#execute(envelope, entry.index);
+      if (!this.#execution.expire(entry.index)) outcome = null;
+      else if (this.isSkipped(entry)) outcome = this.#execution.skip(envelope);
+      else if (envelope.kind === RAISE_LEVEL) {
+        this.#raiseLevel(envelope.body as number);
+        outcome = { refused: null, value: this.level };
+      } else outcome = this.#execution.execute(envelope, entry.index, this.#partial?.results);
       this.runningEntry = null;
-      this.runningOperation = undefined;
+      this.calls.runningOperation = undefined;
       if (outcome === null) return null;
       this.#partial = null;
       if (envelope.kind === JUMP) {
@@ -229,37 +208,8 @@ export class ReplicatedState {
     return outcome;
   }
 
-  /** Neither kind of machine can apply the commands of the other. */
-  #assertOwn({ index }: Entry, { kind, evaluated }: Envelope): void {
-    const isEvaluated = evaluated !== undefined;
-    if (isEvaluated === (this.#evaluation !== undefined)) return;
-    if (!isEvaluated && kind !== COMMAND && kind !== BATCH) return;
-    const message = `entry ${index} ${isEvaluated ? HAS_TABLES : HAS_NO_TABLES}. The data is unchanged.`;
-    throw new MemberStopped('IDENTITY_MISMATCH', message);
-  }
-
-  /** The base check (evaluation/evaluator.ts). */
-  #isStale({ evaluated }: Envelope, index: Index): boolean {
-    if (evaluated === undefined) return false;
-    return evaluated?.[0] !== index || evaluated[1] !== this.#evaluation!.head().index;
-  }
-
-  /** Returns what the entry of a definition's command is to record about it. */
-  validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
-    this.runningOperation = command;
-    const validation = this.definition!.validate(command, whoLacks);
-    this.runningOperation = undefined;
-    return validation;
-  }
-
   isSkipped(entry: Entry): boolean {
     return this.skipped.length > 0 && this.skipped.includes(entryId(entry));
-  }
-
-  /** Closing the session refuses its repetitions of the command too. */
-  #skip({ sessionId }: Envelope): Outcome {
-    this.sessions.close(sessionId);
-    return { refused: 'SESSION_EXPIRED' };
   }
 
   #raiseLevel(level: number): void {
@@ -271,69 +221,20 @@ export class ReplicatedState {
     this.definition?.setLevel(level);
   }
 
-  /**
-   * Throws MachineError if the state machine returns a promise. Other errors of the state machine
-   * are passed on. On disk, `hasRowsFor` must have returned true.
-   */
+  /** See `MachineCalls.query`. */
   query(query: unknown): unknown {
-    this.runningOperation = query;
-    this.hasReadTime = false;
-    try {
-      const value = this.#machine.query(query, this.#queryContext());
-      if (isPromise(value)) throw new MachineError(0, PROMISE);
-      return value === undefined ? null : value;
-    } finally {
-      this.runningOperation = undefined;
-      this.disk?.rows.unload();
-    }
-  }
-
-  #queryContext(): { readonly index: Index; readonly time: number } {
-    const { index } = this;
-    if (this.#machine.isKeyValueStore) return { index, time: this.time.now };
-    const readTime = (): number => {
-      this.hasReadTime = true;
-      return this.time.now;
-    };
-    return {
-      index,
-      get time(): number {
-        return readTime();
-      },
-    };
-  }
-
-  /**
-   * Whether the rows that this operation reads are loaded. If not, starts loading them, and the
-   * caller asks again when they have arrived.
-   */
-  hasRowsFor(operation: unknown): boolean {
-    if (this.disk === null || this.disk.rows.hasLoaded()) return true;
-    const ranges = this.#machine.disk!.ranges(operation, this.time.now);
-    if (ranges.length === 0) return true;
-    this.disk.rows.load(ranges);
-    return false;
+    return this.calls.query(query, this.index);
   }
 
   /**
    * The current state as pieces, which may be read while further entries are applied, to the end or
-   * until `return()`: the state machine may record changes for it. The first chunk is read at once,
-   * because a `snapshot` that is a generator function freezes its state only then. On disk, this is
+   * until `return()`: the state machine may record changes for it. On disk, this is
    * the saved state unless the disk is full, and a piece is null while it is being read.
    */
   freeze(): Iterator<Uint8Array | null> {
     if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
     if (this.disk !== null) return this.disk.freeze();
-    const chunks = this.#machine.snapshot();
-    const all = pieces(this.level, this.time.now, this.sessions.freeze(), chunks.next(), chunks);
-    return {
-      next: () => all.next(),
-      // Not in a `finally` of the generator, which would not run if it was never started.
-      return: () => {
-        chunks.return?.();
-        return all.return(undefined);
-      },
-    };
+    return piecesOf(this.level, this.time.now, this.sessions, this.#machine.snapshot());
   }
 
   /** Starts from the state that the rows hold. */
@@ -479,178 +380,6 @@ export class ReplicatedState {
     this.configuration = snapshot.configuration;
     this.configurationIndex = snapshot.configurationIndex;
     this.isBootstrapDoubted = false;
-  }
-
-  /**
-   * Expires what is due. Runs before the entry's own command, which must not see what has expired
-   * by its time. Returns false if it waits for rows.
-   */
-  #expire(index: Index): boolean {
-    const time = this.time.now;
-    for (let id = this.sessions.expireOne(time); id !== 0; id = this.sessions.expireOne(time)) {
-      this.#tracer?.onSession?.(id, 0, 'expired', index);
-    }
-    if (this.disk === null) {
-      this.#machine.onTime?.(time, index);
-      return true;
-    }
-    while (this.machineDeadline <= time) {
-      if (!this.hasRowsFor(undefined)) return false;
-      this.#machine.onTime?.(time, index);
-      this.disk.rows.unload();
-    }
-    return true;
-  }
-
-  /** Executes an entry's command. Returns null if it waits for rows. */
-  #execute(envelope: Envelope, index: Index): Outcome | null {
-    switch (envelope.kind) {
-      case OPEN_SESSION:
-        this.sessions.open(index, envelope.body as number, this.time.now);
-        return { refused: null, value: index };
-      case CLOSE_SESSION:
-        return this.sessions.close(envelope.sessionId)
-          ? { refused: null, value: null }
-          : { refused: 'SESSION_EXPIRED' };
-      case COMMAND:
-      case BATCH: {
-        if (envelope.sessionId !== 0) return this.#runOnce(envelope, index);
-        if (this.#isStale(envelope, index)) return STALE;
-        const value = this.#run(envelope, index);
-        return value === WAITS ? null : { refused: null, value };
-      }
-      case TICK:
-        if (envelope.evaluated && !this.#isStale(envelope, index)) this.#run(envelope, index);
-        return NOTHING;
-      case JUMP:
-        return NOTHING;
-      case RAISE_LEVEL:
-        this.#raiseLevel(envelope.body as number);
-        return { refused: null, value: this.level };
-    }
-  }
-
-  /** Runs a session's command, answers it from the table, or refuses it; it never runs twice. */
-  #runOnce(envelope: Envelope, index: Index): Outcome | null {
-    const { sessionId, sequence, firstIncomplete } = envelope;
-    const admission = this.sessions.admit(sessionId, sequence, firstIncomplete, this.time.now);
-    if (admission === 'execute') {
-      if (this.#isStale(envelope, index)) return STALE;
-      const value = this.#run(envelope, index);
-      // The session admits the command again when it continues.
-      if (value === WAITS) return null;
-      this.sessions.remember(sessionId, sequence, encodeResult(value, index));
-      this.#tracer?.onSession?.(sessionId, sequence, 'executed', index);
-      return { refused: null, value };
-    }
-
-    if (typeof admission === 'string') {
-      if (admission === 'SESSION_EXPIRED') {
-        this.#tracer?.onSession?.(sessionId, sequence, 'expired', index);
-      }
-      return { refused: admission };
-    }
-    this.#tracer?.onSession?.(sessionId, sequence, 'duplicate', index);
-    return {
-      refused: null,
-      value: admission.length === 0 ? RESULT_LOST : decodeOrThrow(admission),
-    };
-  }
-
-  #run(envelope: Envelope, index: Index): unknown {
-    if (envelope.evaluated) {
-      const [, , change, result] = envelope.evaluated;
-      this.#evaluation!.write(change, index);
-      return result;
-    }
-    const context: ApplyContext = {
-      index,
-      time: this.time.now,
-      sessionId: envelope.sessionId,
-    };
-    const { body, validations } = envelope;
-    if (envelope.kind === COMMAND) return this.#applyCommand(body, context, validations?.[0]);
-    const results = this.#partial?.results ?? [];
-    for (const command of (body as unknown[]).slice(results.length)) {
-      const result = this.#applyCommand(command, context, validations?.[results.length]);
-      if (result === WAITS) return WAITS;
-      results.push(result);
-    }
-    return results;
-  }
-
-  #applyCommand(command: unknown, context: ApplyContext, validation: unknown): unknown {
-    let result: unknown;
-    try {
-      if (!this.hasRowsFor(command)) return WAITS;
-      this.runningOperation = command;
-      result =
-        this.definition === undefined
-          ? this.#machine.apply(command, context)
-          : this.definition.apply(command, context, validation);
-      this.disk?.rows.unload();
-    } catch (thrown) {
-      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
-      throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
-    }
-    if (isPromise(result)) throw new MachineError(context.index, PROMISE);
-    return result === undefined ? null : result;
-  }
-}
-
-const PROMISE =
-  'the state machine returned a promise: apply and query must be synchronous, or members would diverge';
-
-function isPromise(value: unknown): boolean {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    typeof (value as { then?: unknown }).then === 'function'
-  );
-}
-
-export function describe(thrown: unknown): string {
-  return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
-}
-
-function encodeResult(value: unknown, index: Index): Uint8Array {
-  try {
-    return encode(value);
-  } catch (thrown) {
-    if (!(thrown instanceof CodecError)) throw thrown;
-    // A correct class can cut a client's text in the middle of a surrogate pair.
-    if (thrown.code === 'BAD_TEXT') return NO_BYTES;
-    throw new MachineError(index, `the result cannot be encoded: ${thrown.message}`, {
-      cause: thrown,
-    });
-  }
-}
-
-function* pieces(
-  level: number,
-  time: number,
-  sessions: readonly FrozenSession[],
-  first: IteratorResult<unknown>,
-  rest: Iterator<unknown>,
-): Generator<Uint8Array, undefined> {
-  yield encodePiece(HEADER, [level, time]);
-  for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {
-    yield encodePiece(SESSIONS, sessions.slice(from, from + SESSIONS_PER_PIECE));
-  }
-  for (let chunk = first; !chunk.done; chunk = rest.next()) {
-    yield encodePiece(MACHINE, chunk.value);
-  }
-}
-
-/** The remaining pieces, beginning with one that was already read. */
-function* machineChunks(
-  first: IteratorResult<Piece, undefined>,
-  rest: Iterator<Piece, undefined>,
-  meter: SnapshotMeter,
-): Generator<unknown, undefined> {
-  for (let piece = first; !piece.done; piece = rest.next()) {
-    meter.addChunk(piece.value.value);
-    yield piece.value.value;
   }
 }
 

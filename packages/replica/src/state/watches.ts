@@ -43,8 +43,10 @@ export class Watches {
   begin(query: unknown, watcher: Watcher): Watch | null {
     // An entry that waits for rows has made some of its changes already, so the watch skips it.
     const index = Math.max(this.#progress.index, this.#progress.startedIndex);
+    // A live query begins with its current result.
+    const isLive = this.#machine.evaluation !== undefined;
     const stop = this.#subscribe(query, (at, change) => {
-      if (at > index) watcher.onChange(at, change);
+      if (at > index || isLive) watcher.onChange(at, change);
     });
     if (stop === null) return null;
 

@@ -322,7 +322,10 @@ export class ChaosCluster {
     }
     log.write(`${line}\n`);
 
-    const event = record?.event;
+    // No client hears of a timer. Each repeats its error until the end of the run.
+    const { handler = '', msg = '', event } = record ?? {};
+    const isKnown = this.findings.some((one) => one.startsWith(`${handler} failed`));
+    if (handler.startsWith('The timer ') && !isKnown) this.#addFinding(msg.split('\n')[0]!);
     if (event?.type !== 'BecameRole' || event.role !== 'leader') return;
     const { term } = event;
     this.elections.add(term);

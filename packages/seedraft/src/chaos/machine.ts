@@ -1,4 +1,6 @@
 /** A user's machine under chaos: the workload and model of the simulator, through real clients. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { type Client, SeedraftError } from 'seedraft/client';
 import {
   type Plan,
@@ -7,7 +9,7 @@ import {
   type UserOperation,
   type UserSystem,
 } from 'seedraft/sim';
-import { type Answer, decodeAnswer, type Rejection } from '#machine';
+import { type Answer, decodeAnswer, type Rejection, type Spec } from '#machine';
 import { runUserCode, WorkloadDraw } from '#simulator';
 import type { LoadedMachine } from '../server/load-machine.ts';
 import { UsageError } from '../support/exit-codes.ts';
@@ -27,6 +29,8 @@ import type { Session } from './workload.ts';
 export interface ChaosMachine {
   readonly file: string;
   readonly system: UserSystem;
+  /** Whether it has effects or callers, whose functions do I/O. */
+  readonly hasOutside: boolean;
 }
 
 /** Long, since a command with an unknown outcome makes a wrong answer inconclusive. */
@@ -34,7 +38,8 @@ const CALL_TIMEOUT_MS = 20_000;
 const MAX_FINAL_QUERIES = 200;
 
 /** Throws UsageError if the file has no workload and model. */
-export async function chaosMachineOf({ file, exported }: LoadedMachine): Promise<ChaosMachine> {
+export async function chaosMachineOf(loaded: LoadedMachine): Promise<ChaosMachine> {
+  const { file, exported, create } = loaded;
   const given = configOf(exported);
   if (typeof given === 'function') {
     throw new UsageError(
@@ -44,8 +49,39 @@ export async function chaosMachineOf({ file, exported }: LoadedMachine): Promise
   const problem = await validateConfig(given);
   if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
 
-  return { file, system: machineSystemOf(given as MachineConfig) };
+  const { spec } = (given as MachineConfig).machine as { readonly spec?: Spec };
+  // Its members would run its effects.
+  if (spec === undefined && create().evaluation !== undefined) {
+    throw new UsageError(
+      `${file}: machine has tables, so it must be the definition itself, not a function that calls it: defineConfig({ machine })`,
+    );
+  }
+  const hasOutside = spec !== undefined && (spec.effects.size > 0 || spec.caller !== undefined);
+  return { file, system: machineSystemOf(given as MachineConfig), hasOutside };
 }
+
+/**
+ * The file that the members load. Drawn inputs must never reach a real handler of an effect, so no
+ * run begins, and every token is refused unread.
+ */
+export function fileForMembers({ file, hasOutside }: ChaosMachine, folder: string): string {
+  if (!hasOutside) return file;
+  const target = path.resolve(folder, 'machine.mjs');
+  const source = `import exported from ${JSON.stringify(path.resolve(file))};
+
+export default () => {
+  const machine = (exported.machine ?? exported)();
+  machine.effects.perform = () => {};
+  machine.callers.of = async () => ({ code: 'UNAUTHORIZED', reason: 'chaos takes no tokens.' });
+  return machine;
+};
+`;
+  writeFileSync(target, source);
+  return target;
+}
+
+export const NO_OUTSIDE =
+  'No effect was run and no call had a caller, since their functions do I/O; fuzz checks those';
 
 export class MachineClients {
   /** By the position of the invocation among the events. */

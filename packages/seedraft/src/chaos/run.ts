@@ -10,7 +10,7 @@ import { CommittedLog } from './committed-log.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
 import { type LockCounts, Lockers } from './lockers.ts';
-import { type ChaosMachine, MachineClients } from './machine.ts';
+import { type ChaosMachine, fileForMembers, MachineClients, NO_OUTSIDE } from './machine.ts';
 import { Nemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
 import { type Counts, HistoryRecorder } from './recorder.ts';
@@ -76,7 +76,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   };
 
   const { data, logs } = folder;
-  const cluster = await ChaosCluster.plan({ plan, apis, machine: machine?.file, data, logs, log });
+  const file = machine && fileForMembers(machine, folder.path);
+  const cluster = await ChaosCluster.plan({ plan, apis, machine: file, data, logs, log });
   // No paused process may remain, even if this process crashes.
   const killAll = (): void => cluster.killAll();
   process.once('exit', killAll);
@@ -168,6 +169,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     });
     return {
       ...checked,
+      ...(machine?.hasOutside && {
+        checked: checked.checked === undefined ? NO_OUTSIDE : `${checked.checked}. ${NO_OUTSIDE}`,
+      }),
       ...progress(),
       ...recorder.counts,
       rate,

@@ -2,13 +2,14 @@
  * Checks the history of a definition with tables. A real member's clock and chance cannot be
  * repeated, so this follows the rows in the log, and repeats only the calls that use neither.
  */
-import type { HistoryEvent, Model } from 'seedraft/check';
+import type { HistoryEvent, Model, Operation } from 'seedraft/check';
 import { defaultConfig, EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import { ClusterTime, COMMAND, decodeEnvelope, ReplicatedState } from 'seedraft/replica';
 import { setTraps } from 'seedraft/sim';
-import { type Answer, decodeAnswer, type TableMachine } from '#machine';
+import { type Answer, decodeAnswer, type EntryWithSteps, type Spec, TableMachine } from '#machine';
 import { withSubstitutes } from '#simulator';
 import { agree } from '../testbed/machine/model.ts';
+import type { EntryInput, TimerRun } from '../testbed/machine/tables/timeline.ts';
 import { showRequest, showReturned } from '../testbed/machine/view.ts';
 import type { HistoryVerdict } from './check.ts';
 import { CommittedLog, identify } from './committed-log.ts';
@@ -32,7 +33,7 @@ export function checkTablesHistory(
     };
   }
 
-  const replay = new Replay(system.machine() as TableMachine);
+  const replay = new Replay((system.machine() as TableMachine).spec);
   const wrong = replay.check(log.entries, answered);
   if (wrong !== null) return { verdict: 'illegal', explained: wrong };
 
@@ -45,7 +46,12 @@ export function checkTablesHistory(
     key: () => '',
     isReadOnly: (one) => system.model.isReadOnly(one),
   };
-  const model = usesHost ? anyAnswer : system.model;
+  const withTimers: Model = {
+    ...system.model,
+    step: (state, operation) => system.model.step(state, replay.withTimers(operation)),
+    expects: (state, operation) => system.model.expects?.(state, replay.withTimers(operation)),
+  };
+  const model = usesHost ? anyAnswer : withTimers;
   const verdict = checkMachineHistory(events, {
     system: { ...system, model },
     requests,
@@ -56,6 +62,8 @@ export function checkTablesHistory(
   return { ...verdict, checked: checked + (usesHost ? unchecked : '') };
 }
 
+type Timers = Pick<EntryInput, 'timers' | 'isBehind'>;
+
 class Replay {
   /** The commands that took effect, with their dates. */
   readonly log = new CommittedLog();
@@ -65,8 +73,32 @@ class Replay {
   usesHost = false;
   readonly #machine: TableMachine;
   readonly #state: ReplicatedState;
+  /** The runs of timers since the last command, by index: before its command, and at its end. */
+  readonly #timersAt = new Map<number, { readonly before: Timers; readonly after: Timers }>();
+  #timers: Timers = { timers: [], isBehind: false };
+  /** After its handler, a transaction draws the keys of its effects. No answer depends on them. */
+  #hasReturned = false;
 
-  constructor(machine: TableMachine) {
+  constructor(spec: Spec) {
+    const noting = <Handler extends { readonly run: (...given: never[]) => unknown }>(
+      all: ReadonlyMap<string, Handler>,
+    ): Map<string, Handler> =>
+      new Map(
+        Array.from(all, ([name, handler]) => {
+          const run = (...given: never[]): unknown => {
+            const returned = handler.run(...given);
+            this.#hasReturned = true;
+            return returned;
+          };
+          return [name, { ...handler, run }];
+        }),
+      );
+    const noted = { ...spec, commands: noting(spec.commands), timers: noting(spec.timers) };
+    const machine = new TableMachine(noted, spec.state());
+    machine.executor.around = (_, run) => {
+      this.#hasReturned = false;
+      return run();
+    };
     this.#machine = machine;
     this.#state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);
   }
@@ -88,6 +120,28 @@ class Replay {
     }
   }
 
+  /** A model's timers run at the dates at which the machine's have run. */
+  withTimers(operation: Operation): Operation {
+    const { index, read } = operation.witness!;
+    const timers = this.#timersAt.get(index)?.[read ? 'after' : 'before'];
+    return { ...operation, input: { ...(operation.input as object), ...timers } };
+  }
+
+  #noteTimers(index: number, again: EntryWithSteps | undefined, hasRun: boolean): void {
+    let before = this.#timers;
+    for (const { task, outcome } of again?.steps ?? []) {
+      const { isBehind } = again!;
+      const { timers } = this.#timers;
+      this.#timers = { timers, isBehind };
+      if (task.kind === 'command' && hasRun)
+        [before, this.#timers] = [this.#timers, { timers: [], isBehind }];
+      if (task.kind !== 'timer' || outcome!.failure !== null) continue;
+      const run: TimerRun = { name: task.name, time: task.time, seed: [0, 0], isBehind };
+      this.#timers = { timers: [...timers, run], isBehind };
+    }
+    this.#timersAt.set(index, { before, after: this.#timers });
+  }
+
   #checkEntry(entry: Entry, answered: readonly Request[]): string | null {
     const { evaluation } = this.#machine;
     const again = this.#evaluate(entry);
@@ -95,6 +149,7 @@ class Replay {
     const { index, date } = evaluation.head();
     const hasRun = index === entry.index && !(again?.isCommand && hasNotRun(outcome.value));
     this.log.add(entry, { date, hasRun });
+    this.#noteTimers(entry.index, index === entry.index ? again?.entry : undefined, hasRun);
     if (hasRun && again?.isCommand) {
       const wrong = this.#compare(again.request, outcome.value, again.answer);
       if (wrong !== null) return wrong;
@@ -123,25 +178,29 @@ class Replay {
   /**
    * Runs the timers and the command of an entry on the rows before it, and forgets their changes.
    */
-  #evaluate(entry: Entry): { isCommand: boolean; request: unknown; answer: unknown } | null {
+  #evaluate(
+    entry: Entry,
+  ): { isCommand: boolean; request: unknown; answer: unknown; entry: EntryWithSteps } | null {
     const { kind, body, evaluated } = entry.kind === 'command' ? decodeEnvelope(entry) : {};
     if (!evaluated) return null;
     const { evaluation } = this.#machine;
     const isCommand = kind === COMMAND;
     const [date] = evaluated[2] as [number];
     const context = { date, maxBytes: defaultConfig.maxEntryBytes, isFull: false };
-    const answer = this.#repeat(
-      () => evaluation.evaluate([isCommand ? [body] : []], context).entries[0]!.results[0],
-    );
+    let again!: EntryWithSteps;
+    const answer = this.#repeat(() => {
+      again = evaluation.evaluate([isCommand ? [body] : []], context).entries[0] as EntryWithSteps;
+      return again.results[0];
+    });
     evaluation.resign();
-    return { isCommand, request: body, answer };
+    return { isCommand, request: body, answer, entry: again };
   }
 
   /** Returns undefined if it has used the clock or chance. */
   #repeat(run: () => unknown): unknown {
     let usesHost = false;
-    const note = (): undefined => {
-      usesHost = true;
+    const note = (name: string): undefined => {
+      usesHost ||= !(this.#hasReturned && name === 'crypto.randomUUID');
     };
     const answer = withSubstitutes(note, run);
     this.usesHost ||= usesHost;

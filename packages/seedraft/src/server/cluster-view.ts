@@ -222,8 +222,9 @@ const hostsOf = (view: ClusterView): ReadonlyMap<string, readonly string[]> =>
   );
 
 /** With tables only the leader runs commands, so members may differ in their hosts and versions. */
-const mayDiffer = ({ rows }: ClusterView): boolean =>
-  rows.every(({ status }) => status === null || status.rows !== undefined);
+const mayDiffer = (view: ClusterView): boolean =>
+  view.rows.every(({ status }) => status === null || status.rows !== undefined) &&
+  namesBy(view, ({ machine }) => machine?.name ?? undefined).size < 2;
 
 const listed = (members: ReadonlyMap<string, readonly string[]>): string =>
   Array.from(
@@ -337,7 +338,7 @@ function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
   const { founding, damaged } = status;
   const mayBlock = (problem: Problem): boolean =>
     !isReportedElsewhere(problem, view) &&
-    !/^(BACKUP|MACHINE_OUTDATED|MIGRATION_FAILS)/.test(problem.code);
+    !/^(BACKUP|MACHINE_OUTDATED|MIGRATION_FAILS|TIME_AHEAD)/.test(problem.code);
   return founding !== null || damaged !== null || problemsOf(status).some(mayBlock);
 }
 

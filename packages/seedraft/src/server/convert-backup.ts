@@ -10,6 +10,7 @@ import {
 import { type BackupFile, encodeBackup } from 'seedraft/store/level';
 import { type Conversion, convertToTables, type TableMachine } from '#machine';
 import { version } from '../support/installation.ts';
+import { ROW_TIMEOUT, timeLimit } from '../support/time-limit.ts';
 import { partsOf } from './restore.ts';
 
 export interface ConvertedBackup extends Conversion {
@@ -29,7 +30,8 @@ export function convertBackup(backup: BackupFile, machine: TableMachine): Conver
     digest: () => machine.digest(),
     restore(chunks) {
       const origin = takenAt - clusterTime;
-      conversion = convertToTables(machine, chunks, { index, origin, maxBytes });
+      const limit = timeLimit(ROW_TIMEOUT);
+      conversion = convertToTables(machine, chunks, { index, origin, maxBytes, limit });
     },
   };
 

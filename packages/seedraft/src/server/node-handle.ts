@@ -4,7 +4,7 @@
  * use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a client,
  * and a promise resolves only when its change is committed.
  */
-import { type GatewayRequest, MemberGateway } from 'seedraft/api';
+import { type GatewayRequest, isTransient, livePortOf, MemberGateway } from 'seedraft/api';
 import {
   type CallOptions,
   type ConnectOptions,
@@ -35,6 +35,8 @@ interface Probes {
   readonly address: string;
   close(): Promise<void>;
 }
+
+type Ok = Extract<ClientReply, { type: 'Ok' }>;
 
 const TIMEOUT_MS = 10_000;
 const BRIEF = { digest: false } as const;
@@ -67,6 +69,8 @@ export class NodeHandle implements RunningNode {
   readonly #node: RunningNode;
   readonly #apis: Apis;
   readonly #gateway: MemberGateway;
+  /** Ends each live query of this program. Null once the member is stopping. */
+  #liveQueries: Set<() => void> | null = new Set();
   readonly #credentials: () => Pick<ConnectOptions, 'token' | 'tls'>;
 
   /** `credentials` returns the admin credentials with which this member connects to others. */
@@ -88,6 +92,7 @@ export class NodeHandle implements RunningNode {
     this.#probes = probes;
     // The ports also close if the member stops by itself.
     void node.stopped.then(() => Promise.all([apis.stop(), probes?.close()]));
+    void node.stopped.then(() => this.#endLiveQueries());
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(BRIEF), credentials);
     this.#gateway = new MemberGateway(node, {
@@ -207,22 +212,44 @@ export class NodeHandle implements RunningNode {
     return (await this.#ask({ type: 'Snapshot' })).index;
   }
 
-  async #ask(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }>> {
+  async #ask(request: GatewayRequest): Promise<Ok> {
     return throwUnlessOk(await this.#gateway.ask(request));
   }
 
   #transport(): Transport {
+    let lastIndex = 0;
     return {
-      command: (command, options) => this.#call({ type: 'Command', command }, options),
-      query: (query, options) =>
-        this.#call({ type: 'Query', mode: options?.mode ?? 'linearizable', query }, options),
+      live: livePortOf(this.#gateway, {
+        lastIndex: () => lastIndex,
+        endFor: (refusal) => (isTransient(refusal.code) ? null : { error: errorOf(refusal) }),
+        beforeClose: (action) => {
+          if (this.#liveQueries === null) queueMicrotask(action);
+          this.#liveQueries?.add(action);
+          return () => void this.#liveQueries?.delete(action);
+        },
+      }),
+      skipsValidation: this.stateMachine instanceof TableMachine,
+      command: async (command, options) => {
+        const { index, value } = await this.#call({ type: 'Command', command }, options);
+        lastIndex = Math.max(lastIndex, index);
+        return value;
+      },
+      query: async (query, options) =>
+        (await this.#call({ type: 'Query', mode: options?.mode ?? 'linearizable', query }, options))
+          .value,
     };
   }
 
-  async #call(request: GatewayRequest, { timeout, signal }: CallOptions = {}): Promise<unknown> {
+  #endLiveQueries(): void {
+    const all = this.#liveQueries ?? [];
+    this.#liveQueries = null;
+    for (const end of all) end();
+  }
+
+  async #call(request: GatewayRequest, { timeout, signal }: CallOptions = {}): Promise<Ok> {
     if (signal?.aborted) throw aborted('not applied');
     const reply = this.#gateway.ask(request, timeout && timerDelay(timeout));
-    if (signal === undefined) return throwUnlessOk(await reply).value;
+    if (signal === undefined) return throwUnlessOk(await reply);
 
     const outcome = request.type === 'Query' ? 'not applied' : 'unknown';
     const answered = new Promise<ClientReply>((resolve, reject) => {
@@ -230,7 +257,7 @@ export class NodeHandle implements RunningNode {
       signal.addEventListener('abort', onAbort, { once: true });
       void reply.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
     });
-    return throwUnlessOk(await answered).value;
+    return throwUnlessOk(await answered);
   }
 
   #desk({ signal }: CallOptions): TicketDesk {
@@ -313,6 +340,7 @@ export class NodeHandle implements RunningNode {
 
   /** Transfers leadership, waits for open requests, and stops the member. */
   async stop(): Promise<void> {
+    this.#endLiveQueries();
     await this.#apis.stop();
     await this.#node.stop();
     await this.#probes?.close();
@@ -323,16 +351,17 @@ function aborted(outcome: SeedraftError['outcome']): SeedraftError {
   return new SeedraftError('ABORTED', 'ABORTED: the call was aborted by its signal.', outcome);
 }
 
-function throwUnlessOk(reply: ClientReply): Extract<ClientReply, { type: 'Ok' }> {
+function errorOf({ code, reason }: Extract<ClientReply, { type: 'Refused' }>): SeedraftError {
+  const message = (code === 'UNAUTHORIZED' && reason) || refusalMessage(code);
+  return new SeedraftError(code, `${code}: ${message}`, 'not applied');
+}
+
+function throwUnlessOk(reply: ClientReply): Ok {
   switch (reply.type) {
     case 'Ok':
       return reply;
     case 'Refused':
-      throw new SeedraftError(
-        reply.code,
-        `${reply.code}: ${refusalMessage(reply.code)}`,
-        'not applied',
-      );
+      throw errorOf(reply);
     case 'Unknown':
       throw new SeedraftError(
         'UNKNOWN_OUTCOME',

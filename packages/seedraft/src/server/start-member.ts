@@ -141,7 +141,9 @@ async function openApiPorts(
   const { openApis } = await import('./serve/apis.ts');
   try {
     const ports = { apis, origins, isTlsOnly, hasTesting, credentials, machine };
-    const opened = await openApis(node, ports, (text) => logger?.warn(text), nameRetry(options));
+    const warn = (sentence: string): void =>
+      logger ? logger.warn(sentence) : options.log({ type: 'ApiWarning', level: 'warn', sentence });
+    const opened = await openApis(node, ports, warn, nameRetry(options));
     for (const [protocol, address] of Object.entries(opened.addresses)) {
       logger?.info({ protocol, address }, `serves ${protocol} at ${address}`);
     }

@@ -1,8 +1,10 @@
 /** What `seedraft status` and the status page show of a definition with tables. */
+import { quorumSize } from 'seedraft/core';
 import type { TableStatus } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 import type { ReportedRows } from '#viewer';
 import { type ClusterView, nameOf } from './cluster-view.ts';
+import { describeLag } from './lag.ts';
 
 type Rows = NonNullable<MemberStatus['rows']>;
 
@@ -21,10 +23,17 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
   const dryRuns = answers.flatMap(({ name, status, rows: { dryRun } }) =>
     dryRun === null
       ? []
-      : [`${name} runs version ${status.machine!.version}: ${describeDryRun(dryRun)}`],
+      : [
+          `${name} runs version ${status.machine!.version}: ${describeDryRun(dryRun, () => awaitedBy(status, answers))}`,
+        ],
   );
   return {
-    lines: [`the rows have version ${version}`, ...dryRuns],
+    lines: [
+      `the rows have version ${version}`,
+      ...dryRuns,
+      ...effectsLines(furthest.rows),
+      ...liveLines(answers),
+    ],
     tables: {
       head: ['table', 'rows', 'bytes', 'migration'],
       rows: tables.map((one) => [one.name, number(one.rows), number(one.bytes), progressOf(one)]),
@@ -36,11 +45,51 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
   };
 }
 
-function describeDryRun({ status, rows }: NonNullable<Rows['dryRun']>): string {
+function effectsLines({ effects }: Rows): string[] {
+  if (!effects || (effects.waiting === 0 && !effects.isPaused)) return [];
+  const { waiting, failing, isPaused } = effects;
+  return [
+    `effects: ${number(waiting)} waiting, ${number(failing)} failing${isPaused ? ', paused' : ''}`,
+  ];
+}
+
+function liveLines(answers: readonly { readonly rows: Rows }[]): string[] {
+  const count = answers.reduce((sum, { rows }) => sum + rows.liveQueries, 0);
+  return count > 0 ? [`live queries: ${number(count)}`] : [];
+}
+
+function describeDryRun(
+  { status, rows }: NonNullable<Rows['dryRun']>,
+  awaited: () => string,
+): string {
   if (status === 'running') return `its dry run has tried ${number(rows)} rows`;
   return status === 'passed'
-    ? 'its dry run has passed, and the switch waits for a majority with that version'
+    ? `its dry run has passed, and the switch waits for ${awaited()}`
     : 'its dry run has failed';
+}
+
+/** What keeps a member whose dry run has passed from making the switch. */
+function awaitedBy(
+  own: MemberStatus,
+  answers: readonly { readonly name: string; readonly status: MemberStatus }[],
+): string {
+  const voters = own.configuration.members.filter(({ role }) => role === 'voter');
+  const upgraded = answers.filter(
+    ({ status }) =>
+      status.machine?.version === own.machine!.version && voters.some(({ id }) => id === status.id),
+  );
+  if (upgraded.length < quorumSize(voters.length))
+    return `a majority with that version, which runs on ${upgraded.length} of ${voters.length} voters`;
+  if (!answers.some(({ status }) => status.role === 'leader')) return 'a leader';
+
+  const passed = upgraded.filter(({ status }) => status.rows!.dryRun?.status === 'passed');
+  const leader = passed.find(({ status }) => status.role === 'leader');
+  if (leader !== undefined) return `${leader.name} to try the rows that were written last`;
+  const successor = passed.find(({ status }) => describeLag(status) === null);
+  if (successor !== undefined) return `${successor.name} to become the leader`;
+  const [behind] = passed;
+  if (behind === undefined) return 'the dry run of a voter';
+  return `${behind.name} to catch up: it ${describeLag(behind.status)}`;
 }
 
 function progressOf({ rows, migratedRows, unbuiltIndexes }: TableStatus): string {

@@ -8,6 +8,7 @@ import {
   RULES,
   type RunResult,
 } from 'seedraft/sim';
+import { TABLE_RULES } from '#simulator';
 
 interface Definition {
   readonly id: string;
@@ -17,9 +18,10 @@ interface Definition {
   readonly kind?: CheckDefinition['kind'];
 }
 
-/** S1..S29, LIN, L1..L7, in this order. */
+/** S1..S32, LIN, L1..L7, in this order. */
 export const RULE_DEFINITIONS: readonly Definition[] = [
   ...RULES.map((rule) => rule.definition),
+  ...TABLE_RULES,
   LINEARIZABILITY,
   ...LIVENESS_RULES,
 ];

@@ -76,10 +76,21 @@ export async function openDatabase(
   };
 }
 
+/** A larger batch is handed to LevelDB over several turns. It is written as a whole. */
+const BYTES_PER_TURN = 1 << 20;
+
 async function writeSynced(level: Level, { deletes, puts }: Batch): Promise<void> {
   const batch = level.batch();
   for (const key of deletes) batch.del(key);
-  for (const { key, value } of puts) batch.put(key, offHeap(value));
+  let bytes = 0;
+  for (const { key, value } of puts) {
+    if (bytes >= BYTES_PER_TURN) {
+      await new Promise((resolve) => setImmediate(resolve));
+      bytes = 0;
+    }
+    batch.put(key, offHeap(value));
+    bytes += value.length;
+  }
   await batch.write({ sync: true });
 }
 

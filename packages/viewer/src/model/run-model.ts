@@ -175,6 +175,7 @@ function isInteresting(action: Action): boolean {
     case 'start':
     case 'down':
     case 'wiped':
+    case 'effect':
     case 'fault':
     case 'restore':
     case 'configuration':

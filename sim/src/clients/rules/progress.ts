@@ -13,6 +13,7 @@ import type { Text } from '../../violations/text.ts';
 import { msg, ref } from '../../violations/text.ts';
 import type { Violation } from '../../violations/violation.ts';
 import { violated } from '../../violations/violation.ts';
+import type { Status } from '../connection.ts';
 
 /** Rounds of dialing without an answer within which every known member must have been tried. */
 const ROUNDS = 3;
@@ -36,6 +37,8 @@ interface KnownConnection {
   quietSince: number;
   isProbed: boolean;
   refusedAt: number;
+  /** When its status last showed that it knows no leader. */
+  leaderlessAt: number;
 }
 
 export class ClientProgressRules {
@@ -63,6 +66,7 @@ export class ClientProgressRules {
       quietSince: at,
       isProbed: false,
       refusedAt: -1,
+      leaderlessAt: -Infinity,
     });
     this.#tried.push(member);
     if (this.#tried.length <= ROUNDS * (this.#options.members.length + this.#knownMembers.length))
@@ -96,6 +100,7 @@ export class ClientProgressRules {
       connection.open.delete(frame.requestId);
       connection.watches.delete(frame.requestId);
       if (frame.reply.type !== 'Ok') connection.refusedAt = at;
+      else if ((frame.reply.value as Status | null)?.leader === 0) connection.leaderlessAt = at;
     } else if (frame.type === 'cluster') this.onMembers(frame.addresses);
   }
 
@@ -176,7 +181,9 @@ export class ClientProgressRules {
       else {
         if (connection.watches.size === 0 && at - connection.quietSince > this.#options.idle)
           spare += 1;
-        if (at - connection.refusedAt > this.#options.backoff.initial)
+        // A member without a leader is as good as silent: it cannot keep a live query current.
+        const isCutOff = at - connection.leaderlessAt <= this.#options.silence;
+        if (!isCutOff && at - connection.refusedAt > this.#options.backoff.initial)
           this.#checkFree(connection, calls);
       }
     }

@@ -3,6 +3,7 @@ import type { ImpossibleHistory } from '../../violations/impossible.ts';
 import type { Diagnosis, RecordingHeader } from '../format/recording.ts';
 import { clusterFailure } from './cluster-failure.ts';
 import { divergence } from './divergence.ts';
+import { withEffects } from './effects.ts';
 import type { Evidence, Findings } from './evidence.ts';
 import { comparedWithReplay } from './lost-state.ts';
 import { machineFailure } from './machine-failure.ts';
@@ -19,7 +20,8 @@ const OF_DIVERGENCE: ReadonlySet<string> = new Set(['S5', 'S18', 'S19', 'S20']);
  */
 export function diagnose(evidence: Evidence): { diagnosis: Diagnosis; cause?: string } {
   const { rule, check, summary, sentence, violation } = evidence.recording.header;
-  const { likelyCause, ...found } = withTrace(findingsOf(evidence), evidence.recording.header);
+  const findings = withEffects(evidence, findingsOf(evidence));
+  const { likelyCause, ...found } = withTrace(findings, evidence.recording.header);
   const diagnosis: Diagnosis = {
     headline: summary ?? sentence!,
     kind: check ?? rule!,

@@ -1,6 +1,7 @@
 /**
  * A user's machine threw, or broke its contract or an invariant. The steps are the commands that
- * made the rows concerned: those that the failing command changed, or else those that it names.
+ * made the rows concerned: those that an invariant read last, or that the failing command changed,
+ * or else those that it names.
  */
 import { compare, differencesOf, isSame, type Path, valueAt } from '../../values/compare.ts';
 import type { MachineFinding } from '../../violations/machine.ts';
@@ -15,6 +16,15 @@ export function machineFailure(evidence: Evidence, finding: MachineFinding): Fin
   const { recording, result } = evidence;
   const { problem, state, advice, operation, invariant, location } = finding;
   const { about, violation } = recording.header;
+  const told = {
+    headline: problem.replace(/\.$/, ''),
+    details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
+    kind: `${result.check} ${invariant ?? location ?? finding.effect ?? ''}`,
+    isComplete: true,
+  };
+  // Its runs are the steps (effects.ts).
+  if (finding.effect !== undefined) return told;
+
   const [member = ''] = about.members;
   const end = { member, event: violation!, failed: `${member} runs ${code(operation)}` };
 
@@ -22,19 +32,19 @@ export function machineFailure(evidence: Evidence, finding: MachineFinding): Fin
   const [root = ''] = last?.after.keys() ?? [];
   const before = last?.before.get(root);
   const changed = differencesOf(before, last?.after.get(root)).map(({ path }) => path);
-  const paths = changed.length > 0 ? changed : rowsNamedBy(operation, before);
+  const paths = finding.rows ?? (changed.length > 0 ? changed : rowsNamedBy(operation, before));
   const parts = paths.slice(0, MAX_ROWS).map((path) => rowAt(path, before));
-  // An invariant relates several rows, so their neighbours matter too.
-  if (invariant !== undefined || parts.length === 0) {
+  // The result of an effect may come after the row that waited for it has gone from another table.
+  if (operation.includes(' for the effect '))
+    parts.push(...rowsWithSameKey(paths[0] ?? [], before));
+  // An invariant relates several rows. Unless those are known, their neighbours matter too.
+  if ((invariant !== undefined && (finding.rows?.length ?? 0) < 2) || parts.length === 0) {
     parts.push((one) => valueAt(one, changed[0]?.slice(0, -1) ?? []));
   }
 
   return {
-    headline: problem.replace(/\.$/, ''),
-    details: [state && `State: ${state}`, advice].filter((line) => line !== undefined),
-    kind: `${result.check} ${invariant ?? location ?? ''}`,
+    ...told,
     steps: last ? historyOf(evidence, end, root, parts) : [{ event: end.event, why: end.failed }],
-    isComplete: true,
     states: beforeAndAfter(last),
   };
 }
@@ -51,6 +61,18 @@ function rowAt(path: Path, state: unknown): Selector {
   const identity = (item: unknown): unknown => valueAt(item, ['.id']) ?? item;
   const wanted = identity(valueAt(state, row));
   return (one) => [listIn(one)].flat().find((item) => isSame(identity(item), wanted));
+}
+
+/** Selects the row with the key of this one in each other table. */
+function rowsWithSameKey([table, key]: Path, state: unknown): Selector[] {
+  if (!key?.startsWith('.get(')) return [];
+  return Object.entries(state ?? {})
+    .filter(([name, rows]) => rows instanceof Map && `.${name}` !== table)
+    .map(
+      ([name]) =>
+        (one) =>
+          valueAt(one, [`.${name}`, key]),
+    );
 }
 
 /** The entries of the state's collections whose keys occur in the text of an operation. */

@@ -8,7 +8,7 @@ import { differencesOf, isSame } from '../../values/compare.ts';
 import type { EventNumber, StateComparison } from '../format/recording.ts';
 import type { Evidence, Step } from './evidence.ts';
 import type { StateDump } from './inspector.ts';
-import { changesText, comparisonOf, entryText } from './text.ts';
+import { changesText, comparisonOf, entryText, listText } from './text.ts';
 
 /** A machine applies an entry, or restores a snapshot. */
 export interface Transition {
@@ -125,7 +125,9 @@ function forEachTransition(
       },
       onApply(view, entry) {
         if (!shouldRead(view, entry.index)) return;
-        advance(now(), entry.index, `${view.name} runs ${entryText(entry, inspector)}`);
+        const ran = inspector.entry?.(view.machine!, entry.index) ?? [];
+        const text = ran.length > 0 ? listText(ran) : entryText(entry, inspector);
+        advance(now(), entry.index, `${view.name} runs ${text}`);
       },
       onRestore(view, { lastIncludedIndex: index }) {
         if (!shouldRead(view, index)) return;

@@ -20,6 +20,14 @@ export function entryText(entry: Entry, inspector: Inspector): string {
   return code(inspector.request(first)) + (others.length === 0 ? '' : ` and ${others.length} more`);
 }
 
+/** The timers and commands of one entry. A timer may have run many times. */
+export function listText(ran: readonly string[]): string {
+  const distinct = [...new Set(ran)];
+  const more = distinct.length - MAX_CHANGES;
+  const texts = distinct.slice(0, MAX_CHANGES).map(code);
+  return texts.join(' and ') + (more > 0 ? ` and ${more} more` : '');
+}
+
 export function operationText({ f, input }: RecordedOperation, inspector: Inspector): string {
   return code(inspector.call(f, input));
 }

@@ -203,6 +203,8 @@ export type Action = AnyAction &
     | { readonly type: 'down' | 'wiped' }
     | { readonly type: 'fault'; readonly fault: string; readonly phase: 'inject' | 'heal' }
     | { readonly type: 'invoke' | 'complete'; readonly operation: number }
+    /** An effect is committed, or a run of it begins or ends. `effect` is the start of its key. */
+    | { readonly type: 'effect'; readonly effect: string }
     // Of a user's protocol:
     | { readonly type: 'start' }
     | {

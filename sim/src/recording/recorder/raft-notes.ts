@@ -165,6 +165,10 @@ export class RaftNotes extends EventNotes {
     this.did({ type: 'read', member: name, line, operation: operation?.id ?? null, readIndex });
   }
 
+  onEffect({ name }: MemberView, effect: string, line: string): void {
+    this.did({ type: 'effect', member: name, line, effect });
+  }
+
   // --- clients and faults
 
   /** In a schedule an operation is invoked just before the event in which a member receives it. */

@@ -8,6 +8,14 @@ export const MAX_MESSAGE_LENGTH = 300;
 /** How long a caller waits for an index, in ms. */
 const INDEX_RETRY = 250;
 
+/** A command that does not fit goes into another entry. */
+export class EntryFull extends Error {}
+
+export const STATE_LIMIT = reject(
+  'STATE_LIMIT',
+  'the state has reached its size limit, and the command would add to it. Delete rows, or raise --max-state on every member',
+);
+
 /** A caller gets the message of an exception, but not its stack. */
 export function answerOf({ answer, failure }: Outcome): Answer {
   if (failure === null) return answer!;

@@ -1,20 +1,31 @@
 /**
  * One entry of the log while the leader evaluates it: the catalog if the code has changed it, the
- * timers that are due, and the commands. An entry without commands migrates some rows instead.
+ * timers that are due, and the commands. An entry without commands deletes expired idempotency keys
+ * and migrates some rows instead.
  *
  * A timeout can end `fill` anywhere. Only `steps` is trusted afterwards: a step is listed before it
  * runs, and gets its outcome by one assignment.
  */
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
-import { reject } from '../../rejection.ts';
+import { isOfEffects } from '../built-in/effects.ts';
+import { fieldsOf } from '../operations.ts';
 import { AFTER } from '../rows/keys.ts';
 import type { Write } from '../rows/layout.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
-import { answerOf, MAX_MESSAGE_LENGTH } from './answers.ts';
-import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
+import { answerOf, EntryFull, MAX_MESSAGE_LENGTH, STATE_LIMIT } from './answers.ts';
+import { expiryTask, pauseTask } from './bookkeeping.ts';
+import { callTask } from './calls.ts';
+import {
+  BuiltInAnswer,
+  type Executor,
+  failed,
+  type Outcome,
+  type Surroundings,
+  type Task,
+} from './executor.ts';
 import * as tasks from './tasks.ts';
 
 export interface Step {
@@ -36,19 +47,26 @@ export interface DraftContext extends Surroundings {
   readonly time: number;
   /** At the limit of the state, a command must not add to it. */
   readonly isFull: boolean;
+  /** Whether the state comes from a backup or a forced configuration, and is unchanged since. */
+  isRestored: boolean;
+  /** The date at which the oldest idempotency key expires. */
+  readonly keysAt: number;
   /** The date before which a timer or a table's migration that has failed is left alone. */
   retryAt(task: Pick<Task, 'kind' | 'name'>): number;
   now(): number;
 }
 
-/** A command that does not fit goes into another entry. */
-export class EntryFull extends Error {}
-
 /** No further step begins beyond these, since every member applies an entry without a pause. */
 const MAX_WRITES = 2000;
+/** Nor does a command after so many rows were read, since the leader must send its heartbeats. */
+const MAX_READS = 10_000;
 /** In rows read and written; a run counts as ten more. Timers leave time for the commands. */
 const MAX_TIMER_WORK = 3000;
 const MAX_MIGRATED_ROWS = 500;
+/** A step of a migration or a dry run ends after these ms, since commands wait meanwhile. */
+export const BACKGROUND_TIME = 20;
+/** How long the result of an effect waits while the catalog cannot be recorded, in ms. */
+const BLOCKED_RETRY = 1000;
 const ENVELOPE_BYTES = 128;
 /** For the catalog with the key that a migration has reached. */
 const PROGRESS_BYTES = 32 * 1024;
@@ -66,11 +84,6 @@ export function capacityOf(maxBytes: number, commands: number): number {
 
 export const STAYS_DUE = 'it stays due: its run must change what its at returns';
 
-const STATE_LIMIT = reject(
-  'STATE_LIMIT',
-  'the state has reached its size limit, and the command would add to it. Delete rows, or raise --max-state on every member',
-);
-
 export class Draft {
   readonly steps: Step[] = [];
   /** When a timer is due next. -Infinity if that is not known. */
@@ -82,6 +95,7 @@ export class Draft {
   #room: number;
   #isEmpty = true;
   #writes = 0;
+  #reads = 0;
   #timerWork = 0;
   readonly #failedTimers = new Set<string>();
   #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
@@ -101,19 +115,36 @@ export class Draft {
   }
 
   fill(): void {
-    const { executor, time } = this.#context;
+    const { executor, time, keysAt } = this.#context;
+    this.#pauseEffects();
+    if (this.#commands.length === 0 && keysAt <= time) this.#take(expiryTask(time, this.#room));
     if (!tasks.isRecorded(executor.declarations, this.#catalog)) {
       if (this.#take(tasks.catalogTask(time)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }
     this.#runTimers();
     for (const command of this.#commands) {
-      const { failure } = this.#take(tasks.callTask(executor.spec, 'command', command, { time }));
+      const { failure } = this.#take(callTask(executor.spec, 'command', command, { time }));
       if (failure?.thrown instanceof EntryFull) return;
+      this.#record();
       this.#runTimers();
-      if (this.#writes >= MAX_WRITES) return;
+      if (this.#writes >= MAX_WRITES || this.#reads >= MAX_READS) return;
     }
     if (this.#commands.length === 0) this.#migrate();
+  }
+
+  #pauseEffects(): void {
+    const context = this.#context;
+    if (!context.isRestored) return;
+    this.#take(pauseTask(context.executor.spec, context.time));
+    context.isRestored = false;
+  }
+
+  /** Does nothing if that is done, since the last step is then the record. */
+  #record(): void {
+    const step = this.steps.at(-1);
+    const task = step?.task.record?.taskFor(step.outcome!);
+    if (task) this.#take(task);
   }
 
   #take(task: Task): Outcome {
@@ -127,6 +158,7 @@ export class Draft {
 
     for (const write of outcome.writes) view.put(write);
     this.#writes += outcome.writes.length;
+    if (task.kind === 'command') this.#reads += outcome.rowsRead;
     const cost = costOf(task, outcome);
     this.#room -= cost;
     this.#isEmpty &&= cost === 0;
@@ -140,6 +172,8 @@ export class Draft {
 
   /** Undoes a transaction that the entry or the state has no room for. */
   judged(task: Task, outcome: Outcome): Outcome {
+    // Its room was set aside beforehand.
+    if (task.kind === 'bookkeeping') return outcome;
     const { rowsRead, failure, writes } = outcome;
     const refused = (thrown: unknown): Outcome => failed(thrown, rowsRead);
     const cost = costOf(task, outcome);
@@ -147,22 +181,19 @@ export class Draft {
     if (isTooLarge) return this.judged(task, refused(changesTooMuch(this.#context.maxBytes)));
     // The first step is never put off, or it would be for ever.
     if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(new EntryFull());
-    if (failure !== null) return outcome;
-    if (task.kind === 'command' && this.#context.isFull && outcome.growth > 0)
+    if (task.kind === 'command' && this.#context.isFull && addsToState(task, outcome))
       return refused(STATE_LIMIT);
-    if (task.kind !== 'timer' || writes.length > 0) return outcome;
-    return refused(new Error(STAYS_DUE));
+    if (failure !== null || task.kind !== 'timer') return outcome;
+    // Its `at` cannot see effects, so a timer that only emits would do so again and again.
+    return writes.every(([name]) => isOfEffects(name)) ? refused(new Error(STAYS_DUE)) : outcome;
   }
 
   #runTimers(): void {
     const { executor, time } = this.#context;
-    const { timers } = executor.spec;
     while (this.dueAt <= time) {
       const name = this.#findDueTimer();
       if (name === null || this.#timerWork >= MAX_TIMER_WORK) return;
-      const { failure, rowsRead, writes } = this.#take(
-        tasks.timerTask(name, timers.get(name)!, time),
-      );
+      const { failure, rowsRead, writes } = this.#take(tasks.timerTask(executor.spec, name, time));
       this.#timerWork += 10 + rowsRead + writes.length;
       if (failure?.thrown instanceof EntryFull) this.#timerWork = MAX_TIMER_WORK;
       else if (failure !== null) this.#failedTimers.add(name);
@@ -188,7 +219,8 @@ export class Draft {
   }
 
   #migrate(): void {
-    const { executor, view, time, retryAt } = this.#context;
+    const { executor, view, time, retryAt, now } = this.#context;
+    const end = now() + BACKGROUND_TIME;
     const isDue = (name: string): boolean =>
       Boolean(recordOf(this.#catalog, name)?.migration) &&
       retryAt({ kind: 'migration', name }) <= time;
@@ -205,12 +237,15 @@ export class Draft {
       migrated.isAtEnd = name === undefined;
       if (name === undefined) return;
       if (this.#take(tasks.migrationTask(table, name.slice(rows.length), time)).failure) return;
+      if (now() >= end) return;
       from = `${name}\0`;
     }
   }
 
   /** Runs none of the user's code, so it needs no timeout. */
   finish(): void {
+    this.#record();
+    this.#pauseEffects();
     if (this.#migrated === null) return;
     const { record, isAtEnd } = this.#migrated;
     const done = this.steps.filter(
@@ -239,22 +274,36 @@ export class Draft {
     );
     const commands: unknown[] = [];
     const results = this.#commands.map((command, at) => {
+      // Without its record, an effect would be due again at once.
+      if (blocked && fieldsOf(command).effect !== undefined) return tryAgain(BLOCKED_RETRY);
       const outcome = (ran[at] ?? blocked)?.outcome;
+      const request = ran[at]?.task.subject ?? command;
       const hasRun = outcome !== undefined && !(outcome.failure?.thrown instanceof EntryFull);
-      if (hasRun) commands.push(isRequest(command) ? command : null);
+      if (hasRun) commands.push(isRequest(request) ? request : null);
       return hasRun ? answerOf(outcome) : tryAgain(0, 'the leader is busy');
     });
-    const change = [this.#context.time, ...writes.flat()];
+    const change: unknown[] = [this.#context.time];
+    for (const [name, value] of writes) change.push(name, value);
     const isBehind = this.#timerWork >= MAX_TIMER_WORK;
     return { commands, results, change, steps: this.steps, isBehind };
   }
 }
 
-/** What a step adds to the entry: its writes, and a command's request and answer. */
-function costOf({ kind, subject }: Task, { bytes, answer, failure }: Outcome): number {
+/** The result of an effect is never refused, since its effect would then run again and again. */
+function addsToState({ call }: Task, { returned, growth }: Outcome): boolean {
+  if (call?.effect !== undefined || returned instanceof BuiltInAnswer) return false;
+  return call?.key === undefined ? growth > 0 : growth >= 0;
+}
+
+/** What a step adds to the entry: its writes, and a command's request, answer and record. */
+function costOf(
+  { kind, name, subject, record }: Task,
+  { bytes, answer, failure }: Outcome,
+): number {
+  if (kind === 'bookkeeping' && name === 'record') return 0;
   if (kind !== 'command') return bytes;
   const request = isRequest(subject) ? 3 * subject[0].length + (subject[1]?.length ?? 0) : 0;
   const result =
     failure === null ? answer![0].length + 3 * (answer![1]?.length ?? 0) : 4 * MAX_MESSAGE_LENGTH;
-  return bytes + request + result;
+  return bytes + request + result + (record === undefined ? 0 : record.bytes + result);
 }

@@ -10,7 +10,7 @@ import { FIELDS, type RowView } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
 import type { TableRows } from '../transactions/table-rows.ts';
-import { capacityOf } from './draft.ts';
+import { BACKGROUND_TIME, capacityOf } from './draft.ts';
 import type { Outcome, Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 
@@ -114,10 +114,13 @@ export class DryRun {
   /** Tries some rows. Trying one twice does no harm, so a timeout loses nothing. */
   step(maxBytes: number): void {
     const next = (): Outcome | null => this.#tryNext(capacityOf(maxBytes, 1));
+    const { now } = this.#supervised.supervisor;
+    const end = now() + BACKGROUND_TIME;
     let outcome: Outcome | null = null;
     const isInTime = this.#supervised.inTime(() => {
       for (let count = 0; count < ROWS_PER_STEP && this.hasWork && !outcome?.failure; count += 1) {
         outcome = next();
+        if (now() >= end) return;
       }
     });
     if (!isInTime && this.hasWork) outcome = this.#supervised.alone(() => next() ?? outcome!);
@@ -128,6 +131,7 @@ export class DryRun {
     } else if (this.#positions.length === 0 && this.status === 'running') {
       this.status = 'passed';
       this.#supervised.recovered({ kind: 'dry run', name: '' });
+      this.#supervised.supervisor.onMigration?.();
     }
   }
 

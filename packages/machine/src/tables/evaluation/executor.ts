@@ -5,6 +5,7 @@ import { MemberStopped, type TransactionKind } from 'seedraft/replica';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
+import type { Call } from '../operations.ts';
 import { CATALOG, type RowView } from '../rows/layout.ts';
 import { declarationsOf, stateFor } from '../state.ts';
 import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
@@ -21,7 +22,28 @@ export interface Task {
   /** The date that it gets. */
   readonly time: number;
   readonly mode: Setting['mode'];
+  /** Of a command or query: what a member has added to the request. */
+  readonly call?: Call | undefined;
+  /** Of a command with an idempotency key, or with the result of an effect. */
+  readonly record?: Recording | undefined;
   run(state: object, transaction: Transaction): unknown;
+}
+
+/** Records how a command has ended, in the same entry, even if the command changes nothing. */
+export interface Recording {
+  /** The most that it adds to the entry, besides the command's answer. */
+  readonly bytes: number;
+  /** Null if nothing is to be recorded. */
+  taskFor(outcome: Outcome): Task | null;
+}
+
+/** What a task returns if it has answered without a handler. */
+export class BuiltInAnswer {
+  readonly answer: Answer;
+
+  constructor(answer: Answer) {
+    this.answer = answer;
+  }
 }
 
 /** A task that was rejected or has failed has no writes. */
@@ -91,10 +113,10 @@ export class Executor {
   #transact(task: Task, transaction: Transaction): Outcome {
     this.#running = transaction;
     try {
-      assertSameKinds(transaction.setting);
+      if (task.kind !== 'bookkeeping') assertSameKinds(transaction.setting);
       const returned = this.#call(task, transaction);
 
-      const answer = isCall(task) ? encodeAnswer(returned) : null;
+      const answer = isAnswered(task) ? answerFor(returned) : null;
       const commits = task.mode === 'write' && !(returned instanceof Rejection);
       const { writes, bytes, growth } = commits ? transaction.commit() : NO_CHANGE;
       const { rowsRead } = transaction;
@@ -114,7 +136,7 @@ export class Executor {
       returned = task.run(this.#state, transaction);
     } catch (thrown) {
       // `throw reject(...)` leaves nested functions; only `return` gives the caller its type.
-      if (!(thrown instanceof Rejection) || !isCall(task)) throw thrown;
+      if (!(thrown instanceof Rejection) || !isAnswered(task)) throw thrown;
       returned = thrown;
     }
     transaction.assertOpen();
@@ -142,4 +164,7 @@ function assertSameKinds({ declarations, catalog }: Setting): void {
   );
 }
 
-const isCall = ({ kind }: Task): boolean => kind === 'command' || kind === 'query';
+const answerFor = (returned: unknown): Answer =>
+  returned instanceof BuiltInAnswer ? returned.answer : encodeAnswer(returned);
+
+const isAnswered = ({ kind }: Task): boolean => kind === 'command' || kind === 'query';

@@ -3,13 +3,15 @@
  * overlay of those that it has evaluated before, until these are applied or discarded.
  */
 import type { EvaluatedEntry, EvaluationContext } from 'seedraft/replica';
+import { nextExpiry } from '../built-in/idempotency-keys.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
-import { Draft, type DraftContext, EntryFull, STAYS_DUE, type Step } from './draft.ts';
-import { failed, type Task } from './executor.ts';
+import { EntryFull } from './answers.ts';
+import { Draft, type DraftContext, STAYS_DUE, type Step } from './draft.ts';
+import { failed, type Outcome, type Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 
 /** In rows read and written. Further entries wait for the next turn, so that heartbeats go out. */
@@ -37,6 +39,8 @@ export class Leader {
   /** When a timer is due next. -Infinity until an evaluation has computed it. */
   #timersAt = -Infinity;
   #migrationAt = Infinity;
+  /** When the oldest idempotency key expires. Null until an evaluation has looked. */
+  #keysAt: number | null = null;
   readonly #retries = new Map<string, Retry>();
   /** For each timer that is due: its latest deadline, and its runs since that moved. */
   readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
@@ -48,12 +52,12 @@ export class Leader {
   }
 
   get dueAt(): number {
-    return Math.min(this.#timersAt, this.#migrationAt);
+    return Math.min(this.#timersAt, this.#migrationAt, this.#keysAt ?? Infinity);
   }
 
   evaluate(
     proposals: readonly (readonly unknown[])[],
-    { date, maxBytes, isFull }: EvaluationContext,
+    { date, maxBytes, isFull, isRestored = false }: EvaluationContext,
     changedIndexes: ReadonlySet<string>,
   ): { entries: EvaluatedEntry[]; hasTimedOut: boolean } {
     const { executor, supervisor } = this.#supervised;
@@ -65,6 +69,8 @@ export class Leader {
       executor,
       time: this.#time,
       isFull,
+      isRestored: isRestored && this.#pending.length === 0,
+      keysAt: this.#keysAt ?? Infinity,
       retryAt: (task) => this.#retries.get(keyOf(task))?.at ?? -Infinity,
       now: supervisor.now,
     } satisfies DraftContext;
@@ -102,7 +108,8 @@ export class Leader {
     const draft = drafts.at(-1);
     const step = draft?.steps.at(-1);
     if (step === undefined || step.outcome !== undefined) return;
-    const outcome = this.#supervised.alone(() => draft!.run(step.task));
+    const run = (): Outcome => draft!.run(step.task);
+    const outcome = step.task.kind === 'bookkeeping' ? run() : this.#supervised.alone(run);
     step.outcome = draft!.judged(step.task, outcome);
     rebuild();
   }
@@ -171,6 +178,9 @@ export class Leader {
         task.kind === 'catalog' ? retryAt(task) : Math.min(this.#timersAt, retryAt(task));
     }
 
+    const hasBookkeeping = drafts.some(({ steps }) => steps.some(isBookkeeping));
+    if (this.#keysAt === null || hasBookkeeping) this.#keysAt = nextExpiry(this.#overlay);
+
     const catalog = executor.catalogOf(this.#overlay);
     this.#migrationAt = Infinity;
     for (const { name } of executor.declarations.tables) {
@@ -189,6 +199,7 @@ export class Leader {
     this.#pending.length = kept;
     this.#rebuild(this.#pending);
     this.#timersAt = -Infinity;
+    this.#keysAt = null;
   }
 
   /** The next leader has its own retries, and reports its own failures. */
@@ -198,6 +209,8 @@ export class Leader {
     this.#retries.clear();
   }
 }
+
+const isBookkeeping = ({ task }: Step): boolean => task.kind === 'bookkeeping';
 
 /** A timer's `at` and `run` share their retries. */
 function keyOf({ kind, name }: Pick<Task, 'kind' | 'name'>): string {

@@ -1,16 +1,16 @@
 /**
  * Runs the user's code under the member's timeout, and tells the member how each task has ended.
  */
-import type { Supervisor } from 'seedraft/replica';
+import type { Supervisor, TransactionReport } from 'seedraft/replica';
 import { Rejection } from '../../rejection.ts';
 import { resetDecoder } from '../../values/cbor.ts';
 import { decodeKey } from '../rows/keys.ts';
 import { exceeded, SMALLER_STEPS } from '../transactions/limits.ts';
 import { describeThrown } from './answers.ts';
-import { type Executor, failed, type Outcome, type Task } from './executor.ts';
+import { BuiltInAnswer, type Executor, failed, type Outcome, type Task } from './executor.ts';
 
 /** In the simulator and in tools nothing is timed. */
-const UNSUPERVISED: Supervisor = {
+export const UNSUPERVISED: Supervisor = {
   timeout: Infinity,
   inTime(action) {
     action();
@@ -19,7 +19,14 @@ const UNSUPERVISED: Supervisor = {
   now: () => 0,
   onTransaction() {},
   onRecovered() {},
+  wake() {},
+  propose() {},
 };
+
+export function errorOf(thrown: unknown, prefix = ''): NonNullable<TransactionReport['error']> {
+  const stack = thrown instanceof Error ? String(thrown.stack) : '';
+  return { message: prefix + describeThrown(thrown), frames: stack.match(/^ +at .*/gm) ?? [] };
+}
 
 export class Supervised {
   readonly executor: Executor;
@@ -57,6 +64,7 @@ export class Supervised {
     { returned, failure }: Outcome,
     milliseconds: number,
   ): void {
+    if (returned instanceof BuiltInAnswer) return;
     if (failure === null) {
       const outcome = returned instanceof Rejection ? 'rejected' : 'ok';
       this.supervisor.onTransaction({ kind, name, milliseconds, outcome });
@@ -70,15 +78,11 @@ export class Supervised {
       this.supervisor.onTransaction({ kind, name, milliseconds, outcome: 'rejected' });
       return;
     }
-    const stack = thrown instanceof Error ? String(thrown.stack) : '';
     const row =
       typeof subject === 'string' && kind !== 'command' && kind !== 'query'
         ? `the row ${JSON.stringify(decodeKey(subject))}: `
         : '';
-    const error = {
-      message: row + describeThrown(thrown),
-      frames: stack.match(/^ +at .*/gm) ?? [],
-    };
+    const error = errorOf(thrown, row);
     this.supervisor.onTransaction({ kind, name, milliseconds, outcome: 'failed', error });
   }
 

@@ -1,11 +1,6 @@
-/**
- * The transactions of a definition: its own functions, and those that keep the catalog up to date.
- */
-import { importedBy } from '../../protocol.ts';
-import { Rejection, reject } from '../../rejection.ts';
+/** The transactions that no client asks for: timers, migrations and the catalog. */
 import type { Spec } from '../../spec.ts';
 import type { Timer } from '../../types.ts';
-import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { type Catalog, recordOf, type TableRecord, withRecord } from '../transactions/catalog.ts';
 import {
@@ -14,50 +9,8 @@ import {
   type TableDeclaration,
 } from '../transactions/declarations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import { Emitter } from './emitter.ts';
 import type { Task } from './executor.ts';
-
-export function callTask(
-  spec: Spec,
-  kind: 'command' | 'query',
-  request: unknown,
-  context: { readonly time: number },
-): Task {
-  const operations = kind === 'command' ? spec.commands : spec.queries;
-  const given: unknown = Array.isArray(request) ? request[0] : undefined;
-  return {
-    kind,
-    name: typeof given === 'string' && operations.has(given) ? given : '',
-    subject: request,
-    // Reading the time of a query makes the member bring it up to date.
-    get time(): number {
-      return context.time;
-    },
-    mode: kind === 'command' ? 'write' : 'read',
-    run(state, transaction) {
-      const imported = kind === 'command' ? importedBy(request) : undefined;
-      if (imported !== undefined) return importRows(imported, transaction);
-      const call = callOf(operations, request);
-      return call instanceof Rejection ? call : call.operation.run(state, call.input, context);
-    },
-  };
-}
-
-function importRows(
-  imported: NonNullable<ReturnType<typeof importedBy>>,
-  transaction: Transaction,
-): unknown {
-  if (imported instanceof Rejection) return imported;
-  const { tables } = transaction.setting.declarations;
-  const table = tables.find(({ name }) => name === imported.table);
-  if (table === undefined) {
-    return reject(
-      'INVALID_INPUT',
-      `the machine has the tables: ${tables.map(({ name }) => name).join(', ')}`,
-    );
-  }
-  for (const [key, row] of imported.rows) transaction.table(table).set(key, row);
-  return imported.rows.length;
-}
 
 export function deadlineTask(name: string, { at }: Timer<object>, time: number): Task {
   const run = (state: object): number => {
@@ -68,8 +21,15 @@ export function deadlineTask(name: string, { at }: Timer<object>, time: number):
   return { kind: 'deadline', name, time, mode: 'read', run };
 }
 
-export function timerTask(name: string, { run }: Timer<object>, time: number): Task {
-  return { kind: 'timer', name, time, mode: 'write', run: (state) => run(state, { time }) };
+export function timerTask({ timers, effects }: Spec, name: string, time: number): Task {
+  const run: Task['run'] = (state, transaction) => {
+    const emitter = new Emitter(effects, transaction);
+    const context = { time, emit: emitter.emit };
+    const returned: unknown = timers.get(name)!.run(state, context);
+    emitter.store(time, true);
+    return returned;
+  };
+  return { kind: 'timer', name, time, mode: 'write', run };
 }
 
 /** Stores one row in the current version, and gives it its index entries. */

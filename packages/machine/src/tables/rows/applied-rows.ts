@@ -1,8 +1,17 @@
 /** The committed rows of one member, on disk or in memory. No code of the user's runs here. */
 import { type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 import { MemberStopped, type Rows } from 'seedraft/replica';
-import { EMPTY, END, ownerOf, type RowView, TOTALS, type Write } from './layout.ts';
-import { NO_ROOT, type Root, type Storage, type Summary, Tree } from './tree.ts';
+import {
+  EMPTY,
+  END,
+  nameOfLargeValue,
+  ownerOf,
+  type RowView,
+  TOTALS,
+  type Write,
+} from './layout.ts';
+import { MAX_HELD_BYTES, type Summary } from './leaf.ts';
+import { type Root, type Storage, Tree } from './tree.ts';
 
 /** What a snapshot holds besides the rows. */
 export interface Head {
@@ -25,7 +34,7 @@ export class RowSum {
 }
 
 export interface Totals extends Head, Digest {
-  readonly root: Root;
+  readonly root: Root | null;
   readonly count: number;
   /** By `ownerOf`. */
   readonly bytes: readonly (readonly [string, number])[];
@@ -37,7 +46,7 @@ const NO_TOTALS: Totals = {
   date: 0,
   hi: 0,
   lo: 0,
-  root: NO_ROOT,
+  root: null,
   count: 0,
   bytes: [],
 };
@@ -76,9 +85,9 @@ export class AppliedRows implements RowView {
 
   /** Throws MemberStopped for a row that is old, missing or damaged. */
   get(name: string): Uint8Array | undefined {
-    const expected = this.#tree.find(name);
-    if (expected === undefined) return undefined;
-    const value = this.#storage.get(name);
+    const expected = this.#tree.get(name);
+    if (expected === undefined || expected instanceof Uint8Array) return expected;
+    const value = this.#storage.get(nameOfLargeValue(name));
     const found = value && summaryOf(name, value);
     if (found?.[0] !== expected[0] || found[1] !== expected[1]) throw this.damaged(name);
     return value;
@@ -91,19 +100,24 @@ export class AppliedRows implements RowView {
 
   put([name, value]: Write): void {
     const summary = value && summaryOf(name, value);
-    const previous = this.#tree.put(name, summary);
-    if (previous !== undefined) this.#count(name, previous, -1);
-    if (summary !== null) this.#count(name, summary, 1);
-    if (value === null) this.#storage.delete(name);
-    else this.#storage.put(name, value);
+    const isLarge = value !== null && value.length > MAX_HELD_BYTES;
+    const held = this.#tree.put(name, isLarge ? summary : value);
+    const previous = held instanceof Uint8Array ? summaryOf(name, held) : held;
+    if (isLarge) this.#storage.put(nameOfLargeValue(name), value);
+    else if (Array.isArray(held)) this.#storage.delete(nameOfLargeValue(name));
+
+    if (previous !== undefined) this.#count(previous, -1);
+    if (summary !== null) this.#count(summary, 1);
+    const growth = (summary?.[2] ?? 0) - (previous?.[2] ?? 0);
+    if (growth === 0) return;
+    const owner = ownerOf(name);
+    this.bytes += growth;
+    this.#bytesByOwner.set(owner, this.bytesOf(owner) + growth);
   }
 
-  #count(name: string, summary: Summary, sign: 1 | -1): void {
-    const owner = ownerOf(name);
+  #count(summary: Summary, sign: 1 | -1): void {
     this.sum.add(summary, sign);
     this.count += sign;
-    this.bytes += sign * summary[2];
-    this.#bytesByOwner.set(owner, this.bytesOf(owner) + sign * summary[2]);
   }
 
   bytesOf(owner: string): number {
@@ -124,8 +138,11 @@ export class AppliedRows implements RowView {
     this.#storage.put(END, EMPTY);
   }
 
+  savePages(): void {
+    this.#tree.save();
+  }
+
   clearCaches(): void {
-    this.#tree.clearCache();
     this.#storage.clearCache?.();
   }
 

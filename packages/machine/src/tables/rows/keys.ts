@@ -20,6 +20,8 @@ const GROUPS = 5;
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what needs an escape.
 const UNSAFE = /[^\x02-\x7e]/g;
+/** `replace` with a function is slow even if nothing matches. */
+const HAS_UNSAFE = new RegExp(UNSAFE.source);
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the escapes.
 const ESCAPED = /\x01.|\x7f.../gs;
 
@@ -40,7 +42,8 @@ export function lengthOfKey(key: Key): number {
 }
 
 export function encodeKey(key: Key): string {
-  if (typeof key === 'string') return STRING + key.replace(UNSAFE, escaped) + END;
+  if (typeof key === 'string')
+    return STRING + (HAS_UNSAFE.test(key) ? key.replace(UNSAFE, escaped) : key) + END;
   if (typeof key === 'number') return NUMBER + encodeNumber(key);
   return TUPLE + key.map(encodeKey).join('') + END;
 }

@@ -1,11 +1,15 @@
 /**
  * The names of all rows, in their order. Those from CATALOG up to END are replicated: they are in
  * the log, in snapshots and in the digest. The others belong to one member.
+ *
+ * The storage holds the replicated rows in leaves, which are named by their lowest row, and each
+ * large value behind its leaf. So reading the storage in order gives the rows in order.
  */
-import { decodeKey, encodeKey } from './keys.ts';
+import { AFTER, decodeKey, encodeKey } from './keys.ts';
 
 /** The digest, the last change and the root of the tree. It comes first, like a snapshot's head. */
 export const TOTALS = 'a';
+export const FIRST_LEAF = 'b';
 /** The version of the rows, and the tables with their indexes (catalog.ts). */
 export const CATALOG = 'c';
 /** The fields of the state that are no tables, as one object. */
@@ -15,7 +19,13 @@ const ROW = 't';
 const INDEX_ENTRY = 'x';
 /** An empty row, by which a reader of the disk knows that it has seen all replicated ones. */
 export const END = 'y';
-export const PAGE = 'z';
+const BRANCH = 'z';
+
+export const nameOfPage = (height: number, low: string): string =>
+  height === 0 ? low : BRANCH + height + low;
+
+/** No row's name begins with another one, so this sorts before the next leaf. */
+export const nameOfLargeValue = (row: string): string => row + AFTER;
 
 /** The names of one table's rows. */
 export interface TableLayout {

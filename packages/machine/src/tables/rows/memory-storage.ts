@@ -23,7 +23,8 @@ export class MemoryStorage implements Storage {
   }
 
   put(name: string, value: Uint8Array): void {
-    this.#change(name).set(name, value);
+    // A pooled array would keep its whole block alive.
+    this.#change(name).set(name, value.slice());
   }
 
   delete(name: string): void {

@@ -26,13 +26,14 @@ export class Overlay implements RowView {
   }
 
   get(name: string): Uint8Array | undefined {
-    const write = this.#writes.get(name);
+    const write = this.#writes.size === 0 ? undefined : this.#writes.get(name);
     return write === undefined ? this.#below.get(name) : (write[1] ?? undefined);
   }
 
   put(write: Write): void {
     const [name, value] = write;
-    if (!this.#writes.has(name)) this.#sorted?.splice(this.#positionOf(name), 0, name);
+    if (this.#sorted !== null && !this.#writes.has(name))
+      this.#sorted.splice(this.#positionOf(name), 0, name);
     this.#writes.set(name, write);
     if (value === null || this.#gaps.length === 0) return;
     this.#gaps = this.#gaps.filter(({ from, before }) => name < from || name >= before);

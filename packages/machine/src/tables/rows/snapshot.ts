@@ -13,7 +13,9 @@ import {
   summaryOf,
   type Totals,
 } from './applied-rows.ts';
-import { CATALOG, END, TOTALS, type Write } from './layout.ts';
+import { AFTER } from './keys.ts';
+import { CATALOG, END, nameOfLargeValue, TOTALS, type Write } from './layout.ts';
+import { Leaf } from './leaf.ts';
 import type { FrozenStorage } from './memory-storage.ts';
 
 const CHUNK_BYTES = 64 * 1024;
@@ -30,53 +32,84 @@ type HeadChunk = readonly [
   number,
 ];
 
+function headChunk(name: string | null, { version, index, date, hi, lo }: Totals): HeadChunk {
+  return [MARK, TABLES_FORMAT, name, version, 0, index, date, hi, lo];
+}
+
+/** Groups rows into chunks. */
+class Chunks {
+  readonly #full: unknown[][] = [];
+  #chunk: unknown[] = [];
+  #bytes = 0;
+
+  add(name: string, value: Uint8Array): void {
+    this.#chunk.push(name, value);
+    this.#bytes += name.length + value.length;
+    if (this.#bytes >= CHUNK_BYTES) this.end();
+  }
+
+  end(): void {
+    if (this.#chunk.length > 0) this.#full.push(this.#chunk);
+    [this.#chunk, this.#bytes] = [[], 0];
+  }
+
+  takeFull(): unknown[] {
+    return this.#full.splice(0);
+  }
+}
+
 /**
- * The disk's rows are read without the tree, so their sum is checked at the end: an old row must
- * not reach a backup or another member.
+ * The disk's leaves are read without their branches, so the sum of the rows is checked at the end:
+ * an old row must not reach a backup or another member.
  */
 export function snapshotEncoder(
   name: string | null,
   damaged: () => Error,
 ): ReturnType<MachineOnDisk['encoder']> {
   const sum = new RowSum();
+  const chunks = new Chunks();
   let totals: Totals | undefined;
-  let chunk: unknown[] = [];
-  let bytes = 0;
+  /** The rows of the last leaf that wait for a large value, the next one last. */
+  let waiting: ReturnType<Leaf['rows']> = [];
+
+  function add(key: string, value: Uint8Array): void {
+    sum.add(summaryOf(key, value));
+    chunks.add(key, value);
+  }
 
   function chunksOf({ key, value }: Row): unknown[] {
     if (key === TOTALS) {
       totals = decodeTotals(value);
-      const { version, index, date, hi, lo } = totals;
-      return [[MARK, TABLES_FORMAT, name, version, 0, index, date, hi, lo] satisfies HeadChunk];
+      return [headChunk(name, totals)];
     }
     if (key > END) return [];
-    if (key < END) {
-      const summary = summaryOf(key, value);
-      sum.add(summary);
-      chunk.push(key, value);
-      bytes += summary[2];
-      if (bytes < CHUNK_BYTES) return [];
-    } else if (sum.hi !== totals?.hi || sum.lo !== totals.lo) throw damaged();
+    if (key === END) {
+      if (sum.hi !== totals?.hi || sum.lo !== totals.lo) throw damaged();
+      chunks.end();
+    } else if (!key.endsWith(AFTER)) waiting = new Leaf(key, value).rows().reverse();
+    else if (key === nameOfLargeValue(waiting.at(-1)?.[0] ?? '')) add(waiting.pop()![0], value);
 
-    const full = chunk;
-    [chunk, bytes] = [[], 0];
-    return full.length === 0 ? [] : [full];
+    while (waiting.at(-1)?.[1] instanceof Uint8Array) {
+      const [row, held] = waiting.pop()!;
+      add(row, held as Uint8Array);
+    }
+    return chunks.takeFull();
   }
   return (page) => page.flatMap(chunksOf);
 }
 
 /** The chunks of a state in memory. The view is released at their end, or by `return`. */
 export function chunksOfFrozen(name: string | null, storage: FrozenStorage): Iterator<unknown> {
-  const rows = new AppliedRows(storage);
-  const encode = snapshotEncoder(name, () => rows.damaged(TOTALS));
-  const read = (key: string): readonly unknown[] => encode([{ key, value: storage.get(key)! }]);
-
   function* all(): Generator<unknown, undefined> {
-    yield* read(TOTALS);
+    const rows = new AppliedRows(storage);
+    const chunks = new Chunks();
+    yield headChunk(name, decodeTotals(storage.get(TOTALS)));
     for (let key = rows.seek(CATALOG, END, false); key; key = rows.seek(`${key}\0`, END, false)) {
-      yield* read(key);
+      chunks.add(key, rows.get(key)!);
+      yield* chunks.takeFull();
     }
-    yield* read(END);
+    chunks.end();
+    yield* chunks.takeFull();
     storage.release();
   }
   const chunks = all();
@@ -111,6 +144,8 @@ export function snapshotRestorer(
     take(chunk) {
       if (head !== undefined) {
         for (const row of rowsInChunk(chunk)) rows.put(row);
+        // The member paces the chunks by the bytes that its storage has got.
+        rows.savePages();
         return;
       }
       assertOwnSnapshot({ name, hasTables: true }, chunk);

@@ -1,246 +1,190 @@
 /**
- * A B+tree of the names of all replicated rows, whose pages are rows too. The disk reads only
- * single rows synchronously, so ranges come from here.
+ * A B+tree of all replicated rows, whose pages are rows of the storage. The disk reads only single
+ * rows synchronously, so ranges come from here.
  *
- * A leaf has the hash of each row, and a branch the checksum of each child. So a row or a page that
- * is old or missing is noticed, which a checksum inside the row cannot do.
+ * A branch has the checksum of each child. So a page that is old or missing is noticed, which a
+ * checksum inside the page cannot do.
  */
-import { crc32c, Recent, SizedMap } from 'seedraft/codec';
+import { crc32c } from 'seedraft/codec';
 import type { Rows } from 'seedraft/replica';
-import { PAGE } from './layout.ts';
-import { decodePage, encodePage, type Page, WORDS } from './page.ts';
+import { Branch, type Page } from './branch.ts';
+import { FIRST_LEAF, nameOfPage } from './layout.ts';
+import { type Held, LEAF_CAPACITY, Leaf } from './leaf.ts';
 
-/** The hash of a row's name and value, and their length. */
-export type Summary = readonly [hi: number, lo: number, bytes: number];
-/** An id of 0 means that the tree is empty. */
-export type Root = readonly [id: number, checksum: number, lastId: number];
-export const NO_ROOT: Root = [0, 0, 0];
-
+export type Root = readonly [height: number, checksum: number];
 export type Storage = Pick<Rows, 'get' | 'put' | 'delete' | 'cacheBytes'>;
 
-const MAX_KEYS = 64;
-const MIN_KEYS = MAX_KEYS / 4;
-/** Keys that arrive in order, as in a restore, leave pages this full. */
-const KEYS_BEFORE_APPEND = MAX_KEYS - MAX_KEYS / 8;
-/** Bounds the heap that changed pages take, and the pause of writing them. */
-const MAX_CHANGED_PAGES = 2048;
-/** What a decoded page takes on the heap, as a multiple of its bytes. */
-const HEAP_PER_BYTE = 3;
-
-interface Cached {
-  readonly page: Page;
-  readonly bytes: number;
-}
+/** Bounds the pause of writing the changed pages. */
+const MAX_CHANGED_PAGES = 6000;
+/** What a page takes in memory: a leaf besides its bytes, and a branch for each child. */
+const LEAF_OVERHEAD = 200;
+const MEMORY_PER_CHILD = 80;
 
 export class Tree {
   readonly #storage: Storage;
   readonly #damaged: (name: string) => Error;
-  #cache: Recent<Cached>;
-  /** A changed page's ancestors are changed too, and their checksums of it are outdated. */
-  readonly #changed = new Map<number, Page>();
-  #rootId: number;
-  #rootChecksum: number;
-  #lastId: number;
+  /** The root is its only child. */
+  #top: Branch;
+  /** A changed page's ancestors are changed too. */
+  #changedPages = 0;
+  /** Counts the evictions. Each keeps the leaves that were read or made since the one before. */
+  #generation = 0;
+  /** Of the pages of this generation. */
+  #memory = 0;
 
-  constructor(storage: Storage, root: Root, damaged: (name: string) => Error) {
+  /** `root` is null for a tree that was never saved. */
+  constructor(storage: Storage, root: Root | null, damaged: (name: string) => Error) {
     this.#storage = storage;
     this.#damaged = damaged;
-    this.#cache = this.#emptyCache();
-    [this.#rootId, this.#rootChecksum, this.#lastId] = root;
-    if (this.#rootId === 0) this.#rootId = this.#add({ isLeaf: true, keys: [], words: [] });
+    const [height, checksum] = root ?? [0, 0];
+    const page = root === null ? this.#change(new Leaf(FIRST_LEAF)) : null;
+    this.#top = new Branch(height + 1, [FIRST_LEAF], [checksum], [page]);
   }
 
-  #emptyCache(): Recent<Cached> {
-    const heapOf = (_: string, { bytes }: Cached): number => HEAP_PER_BYTE * bytes;
-    return new Recent(() => new SizedMap(this.#storage.cacheBytes / 2, heapOf));
-  }
-
-  clearCache(): void {
-    this.#cache = this.#emptyCache();
-  }
-
-  find(key: string): Summary | undefined {
+  get(name: string): Held | undefined {
     let page = this.#root();
-    while (!page.isLeaf) page = this.#child(page, childFor(page, key));
-    const at = firstFrom(page, key);
-    return page.keys[at] === key ? summaryAt(page, at) : undefined;
+    while (page instanceof Branch) page = this.#child(page, page.positionOf(name));
+    return page.get(name);
   }
 
-  /** The first key that is not less than `from`. */
+  /** The first name that is not less than `from`. */
   first(from: string, page = this.#root()): string | undefined {
-    if (page.isLeaf) return page.keys[firstFrom(page, from)];
-    for (let at = childFor(page, from); at < page.keys.length; at += 1) {
+    if (page instanceof Leaf) return page.first(from);
+    for (let at = page.positionOf(from); at < page.length; at += 1) {
       const found = this.first(from, this.#child(page, at));
       if (found !== undefined) return found;
     }
     return undefined;
   }
 
-  /** The last key that is less than `before`. */
+  /** The last name that is less than `before`. */
   last(before: string, page = this.#root()): string | undefined {
-    const end = firstFrom(page, before);
-    if (page.isLeaf) return end === 0 ? undefined : page.keys[end - 1];
-    for (let at = end - 1; at >= 0; at -= 1) {
+    if (page instanceof Leaf) return page.last(before);
+    for (let at = page.positionOf(before); at >= 0; at -= 1) {
       const found = this.last(before, this.#child(page, at));
       if (found !== undefined) return found;
     }
     return undefined;
   }
 
-  /** Adds, replaces or, with null, removes a key. Returns its previous summary. */
-  put(key: string, summary: Summary | null): Summary | undefined {
-    const root = this.#change(this.#rootId, this.#root());
-    const previous = this.#put(root, key, summary);
+  /** Adds, replaces or, with null, removes a row. Returns what it held before. */
+  put(name: string, held: Held | null): Held | undefined {
+    const root = this.#change(this.#root());
+    const previous = this.#put(root, name, held);
 
-    if (root.keys.length > MAX_KEYS) {
-      const above: Page = { isLeaf: false, keys: [''], words: [this.#rootId, 0, 0] };
-      this.#rootId = this.#add(above);
-      this.#split(above, 0, key);
-    } else if (!root.isLeaf && root.keys.length === 1) {
-      this.#free(this.#rootId);
-      this.#rootId = root.words[0]!;
+    const top = this.#top;
+    if (root.isOverfull) {
+      this.#split(top, 0);
+      this.#top = new Branch(top.height + 1, [FIRST_LEAF], [0], [this.#change(top)]);
+    } else if (root instanceof Branch && root.length === 1) {
+      this.#storage.delete(nameOfPage(root.height, root.low));
+      this.#top = root;
+      root.isChanged = false;
     }
-    if (this.#changed.size > MAX_CHANGED_PAGES) this.save();
+    if (this.#changedPages > MAX_CHANGED_PAGES) this.save();
     return previous;
   }
 
-  #put(page: Page, key: string, summary: Summary | null): Summary | undefined {
-    if (page.isLeaf) return putInLeaf(page, key, summary);
-    const at = childFor(page, key);
-    const child = this.#changeChild(page, at);
-    const before = child.keys.length;
-    const previous = this.#put(child, key, summary);
+  #put(page: Page, name: string, held: Held | null): Held | undefined {
+    if (page instanceof Leaf) return page.put(name, held);
+    const at = page.positionOf(name);
+    const child = this.#change(this.#child(page, at));
+    const before = child.length;
+    const previous = this.#put(child, name, held);
 
-    const after = child.keys.length;
-    if (after > MAX_KEYS) this.#split(page, at, key);
-    else if (after < before && after < MIN_KEYS) this.#merge(page, Math.max(0, at - 1));
+    if (child.length > before) this.#split(page, at);
+    else if (child.length < before && child.isSparse) this.#merge(page, Math.max(0, at - 1));
     return previous;
   }
 
-  #split(parent: Page, at: number, addedKey?: string): void {
-    const { isLeaf, keys, words } = this.#changeChild(parent, at);
-    const kept = keys.at(-1) === addedKey ? KEYS_BEFORE_APPEND : keys.length >> 1;
-    const right: Page = { isLeaf, keys: keys.splice(kept), words: words.splice(WORDS * kept) };
-    parent.keys.splice(at + 1, 0, right.keys[0]!);
-    parent.words.splice(WORDS * (at + 1), 0, this.#add(right), 0, 0);
+  /** Splits a changed child for as long as a part is too large. */
+  #split(parent: Branch, at: number): void {
+    const left = parent.children[at]!;
+    while (left.isOverfull) {
+      parent.insert(at + 1, this.#change(this.#count(left.split())));
+      this.#split(parent, at + 1);
+    }
   }
 
-  /**
-   * Moves the keys of the next child into the one at `at`, and splits again if they are too many.
-   */
-  #merge(parent: Page, at: number): void {
-    const left = this.#changeChild(parent, at);
+  /** Moves the next child's contents into the one at `at`. */
+  #merge(parent: Branch, at: number): void {
+    if (parent.length === 1) return;
+    const left = this.#change(this.#child(parent, at));
     const right = this.#child(parent, at + 1);
-    left.keys.push(...right.keys);
-    left.words.push(...right.words);
-    parent.keys.splice(at + 1, 1);
-    this.#free(parent.words.splice(WORDS * (at + 1), WORDS)[0]!);
-    if (left.keys.length > MAX_KEYS) this.#split(parent, at);
+    left.append(right as Leaf & Branch);
+    parent.remove(at + 1);
+    this.#storage.delete(nameOfPage(parent.height - 1, right.low));
+    this.#split(parent, at);
+  }
+
+  #change(page: Page): Page {
+    if (!page.isChanged) this.#changedPages += 1;
+    page.isChanged = true;
+    return page;
   }
 
   /** Writes the changed pages. */
   save(): Root {
-    if (this.#changed.size > 0) this.#rootChecksum = this.#write(this.#rootId);
-    this.#changed.clear();
-    return [this.#rootId, this.#rootChecksum, this.#lastId];
+    const top = this.#top;
+    this.#writeChildren(top);
+    this.#changedPages = 0;
+    return [top.height - 1, top.checksums[0]!];
   }
 
-  #write(id: number): number {
-    const page = this.#changed.get(id)!;
-    const { words } = page;
-    for (let at = 0; !page.isLeaf && at < words.length; at += WORDS) {
-      if (this.#changed.has(words[at]!)) words[at + 1] = this.#write(words[at]!);
+  #writeChildren({ height, children, checksums }: Branch): void {
+    for (let at = 0; at < children.length; at += 1) {
+      const page = children[at];
+      if (!page?.isChanged) continue;
+      if (page instanceof Branch) this.#writeChildren(page);
+      const bytes = page.encode();
+      this.#storage.put(nameOfPage(height - 1, page.low), bytes);
+      checksums[at] = crc32c(bytes) | 0;
+      page.isChanged = false;
     }
-    const bytes = encodePage(page);
-    this.#storage.put(nameOfPage(id), bytes);
-    this.#cache.set(nameOfPage(id), { page, bytes: bytes.length });
-    return crc32c(bytes) | 0;
   }
 
+  /** Every operation begins here, so no page is evicted in the middle of one. */
   #root(): Page {
-    return this.#read(this.#rootId, this.#rootChecksum);
+    if (this.#memory > this.#storage.cacheBytes / 2) {
+      evictBelow(this.#top, this.#generation);
+      this.#generation += 1;
+      this.#memory = 0;
+    }
+    return this.#child(this.#top, 0);
   }
 
-  #child({ words }: Page, at: number): Page {
-    return this.#read(words[WORDS * at]!, words[WORDS * at + 1]!);
+  #child(parent: Branch, at: number): Page {
+    parent.children[at] ??= this.#read(parent.height - 1, parent.lows[at]!, parent.checksums[at]!);
+    return parent.children[at];
   }
 
-  #read(id: number, checksum: number): Page {
-    const changed = this.#changed.get(id);
-    if (changed !== undefined) return changed;
-    const name = nameOfPage(id);
-    const cached = this.#cache.get(name);
-    if (cached !== undefined) return cached.page;
-
+  #read(height: number, low: string, checksum: number): Page {
+    const name = nameOfPage(height, low);
     const bytes = this.#storage.get(name);
     if (bytes === undefined || (crc32c(bytes) | 0) !== checksum) throw this.#damaged(name);
-    const page = decodePage(bytes);
-    this.#cache.set(name, { page, bytes: bytes.length });
+    return this.#count(height === 0 ? new Leaf(low, bytes) : Branch.decode(height, bytes));
+  }
+
+  #count(page: Page): Page {
+    if (page instanceof Branch) this.#memory += page.length * (MEMORY_PER_CHILD + page.low.length);
+    else {
+      this.#memory += LEAF_OVERHEAD + Math.max(LEAF_CAPACITY, page.length);
+      page.generation = this.#generation;
+    }
     return page;
   }
-
-  #changeChild(parent: Page, at: number): Page {
-    return this.#change(parent.words[WORDS * at]!, this.#child(parent, at));
-  }
-
-  #change(id: number, page: Page): Page {
-    this.#changed.set(id, page);
-    return page;
-  }
-
-  #add(page: Page): number {
-    // Ids wrap after 2^32 pages, so one may still be in use.
-    do this.#lastId = (this.#lastId + 1) | 0;
-    while (this.#lastId === 0 || this.#isUsed(this.#lastId));
-    this.#change(this.#lastId, page);
-    return this.#lastId;
-  }
-
-  #isUsed(id: number): boolean {
-    return this.#changed.has(id) || this.#storage.get(nameOfPage(id)) !== undefined;
-  }
-
-  #free(id: number): void {
-    this.#changed.delete(id);
-    this.#cache.delete(nameOfPage(id));
-    this.#storage.delete(nameOfPage(id));
-  }
 }
 
-const nameOfPage = (id: number): string => PAGE + id;
-
-/** The position of the first key that is not less than `key`. */
-function firstFrom({ keys }: Page, key: string): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (keys[middle]! < key) low = middle + 1;
-    else high = middle;
+/** Forgets the unchanged leaves before a generation, and the branches that have no child left. */
+function evictBelow({ children }: Branch, generation: number): boolean {
+  let isEmpty = true;
+  for (let at = 0; at < children.length; at += 1) {
+    const page = children[at]!;
+    if (page === null) continue;
+    const isOld =
+      page instanceof Leaf ? page.generation < generation : evictBelow(page, generation);
+    if (isOld && !page.isChanged) children[at] = null;
+    else isEmpty = false;
   }
-  return low;
-}
-
-function childFor(branch: Page, key: string): number {
-  const at = firstFrom(branch, key);
-  return branch.keys[at] === key ? at : Math.max(0, at - 1);
-}
-
-function summaryAt({ words }: Page, at: number): Summary {
-  return [words[WORDS * at]!, words[WORDS * at + 1]!, words[WORDS * at + 2]!];
-}
-
-function putInLeaf(leaf: Page, key: string, summary: Summary | null): Summary | undefined {
-  const { keys, words } = leaf;
-  const at = firstFrom(leaf, key);
-  const previous = keys[at] === key ? summaryAt(leaf, at) : undefined;
-  if (summary === null) {
-    if (previous === undefined) return undefined;
-    keys.splice(at, 1);
-    words.splice(WORDS * at, WORDS);
-  } else if (previous === undefined) {
-    keys.splice(at, 0, key);
-    words.splice(WORDS * at, 0, ...summary);
-  } else for (let n = 0; n < WORDS; n += 1) words[WORDS * at + n] = summary[n]!;
-  return previous;
+  return isEmpty;
 }

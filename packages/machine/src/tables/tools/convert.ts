@@ -6,14 +6,17 @@ import { readWritten, SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';
 import { decodeWritten, encodeRow } from '../../values/cbor.ts';
 import { toJson } from '../../values/json.ts';
-import { assertStorable, propertyStep } from '../../values/storable.ts';
+import { propertyStep } from '../../values/kinds.ts';
+import { assertStorable } from '../../values/storable.ts';
 import { describeThrown } from '../evaluation/answers.ts';
+import { capacityOf } from '../evaluation/draft.ts';
 import type { Task } from '../evaluation/executor.ts';
 import { catalogTask } from '../evaluation/tasks.ts';
 import type { TableMachine } from '../machine.ts';
 import { encodeKey, type Key } from '../rows/keys.ts';
 import type { TableDeclaration } from '../transactions/declarations.ts';
 import { assertKey } from '../transactions/range.ts';
+import { mapInTime, type TimeLimit } from './in-time.ts';
 
 export interface ConversionOptions {
   /** The index of the snapshot. */
@@ -22,6 +25,7 @@ export interface ConversionOptions {
   readonly origin: number;
   /** The size of an entry. No command could change a larger row. */
   readonly maxBytes: number;
+  readonly limit: TimeLimit;
 }
 
 export interface ConvertedField {
@@ -65,10 +69,10 @@ function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
   );
 }
 
+type Entry = readonly [key: unknown, row: unknown];
+
 /** Null for a value that has no rows. */
-function rowsOf(
-  value: unknown,
-): readonly [kind: string, rows: Iterable<readonly [unknown, unknown]>] | null {
+function rowsOf(value: unknown): readonly [kind: string, rows: Iterable<Entry>] | null {
   if (value instanceof Map) return ['a Map', value];
   if (value instanceof Set) return ['a Set', Array.from(value, (key) => [key, true] as const)];
   if (Array.isArray(value)) return ['an array', value.entries()];
@@ -114,9 +118,11 @@ class Converter {
   }
 
   #setField(name: string, value: unknown): Pick<ConvertedField, 'from' | 'rows'> {
-    this.#run(pathOf(name), (_, transaction) => {
-      transaction.fields()[name] = this.#migrated(name, name, value);
-    });
+    const set = (): void =>
+      this.#run(pathOf(name), (_, transaction) => {
+        transaction.fields()[name] = this.#migrated(name, name, value);
+      });
+    mapInTime(this.#options.limit, [name], set, pathOf);
     return { from: 'a field', rows: null };
   }
 
@@ -135,18 +141,19 @@ class Converter {
     });
 
     const [from, entries] = found;
-    let count = 0;
-    for (const [given, row] of entries) {
-      const path = (): string => `${pathOf(name)}, the row ${JSON.stringify(toJson(given))}`;
-      this.#run(path, (_, transaction) => {
-        const key = assertKey(given, 'its key');
-        const rows = transaction.table(table);
-        if (rows.cellAt(encodeKey(key)).isThere) throw new Error('another row has an equal key');
-        rows.set(key, this.#migrated(name, key, row));
-      });
-      count += 1;
-    }
-    return { from, rows: count };
+    const path = ([given]: Entry): string =>
+      `${pathOf(name)}, the row ${JSON.stringify(toJson(given))}`;
+    const set = ([given, row]: Entry): void =>
+      this.#run(
+        () => path([given, row]),
+        (_, transaction) => {
+          const key = assertKey(given, 'its key');
+          const rows = transaction.table(table);
+          if (rows.cellAt(encodeKey(key)).isThere) throw new Error('another row has an equal key');
+          rows.set(key, this.#migrated(name, key, row));
+        },
+      );
+    return { from, rows: mapInTime(this.#options.limit, [...entries], set, path).length };
   }
 
   #migrated(name: string, key: Key, value: unknown): unknown {
@@ -169,7 +176,7 @@ class Converter {
     const { executor, rows } = this.#machine;
     const { failure, writes } = executor.run(
       { kind: 'migration', name: '', time: 0, mode: 'write', run },
-      { view: rows, maxBytes: this.#options.maxBytes, changedIndexes: new Set() },
+      { view: rows, maxBytes: capacityOf(this.#options.maxBytes, 1), changedIndexes: new Set() },
     );
     if (failure !== null) {
       const subject = typeof what === 'string' ? what : what();

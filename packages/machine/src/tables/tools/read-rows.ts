@@ -11,38 +11,54 @@ import { CATALOG, FIELDS, layoutOf, type RowView, tableOfRow } from '../rows/lay
 import { rowsInChunk } from '../rows/snapshot.ts';
 import { type Catalog, decodeCatalog, recordOf } from '../transactions/catalog.ts';
 import { decodeStored } from '../transactions/stored-row.ts';
+import { mapInTime, type TimeLimit } from './in-time.ts';
 
 const rowIn = (stored: Uint8Array): unknown => decodeWritten(decodeStored(stored).value);
 
+type Found = readonly [id: string, stored: Uint8Array];
+
+const cannotMigrate = (id: string): string =>
+  `the row ${JSON.stringify(decodeKey(id))} cannot be migrated`;
+
 /** Takes the chunks of a snapshot one by one. Both methods throw SnapshotError. */
 export class TableReader {
+  /** Called if the machine has a later version than the rows. */
+  onPreview = (_stored: number, _shown: number): void => {};
   readonly #table: string;
   readonly #prefix: string;
-  /** Needed only while the table is being migrated. */
+  /** Needed while the table is being migrated. A later version gives a preview. */
   readonly #machine: TableMachine | null;
-  #hasHead = false;
+  readonly #limit: TimeLimit;
+  #writer: ReturnType<typeof writerOf> = null;
   #catalog: Catalog | null = null;
   #isMigrating = false;
 
-  constructor(table: string, machine: TableMachine | null) {
+  constructor(table: string, machine: TableMachine | null, limit: TimeLimit) {
     this.#table = table;
     this.#prefix = layoutOf(table).rows;
     this.#machine = machine;
+    this.#limit = limit;
   }
 
-  /** Yields the chunk's rows of the table, all in the version of the snapshot. */
-  *take(chunk: unknown): Generator<readonly [key: Key, row: unknown], undefined> {
-    if (!this.#hasHead) {
-      this.#hasHead = true;
-      if (writerOf(chunk)?.hasTables) return;
+  /** Returns the chunk's rows of the table, all in the version of the snapshot or the machine. */
+  take(chunk: unknown): (readonly [key: Key, row: unknown])[] {
+    if (this.#writer === null) {
+      this.#writer = writerOf(chunk);
+      if (this.#writer?.hasTables) return [];
       throw new SnapshotError('the state has no tables');
     }
+    const found: Found[] = [];
     for (const [name, stored] of rowsInChunk(chunk)) {
       if (name === CATALOG) this.#begin(decodeCatalog(stored));
-      if (!name.startsWith(this.#prefix)) continue;
-      const id = name.slice(this.#prefix.length);
-      yield [decodeKey(id), this.#isMigrating ? this.#migrated(id, stored) : rowIn(stored)];
+      if (name.startsWith(this.#prefix)) found.push([name.slice(this.#prefix.length), stored]);
     }
+    if (!this.#isMigrating) return found.map(([id, stored]) => [decodeKey(id), rowIn(stored)]);
+    return mapInTime(
+      this.#limit,
+      found,
+      ([id, stored]) => [decodeKey(id), this.#migrated(id, stored)] as const,
+      ([id]) => cannotMigrate(id),
+    );
   }
 
   end(): void {
@@ -54,16 +70,34 @@ export class TableReader {
     const record = recordOf(catalog, table);
     if (record === undefined) {
       const known = catalog.tables.map(({ name }) => name).join(', ');
+      if (catalog.fields.includes(table)) {
+        throw new SnapshotError(
+          `${table} is a field outside of the tables, and only tables can be exported: ${known}. Read it with a query`,
+        );
+      }
       throw new SnapshotError(`there is no table ${table}; the state has ${known}`);
     }
     this.#catalog = catalog;
     this.#isMigrating = record.version < catalog.version;
 
-    const { version, tables } = this.#machine?.executor.declarations ?? {};
-    const fits = version === catalog.version && tables!.some(({ name }) => name === table);
+    const { version = 0, tables } = this.#machine?.executor.declarations ?? {};
+    const { name: owner } = this.#writer!;
+    const fits =
+      version >= catalog.version &&
+      (owner === null || owner === this.#machine!.spec.name) &&
+      tables!.some(({ name }) => name === table);
+    if (version > catalog.version) {
+      if (!fits) {
+        throw new SnapshotError(
+          `the machine ${this.#machine!.spec.name} does not have the table ${table} of ${owner ?? 'this state'}. Give --machine FILE that has it, or leave that out`,
+        );
+      }
+      this.#isMigrating = true;
+      this.onPreview(catalog.version, version);
+    }
     if (!this.#isMigrating || fits) return;
     throw new SnapshotError(
-      `${table} is being migrated, and has rows from before version ${catalog.version}. Give --machine FILE with version ${catalog.version}, which migrates them for the output, or export it when the migration has ended`,
+      `${table} is being migrated, and has rows from before version ${catalog.version}. Give --machine FILE with version ${catalog.version}${owner === null ? '' : ` of ${owner}`}, which migrates them for the output, or export it when the migration has ended`,
     );
   }
 
@@ -84,8 +118,7 @@ export class TableReader {
       this.#catalog!,
     );
     if (failure === null) return (returned as unknown[])[0];
-    const key = JSON.stringify(decodeKey(id));
-    throw new SnapshotError(`the row ${key} cannot be migrated: ${describeThrown(failure.thrown)}`);
+    throw new SnapshotError(`${cannotMigrate(id)}: ${describeThrown(failure.thrown)}`);
   }
 }
 

@@ -21,7 +21,7 @@ export class SnapshotRows implements RowView {
   /** Each call of `open` begins with the first chunk. */
   constructor(open: () => Iterator<unknown>) {
     this.#open = open;
-    this.head = this.#rewind();
+    this.head = this.rewind();
     while (this.#advance()) {
       for (const [name, value] of this.#chunk) {
         if (ownerOf(name) !== '') return;
@@ -46,11 +46,11 @@ export class SnapshotRows implements RowView {
 
   /** Moves to the chunk with the first name that is not less than this one. */
   #reach(name: string): void {
-    if (name <= this.#passed) this.#rewind();
+    if (name <= this.#passed) this.rewind();
     while ((this.#names.at(-1) ?? '') < name && this.#advance());
   }
 
-  #rewind(): Head {
+  rewind(): Head {
     this.#chunks = this.#open();
     [this.#chunk, this.#names, this.#passed] = [new Map(), [], ''];
     return headIn(this.#chunks.next().value);

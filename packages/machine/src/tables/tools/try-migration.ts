@@ -1,7 +1,9 @@
 /** The dry run of a migration on a snapshot, by the code that members use for it. */
+import type { Supervisor } from 'seedraft/replica';
 import { DryRun } from '../evaluation/dry-run.ts';
 import { Supervised } from '../evaluation/supervised.ts';
 import type { TableMachine } from '../machine.ts';
+import type { TimeLimit } from './in-time.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
 
 export interface TriedMigration {
@@ -15,21 +17,24 @@ export interface TriedMigration {
   readonly dropped: readonly string[];
 }
 
-/** Each call of `open` begins with the first chunk of the snapshot. */
+/**
+ * Each call of `open` begins with the first chunk of the snapshot. The way to one row may lead
+ * through all chunks, so `limit` must leave time for that.
+ */
 export function tryMigration(
   { executor }: TableMachine,
   open: () => Iterator<unknown>,
   maxBytes: number,
+  limit: TimeLimit,
 ): TriedMigration {
   const rows = new SnapshotRows(open);
-  const supervised = new Supervised(executor, () => {});
   let failure: string | null = null;
-  supervised.supervisor = {
-    ...supervised.supervisor,
-    onTransaction({ name, error }) {
-      failure = [`${name || 'the fields'}: ${error!.message}`, ...error!.frames].join('\n');
-    },
+  const onTransaction: Supervisor['onTransaction'] = ({ name, error }) => {
+    failure = [`${name || 'the fields'}: ${error!.message}`, ...error!.frames].join('\n');
   };
+  // A timeout can strike while a chunk is being read.
+  const supervised = new Supervised(executor, () => rows.rewind());
+  supervised.supervisor = { ...supervised.supervisor, ...limit, onTransaction };
   const dryRun = new DryRun(supervised, rows);
   while (dryRun.hasWork) dryRun.step(maxBytes);
 

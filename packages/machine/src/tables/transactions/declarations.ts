@@ -1,5 +1,5 @@
 /** What `state()` of a definition declares: its tables with their indexes, and its other fields. */
-import type { Migration, MigrationContext } from '../../types.ts';
+import type { Migration } from '../../types.ts';
 import type { Key } from '../rows/keys.ts';
 import type { TableLayout } from '../rows/layout.ts';
 
@@ -17,6 +17,8 @@ export interface TableDeclaration {
   readonly indexes: readonly IndexDeclaration[];
   /** Written when the cluster first meets the table. */
   readonly initialRows: readonly (readonly [Key, Uint8Array])[];
+  /** It is not in the catalog, and its rows do not depend on the definition's version. */
+  readonly isBuiltIn?: true;
 }
 
 export interface Declarations {
@@ -32,5 +34,16 @@ export interface Declarations {
 export const nameOfIndex = (table: TableDeclaration, index: IndexDeclaration): string =>
   `${table.name}.${index.name}`;
 
-/** The times in stored rows are dates already. */
-export const contextOf = (key: Key): MigrationContext => ({ key, dateOf: (time) => time });
+/** A function that changes its argument and returns nothing would erase the row or field. */
+export function migrated(
+  name: string,
+  migrate: Migration,
+  value: unknown,
+  version: number,
+  key: Key,
+): unknown {
+  // The times in stored rows are dates already.
+  const returned = migrate(value, version, { key, dateOf: (time) => time });
+  if (returned !== undefined || value === undefined) return returned;
+  throw new TypeError(`migrate.${name} must return the row or field`);
+}

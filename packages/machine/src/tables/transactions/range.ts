@@ -29,6 +29,8 @@ export interface Scan {
   readonly limit: number;
 }
 
+const MAX_SHOWN_PARTS = 10;
+const MAX_SHOWN_LENGTH = 100;
 const OPTIONS = ['from', 'after', 'to', 'before', 'prefix', 'reverse', 'limit'];
 
 /** `space` is what the names begin with. Throws TypeError. */
@@ -71,10 +73,17 @@ function boundOf(range: Range, option: keyof Range): Key {
 
 export function assertKey(key: unknown, what: string): Key {
   if (isKey(key)) return key;
-  const hint = key instanceof Date ? '. Use getTime() of a Date' : '';
-  const kind = Array.isArray(key) ? 'a list with another value' : describeType(key);
+  const parts: unknown[] = Array.isArray(key) ? Array.from(key.slice(0, MAX_SHOWN_PARTS)) : [key];
+  const hint = parts.some((part) => part instanceof Date) ? '. Use getTime() of a Date' : '';
+  const more = Array.isArray(key) && key.length > parts.length ? ', ...' : '';
+  const kind = Array.isArray(key)
+    ? `[${parts.map(describePart).join(', ')}${more}]`
+    : describeType(key);
   throw new TypeError(`${what} must be a string, a number or a list of them, not ${kind}${hint}`);
 }
+
+const describePart = (part: unknown): string =>
+  typeof part === 'string' ? JSON.stringify(part.slice(0, MAX_SHOWN_LENGTH)) : describeType(part);
 
 function describeType(value: unknown): string {
   if (value == null || typeof value === 'number') return String(value);

@@ -4,7 +4,7 @@
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { type Rejection, reject } from '../../rejection.ts';
 import { decodeWritten } from '../../values/cbor.ts';
-import { propertyStep } from '../../values/storable.ts';
+import { propertyStep } from '../../values/kinds.ts';
 import {
   AFTER,
   decodeKey,
@@ -17,8 +17,8 @@ import {
 import { EMPTY } from '../rows/layout.ts';
 import { recordOf, type TableRecord } from './catalog.ts';
 import {
-  contextOf,
   type IndexDeclaration,
+  migrated,
   nameOfIndex,
   type TableDeclaration,
 } from './declarations.ts';
@@ -141,13 +141,14 @@ export class TableRows {
     const isWritable = this.#transaction.setting.mode === 'write';
     cell.value = this.#decode(cell);
     // Reading does not write the migrated row, or a scan would exceed the limit of changes.
-    if (isWritable) cell.original ??= this.encodeValue(cell);
+    if (isWritable && cell !== this.#rewritten) cell.original ??= this.encodeValue(cell);
     cell.isDecoded = true;
     if (isWritable && this.#table.indexes.length > 0) this.#movable.add(cell);
     return cell.value;
   }
 
   #isEarlier({ version }: StoredRow): boolean {
+    if (this.#table.isBuiltIn) return false;
     const { declarations, catalog } = this.#transaction.setting;
     const shape = Math.max(version, this.#record?.version ?? 0);
     if (declarations.migrations.has(this.#table.name)) return shape < declarations.version;
@@ -164,9 +165,7 @@ export class TableRows {
     if (migrate === undefined) {
       throw new Error(`${name} still has rows of version ${version}: keep migrate.${name}`);
     }
-    const migrated = migrate(value, version, contextOf(decodeKey(id)));
-    if (migrated !== undefined) return migrated;
-    throw new TypeError(`migrate.${name} must return the row`);
+    return migrated(name, migrate, value, version, decodeKey(id));
   }
 
   encodeValue(cell: Cell): Uint8Array {
@@ -248,7 +247,7 @@ export class TableRows {
       if (known?.length === keys.length && keys.every((key, at) => isSameKey(key, known[at])))
         continue;
 
-      const entries = this.#entriesOf(keys);
+      const entries = this.#entriesOf(cell, keys);
       const setVisible = (entry: string, isVisible: boolean): void =>
         this.#transaction.setVisible(layout.entries + entry + cell.id, isVisible);
       for (const entry of cell.entries) if (!entries.includes(entry)) setVisible(entry, false);
@@ -264,26 +263,30 @@ export class TableRows {
     return this.#table.indexes.map(({ keyOf }) => keyOf(value, cell.key!));
   }
 
-  #entriesOf(keys: readonly unknown[]): string[] {
-    return keys.flatMap((key, at) => {
-      if (key === undefined || key === null) return [];
+  #entriesOf({ id }: Cell, keys: readonly unknown[]): string[] {
+    const entries: string[] = [];
+    for (const [at, key] of keys.entries()) {
+      if (key === undefined || key === null) continue;
       const index = this.#table.indexes[at]!;
-      return index.prefix + this.#encodeKey(key, `the index ${nameOfIndex(this.#table, index)}`);
-    });
+      const owner = `the index ${nameOfIndex(this.#table, index)}`;
+      if (!isKey(key)) assertKey(key, `the key of ${this.pathOf(id)} in ${owner}`);
+      entries.push(index.prefix + this.#encodeKey(key, owner));
+    }
+    return entries;
   }
 
   /** The entries that the row should have now. */
   entriesOf(cell: Cell): readonly string[] {
     if (!cell.isThere || this.#table.indexes.length === 0) return [];
-    return this.#entriesOf(this.#indexKeysOf(cell, this.valueOf(cell)));
+    return this.#entriesOf(cell, this.#indexKeysOf(cell, this.valueOf(cell)));
   }
 
   // --- the commit
 
   /** Has the row stored in the current version, with the entries of the current indexes. */
   rewrite(cell: Cell): void {
-    this.valueOf(cell);
     this.#rewritten = cell;
+    this.valueOf(cell);
   }
 
   commit(): void {
@@ -336,7 +339,7 @@ export class TableRows {
 
   #hadEntry(cell: Cell, entry: string): boolean {
     if (cell.stored === undefined) return false;
-    return this.#entriesOf(this.#indexKeysOf(cell, this.#decode(cell))).includes(entry);
+    return this.#entriesOf(cell, this.#indexKeysOf(cell, this.#decode(cell))).includes(entry);
   }
 
   /** An entry may be outdated: by this transaction, or because its row awaits the migration. */

@@ -7,7 +7,7 @@ import { decodeWritten, encodeRow } from '../../values/cbor.ts';
 import { CATALOG, EMPTY, FIELDS, type RowView, type Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { type Catalog, encodeCatalog } from './catalog.ts';
-import { contextOf, type Declarations, type TableDeclaration } from './declarations.ts';
+import { type Declarations, migrated, type TableDeclaration } from './declarations.ts';
 import * as limits from './limits.ts';
 import { decodeStored, encodeStored, isSameBytes } from './stored-row.ts';
 import { TableRows } from './table-rows.ts';
@@ -42,7 +42,7 @@ export class Transaction {
   /** The first error of a table. It counts even if the handler catches it. */
   failure: { readonly thrown: unknown } | null = null;
   rowsRead = 0;
-  #bytesRead = 0;
+  bytesRead = 0;
   #rowsChanged = 0;
   #isOpen = true;
   #scratch: Overlay | null = null;
@@ -80,7 +80,7 @@ export class Transaction {
       if (!Object.hasOwn(value, name)) {
         initial ??= decodeWritten(initialFields) as Fields;
         value[name] = initial[name];
-      } else if (migrate) value[name] = migrate(value[name], stored!.version, contextOf(name));
+      } else if (migrate) value[name] = migrated(name, migrate, value[name], stored!.version, name);
     }
     this.#fields = { value, before: bytes };
     return value;
@@ -90,10 +90,10 @@ export class Transaction {
   read(name: string): Uint8Array | undefined {
     const value = this.#guarded(() => this.setting.view.get(name));
     this.rowsRead += 1;
-    this.#bytesRead += value?.length ?? 0;
+    this.bytesRead += value?.length ?? 0;
     if (this.setting.mode === 'inspect') return value;
     if (this.rowsRead > limits.MAX_ROWS_READ) this.fail(limits.READS_TOO_MANY);
-    if (this.#bytesRead > limits.MAX_BYTES_READ) this.fail(limits.READS_TOO_MUCH);
+    if (this.bytesRead > limits.MAX_BYTES_READ) this.fail(limits.READS_TOO_MUCH);
     return value;
   }
 

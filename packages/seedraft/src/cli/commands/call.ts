@@ -7,11 +7,13 @@ import {
   encodeCheck,
   encodeRequest,
   fromJson,
+  needsTables,
   RejectedError,
   resultOf,
   sendUntilRun,
   toJson,
   UnstorableError,
+  withToken,
 } from '#machine';
 import { machineLabel } from '../../server/cluster-view.ts';
 import { sanitize, sanitizeJson, sanitizeLine } from '../../support/escape.ts';
@@ -25,6 +27,7 @@ import { addConnectOptions, type ConnectFlags, withClient } from '../shared/conn
 
 interface CallFlags extends ConnectFlags {
   readonly consistency: ReadMode;
+  readonly callerToken?: string;
 }
 
 type Output = Awaited<ReturnType<Parameters<typeof withClient>[1]>>;
@@ -40,6 +43,7 @@ export function addCall(program: CliCommand): void {
     .argument('[name]')
     .argument('[json]', 'the input, or - to read it from stdin')
     .use(addConnectOptions)
+    .option('--caller-token <text>', "call on behalf of this token's caller")
     .addOption(
       new Option('--consistency <how>', 'of a query')
         .choices(['linearizable', 'lease', 'stale'])
@@ -56,9 +60,11 @@ export function addCall(program: CliCommand): void {
       return withClient(flags, async (client, timeout) => {
         const { machine } = await client.status();
         if (name === undefined) return listOperations(machine);
+        if (flags.callerToken !== undefined && machine?.hasTables !== true)
+          throw new UsageError(`--caller-token: ${needsTables('callers')}.`);
         return machine === undefined
           ? callClass(client, name, input, flags.consistency)
-          : callDefinition(client, machine, name, input, flags.consistency, timeout);
+          : callDefinition(client, machine, name, input, flags, timeout);
       });
     });
 }
@@ -110,7 +116,7 @@ async function callDefinition(
   { commands, queries }: MachineInfo,
   name: string,
   input: unknown,
-  mode: ReadMode,
+  { consistency: mode, callerToken }: CallFlags,
   timeout: number,
 ): Promise<Output> {
   const known = [...commands, ...queries];
@@ -125,8 +131,9 @@ async function callDefinition(
     const isCommand = commands.includes(name);
     // Only members have the schemas. An invalid input must not cost an entry of the log.
     if (isCommand) resultOf(name, await client.query(encodeCheck(request), 'stale'));
+    const call = withToken(request, callerToken);
     const answer = await sendUntilRun(
-      (left) => (isCommand ? client.command(request, left) : client.query(request, mode, left)),
+      (left) => (isCommand ? client.command(call, left) : client.query(call, mode, left)),
       { timeout },
     );
     return success(resultOf(name, answer));

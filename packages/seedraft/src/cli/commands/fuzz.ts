@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { type UserSystem, vacuityGaps } from 'seedraft/sim';
+import type { HandlerCount } from '#simulator';
 import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { TOP } from '../../support/installation.ts';
@@ -251,10 +252,11 @@ function execute(
     if (!quiet) remark(firstLine(request));
     if (!quiet && request.suggestsMachine) remark(machineHint(activeConfig));
     try {
+      const handlers: HandlerCount[] = [];
       // A file of results has a line for each seed, and no place for another failure.
-      const early = flags.results === undefined ? await withoutCluster(request) : null;
+      const early = flags.results === undefined ? await withoutCluster(request, handlers) : null;
       if (early !== null) return early;
-      return await runCampaign({
+      const result = await runCampaign({
         ...options,
         // The limit is that of the whole command, from its start to its last run folder.
         forMilliseconds: options.forMilliseconds - performance.now(),
@@ -278,6 +280,8 @@ function execute(
           status.print(runLine(request, { unit, seed }, `has been running for ${seconds} s`));
         },
       });
+      result.tally.addExercised({ handlers });
+      return result;
     } finally {
       status.stop();
       const kept = learning?.finish();
@@ -296,12 +300,15 @@ function firstLine(request: Request): string {
 }
 
 /** A bug that needs no cluster ends the campaign, since most seeds would only find it again. */
-async function withoutCluster(request: Request): Promise<CampaignResult | null> {
+async function withoutCluster(
+  request: Request,
+  migrations: HandlerCount[],
+): Promise<CampaignResult | null> {
   const { config, bundle } = request.activeConfig;
   if (config === null || bundle === null || !('machine' in config)) return null;
   // A run folder replays only if no earlier run has changed the variables of the module.
   const load = async () => systemOf(await runBundle(bundle, 'solo')) as UserSystem;
-  return await searchWithoutCluster(request, load);
+  return await searchWithoutCluster(request, load, migrations);
 }
 
 const machineHint = ({ words }: ActiveConfig): string =>

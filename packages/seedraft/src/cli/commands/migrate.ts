@@ -7,31 +7,51 @@ import { defaultConfig } from 'seedraft/core';
 import { describeMachine, mayContinue } from 'seedraft/node';
 import { machineChunksIn } from 'seedraft/replica';
 import { type BackupFile, writeBackup } from 'seedraft/store/level';
-import { type Conversion, SnapshotError, type TableMachine, tryMigration } from '#machine';
+import {
+  type Conversion,
+  previewMigration,
+  SnapshotError,
+  type TableMachine,
+  tryMigration,
+} from '#machine';
 import { convertBackup } from '../../server/convert-backup.ts';
 import { machineOfBackup, partsOf, whyUnrestorable } from '../../server/restore.ts';
+import { isS3 } from '../../server/s3/location.ts';
 import { sanitize, sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
+import { ROW_TIMEOUT, timeLimit } from '../../support/time-limit.ts';
 import { plural } from '../../testbed/reporters/layout.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { holdBackup } from '../shared/local-backup.ts';
 import { givenTables, type MachineFlag } from '../shared/machine-flag.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
+import {
+  checkedInvariants,
+  describeBroken,
+  previewJson,
+  previewLines,
+  warnOfLostValues,
+} from './migrate-preview.ts';
 
 interface MigrateFlags extends S3Flags, MachineFlag {
   readonly out?: string;
   readonly json?: boolean;
 }
 
+/** A backup is read at least this fast. */
+const BYTES_PER_MS = 5000;
+
 export function addMigrate(program: CliCommand): void {
   program
     .command('migrate')
     .description(
       'On a backup with tables, makes the dry run that members make before they switch to a later ' +
-        'version. On a backup of a definition without tables, converts each Map to the table of ' +
-        'its name. The backup itself is never changed. Exits with 1 if a row cannot be migrated.',
+        'version, shows what it changes, and checks the invariants on the migrated rows. ' +
+        'On a backup of a definition without tables, converts each Map to the table of ' +
+        'its name. The backup itself is never changed. ' +
+        'Exits with 1 if a row cannot be migrated, or an invariant does not hold.',
     )
     .argument('<backup>', 'a backup file or s3://BUCKET/KEY')
     .use(addEndpointOption)
@@ -47,6 +67,8 @@ export function addMigrate(program: CliCommand): void {
 }
 
 async function migrate(file: string, flags: MigrateFlags): Promise<number> {
+  if (flags.out !== undefined && isS3(flags.out))
+    throw new UsageError('--out: give a local file, which restore reads too.');
   const machine = await givenTables(flags);
   if (machine === null) throw new UsageError('give --machine FILE, your definition with tables.');
   const { backup, release } = await holdBackup(file, flags);
@@ -57,6 +79,9 @@ async function migrate(file: string, flags: MigrateFlags): Promise<number> {
     throw new UsageError(
       'the backup has tables already, and members migrate those by themselves: leave out --out.',
     );
+  } catch (error) {
+    if (!(error instanceof SnapshotError)) throw error;
+    return failed(`the migration has failed at ${error.message}`, flags);
   } finally {
     release();
   }
@@ -95,6 +120,7 @@ function dryRun(
     machine,
     open,
     defaultConfig.maxEntryBytes,
+    timeLimit(ROW_TIMEOUT + Math.floor(backup.chunks.size / BYTES_PER_MS)),
   );
   if (failure !== null) return failed(`the dry run has failed at ${failure}`, flags);
   if (from === to && changedIndexes.length > 0) {
@@ -107,9 +133,23 @@ function dryRun(
 
   if (dropped.length > 0)
     warn(`the machine no longer has ${dropped.join(', ')}. Members keep that data, unused.`);
-  if (flags.json) outObject({ passed: true, from, to, rows, changedIndexes, dropped });
-  else {
+  const previews = previewMigration(machine, open).filter(
+    ({ changedRows }) => from !== to || changedRows > 0,
+  );
+  if (!flags.json) for (const one of previews) out(previewLines(one).join('\n'));
+  previews.forEach(warnOfLostValues);
+
+  const chunks = { [Symbol.iterator]: open };
+  const checked = checkedInvariants(machine, chunks, backup.chunks.size, changedIndexes);
+  const broken = checked.flatMap((one) => describeBroken(one) ?? []);
+  if (broken.length > 0) return failed(broken.join('\n'), flags);
+
+  if (flags.json) {
+    const [changes, invariants] = [previews.map(previewJson), checked.map(({ name }) => name)];
+    outObject({ passed: true, from, to, rows, changedIndexes, dropped, changes, invariants });
+  } else {
     const versions = from === to ? `of version ${to}` : `from version ${from} to ${to}`;
+    if (checked.length > 0) out(`The migrated rows keep ${plural(checked.length, 'invariant')}.`);
     out(`The dry run ${versions} has passed on ${plural(rows, 'row')}.`);
   }
   return EXIT.pass;

@@ -6,8 +6,9 @@ import { SnapshotError, TableReader, toJson } from '#machine';
 import { partsOf } from '../../server/restore.ts';
 import { sanitizeJson, sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { ROW_TIMEOUT, timeLimit } from '../../support/time-limit.ts';
 import type { CliCommand } from '../command.ts';
-import { out, outputClosed } from '../output.ts';
+import { note, out, outputClosed } from '../output.ts';
 import {
   addConnectOptions,
   type ConnectFlags,
@@ -35,7 +36,10 @@ export function addRowsExport(rows: CliCommand): void {
     )
     .argument('<table>')
     .option('--backup <file>', 'read this backup file or s3://BUCKET/KEY instead of a cluster')
-    .option('--machine <file>', 'your definition; needed only while the table is being migrated')
+    .option(
+      '--machine <file>',
+      'your definition; needed while the table is being migrated. A later version previews its migration',
+    )
     .use(addConnectOptions)
     .use(addEndpointOption)
     .use(addLatestOption)
@@ -44,7 +48,11 @@ export function addRowsExport(rows: CliCommand): void {
       ['rows export accounts --backup monday.backup', 'needs no cluster'],
     )
     .runs(async (table: string, flags: ExportFlags) => {
-      const reader = new TableReader(table, await givenTables(flags));
+      const reader = new TableReader(table, await givenTables(flags), timeLimit(ROW_TIMEOUT));
+      reader.onPreview = (stored, shown) =>
+        note(
+          `a preview: the rows have version ${stored}, and are shown as version ${shown} sees them`,
+        );
       return flags.backup === undefined
         ? fromCluster(reader, flags)
         : fromBackup(reader, flags.backup, flags);
@@ -88,7 +96,7 @@ async function print(
   try {
     for await (const part of parts) {
       const lines = [...pieces.take(part)]
-        .flatMap(({ kind, value }) => (kind === MACHINE ? [...reader.take(value)] : []))
+        .flatMap(({ kind, value }) => (kind === MACHINE ? reader.take(value) : []))
         .map(([key, row]) => sanitizeJson({ key: toJson(key), row: toJson(row) }));
       if (lines.length > 0) out(lines.join('\n'));
       if (process.stdout.writableNeedDrain)

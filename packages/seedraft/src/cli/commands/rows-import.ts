@@ -127,11 +127,11 @@ class Import {
     const counts = (): object => ({ table: this.#table, rows: this.#rows });
     try {
       await this.#setAll(rowsIn(file, name));
-      return { text: `${this.#rows} rows of ${sanitizeLine(this.#table)} are set`, json: counts() };
+      return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
       if (this.#rows > 0)
         note(
-          `${this.#rows} rows are set, up to line ${this.#lastLine}; importing them again does no harm.`,
+          `${this.#areSet('')}, up to line ${this.#lastLine}; importing them again does no harm.`,
         );
       if (!(error instanceof BadLine)) throw error;
       const { code, line, message } = error;
@@ -142,6 +142,10 @@ class Import {
         code: EXIT.missing,
       };
     }
+  }
+
+  #areSet(of: string): string {
+    return this.#rows === 1 ? `1 row${of} is set` : `${this.#rows} rows${of} are set`;
   }
 
   async #assertTable(): Promise<void> {

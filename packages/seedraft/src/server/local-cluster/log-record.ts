@@ -7,6 +7,8 @@ export interface LogRecord {
   readonly msg: string;
   /** The code of an error. */
   readonly code?: string;
+  /** With tables: what has failed, such as `The timer expire`. */
+  readonly handler?: string;
   /** An event of the Raft core. */
   readonly event?: Extract<NodeEvent, { type: 'Raft' }>['event'];
 }

@@ -81,7 +81,7 @@ export async function openApis(
     };
     const open = (): Promise<Omit<OpenedApi, 'protocol'>> =>
       protocol === 'http'
-        ? openMachineApi(ports.machine!, gateway, port)
+        ? openMachineApi(ports.machine!, gateway, { ...port, warn })
         : openApi({
             ...port,
             protocol,

@@ -67,9 +67,11 @@ export function describeEvent(event: NodeEvent): string {
   switch (event.type) {
     case 'Started':
       return `started as member ${event.id} of ${event.clusterId}; members at ${event.peerAddress}, clients at ${event.clientAddress || 'no port'}`;
+    case 'ApiWarning':
     case 'StorageWarning':
     case 'NameUnresolved':
     case 'StateMove':
+    case 'Migration':
     case 'MachineFailed':
       return event.sentence;
     case 'ProblemRaised':

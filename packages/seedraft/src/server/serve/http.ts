@@ -14,6 +14,7 @@ import {
 } from 'seedraft/node';
 import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
+import { describeLag } from '../lag.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
 import type { MonitoredMember } from './monitored-member.ts';
@@ -142,19 +143,19 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
 
 /**
  * Returns why the member cannot serve clients, or null if it can. Without a leader, or with
- * committed entries that are not applied yet, it would refuse them or keep them waiting.
+ * committed entries that it lacks or has not applied, it would refuse them or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
-  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } =
-    node.status({
-      digest: false,
-    });
+  const status = node.status({ digest: false });
+  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
   if (damaged !== null) return damaged;
   if (founding !== null) return founding;
   if (leader === 0) return 'no leader is known';
   if (!configuration.members.some((member) => member.id === id)) {
     return 'this member is not yet in the configuration of the cluster';
   }
+  const lag = describeLag(status);
+  if (lag !== null) return `catching up: ${lag}`;
   if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
   if (appliedIndex < commitIndex)
     return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;

@@ -146,11 +146,14 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
 }
 
 function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus['rows']>): void {
-  const { version, dryRun } = rows;
+  const { version, dryRun, effects } = rows;
   page.add({
     machine_version: ['The version of the definition that this member runs.', machine.version],
     rows_version: ['The version of the definition that the rows have.', version],
     dry_run_rows: ['Rows that the dry run of a migration has tried.', dryRun?.rows ?? 0],
+    effects_waiting: ['Effects that were emitted, and have no result yet.', effects?.waiting ?? 0],
+    effects_failing: ['Those of them that have failed three times or more.', effects?.failing ?? 0],
+    live_queries: ['Subscribers of live queries at this member.', rows.liveQueries],
   });
   page.labelled(
     'dry_run',

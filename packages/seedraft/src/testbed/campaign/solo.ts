@@ -14,11 +14,20 @@ import {
   scenarioToPlan,
   type UserSystem,
 } from 'seedraft/sim';
-import { fitsLog, Pace, runAlone, type SoloStep, soloSeeds, WorkloadDraw } from '#simulator';
+import {
+  fitsLog,
+  type HandlerCount,
+  isMigrationSeed,
+  Pace,
+  runAlone,
+  type SoloStep,
+  WorkloadDraw,
+} from '#simulator';
 import { loadScenario } from '../scenarios.ts';
 import { within } from '../testing/within.ts';
 import type { CampaignOptions, CampaignResult } from './campaign.ts';
 import { seedOf, UnitRunner } from './runner.ts';
+import { SoloSeeds } from './solo-seeds.ts';
 import { CampaignTally } from './tally.ts';
 import type { ParsedWork } from './task.ts';
 import { isFailure, type UnitResult } from './unit.ts';
@@ -29,18 +38,16 @@ import { isFailure, type UnitResult } from './unit.ts';
  */
 const LIMITS = { alone: 2_000, cluster: 10_000 };
 
-/** Failures alone that a cluster does not have, such as one that depends on the ids of sessions. */
-const MAX_FALSE_ALARMS = 3;
-
 type Search = Pick<CampaignOptions, 'scenarios' | 'root' | 'seeds'>;
 
 /**
  * Returns a campaign that ended before its first seed, or null if the search found nothing. `load`
- * is called only if there is a scenario to search.
+ * is called only if there is a scenario to search. `migrations` gets the counts of those that ran.
  */
 export async function searchWithoutCluster(
   { scenarios, root, seeds: { first } }: Search,
   load: () => Promise<UserSystem>,
+  migrations: HandlerCount[] = [],
 ): Promise<CampaignResult | null> {
   const began = performance.now();
   const loaded = scenarios.map(loadScenario);
@@ -55,6 +62,7 @@ export async function searchWithoutCluster(
     unit,
     loaded[position]!,
     await load(),
+    migrations,
   );
   if (failure === null) return null;
   return {
@@ -72,19 +80,21 @@ function firstFailure(
   unit: number,
   scenario: Scenario,
   user: UserSystem,
+  migrations: HandlerCount[],
 ): UnitResult | null {
   const options = planOptionsOf(user);
   const runner = new UnitRunner(work, (plan) => run(plan, { own: user }), options);
-  let falseAlarms = 0;
-  for (const seed of soloSeeds(seedOf(work, unit))) {
+  const seeds = new SoloSeeds(user, migrations);
+  for (const seed of seeds.from(seedOf(work, unit))) {
     const plan = scenarioToPlan(scenario, seed, options);
-    const isSuspect = within(LIMITS.alone, () => failsAlone(user, plan));
+    const isSuspect = within(isMigrationSeed(seed) ? LIMITS.cluster : LIMITS.alone, () =>
+      failsAlone(seeds.user, plan),
+    );
     if (isSuspect === false) continue;
 
     const result = isSuspect && within(LIMITS.cluster, () => runner.run(unit, seed));
     if (result === null || isFailure(result)) return result;
-    falseAlarms += 1;
-    if (falseAlarms === MAX_FALSE_ALARMS) break;
+    seeds.falseAlarms += 1;
   }
   return null;
 }

@@ -155,6 +155,11 @@ export class CampaignTally {
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
+  /** @internal Counts what has run outside of the campaign's units. */
+  addExercised(exercised: Exercised): void {
+    this.#exercised.add(exercised);
+  }
+
   /** @internal */
   warn(warnings: readonly string[] = []): void {
     for (const one of warnings) this.#warnings.add(one);

@@ -1,7 +1,7 @@
 /**
  * What a run or a campaign did not test: written faults that never struck, commands and queries
- * that were never accepted, and timers and migrations that never ran. Runs give counts, which add
- * up in any order, and a part is untested if its sum is zero.
+ * that were never accepted, timers and migrations that never ran, and effects that were never
+ * emitted. Runs give counts, which add up in any order, and a part is untested if its sum is zero.
  */
 import type { Plan, RunResult, Scenario } from 'seedraft/sim';
 import { formatDuration, type HandlerCount, isSoloSeed, type MissedFault } from '#simulator';
@@ -110,7 +110,8 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
 function untestedHandler({ kind, name, rejected }: HandlerCount): Untested {
   const called = rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)`;
   const isCall = kind === 'command' || kind === 'query';
-  return { kind, name, sentence: `the ${kind} ${name} ${isCall ? called : 'never ran'}` };
+  const unrun = kind === 'effect' ? 'was never emitted' : 'never ran';
+  return { kind, name, sentence: `the ${kind} ${name} ${isCall ? called : unrun}` };
 }
 
 /** A result with what its run did not test. A run that did not pass claims nothing, so has none. */

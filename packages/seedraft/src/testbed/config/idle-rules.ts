@@ -3,13 +3,14 @@
  * throw.
  */
 import type { AnyNode } from 'acorn';
+import { childrenOf, parsedFunction } from '../../support/function-source.ts';
 import type { Config } from './define.ts';
 
-export async function ruleWarnings(config: Config): Promise<string[]> {
+export function ruleWarnings(config: Config): string[] {
   const warnings: string[] = [];
   if ('protocol' in config) {
     for (const { name, watch } of config.protocol.rules ?? []) {
-      if (await mayFail(watch, false)) continue;
+      if (mayFail(watch, false)) continue;
       warnings.push(
         `the rule "${name}" never throws, and so cannot fail. Write: throw violation(name, message)`,
       );
@@ -19,7 +20,7 @@ export async function ruleWarnings(config: Config): Promise<string[]> {
     for (const [name, rule] of [always, eventually, sometimes].flatMap((all) =>
       Object.entries(all),
     )) {
-      if (await mayFail(rule, true)) continue;
+      if (mayFail(rule, true)) continue;
       warnings.push(
         `the rule "${name}" neither returns nor throws anything, and so always holds. Add its return`,
       );
@@ -48,11 +49,8 @@ const HARMLESS = new Set([
 ]);
 
 /** True also if the source cannot be read. */
-async function mayFail(
-  rule: (...given: never[]) => unknown,
-  failsByReturn: boolean,
-): Promise<boolean> {
-  const root = await parsed(String(rule));
+function mayFail(rule: (...given: never[]) => unknown, failsByReturn: boolean): boolean {
+  const root = parsedFunction(rule);
   if (root === null) return true;
   if (failsByReturn && root.type === 'ArrowFunctionExpression' && root.expression) return true;
 
@@ -79,24 +77,4 @@ async function mayFail(
 function nameOf(node: AnyNode): string {
   if (node.type === 'MemberExpression') return node.computed ? '' : nameOf(node.property);
   return node.type === 'Identifier' ? node.name : '';
-}
-
-const childrenOf = (node: AnyNode): AnyNode[] =>
-  Object.values(node)
-    .flat()
-    .filter((child) => typeof child?.type === 'string');
-
-/** The source of a method is no expression by itself. */
-async function parsed(source: string): Promise<AnyNode | null> {
-  const { parseExpressionAt } = await import('acorn');
-  for (const text of [`({ rule: ${source} })`, `({ ${source} })`]) {
-    try {
-      const object = parseExpressionAt(text, 0, { ecmaVersion: 'latest' });
-      const [property] = object.type === 'ObjectExpression' ? object.properties : [];
-      if (property?.type === 'Property') return property.value;
-    } catch {
-      // The other form is next.
-    }
-  }
-  return null;
 }

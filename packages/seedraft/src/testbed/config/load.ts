@@ -57,7 +57,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
   const reads: Read[] = [];
   const config = await runBundle(own, '', HOSTS[0], reads);
   const warnings =
-    'machine' in config ? await hostWarnings(config, own, reads) : await ruleWarnings(config);
+    'machine' in config ? await hostWarnings(config, own, reads) : ruleWarnings(config);
   loadWarnings.set(config, warnings);
   let bundle = own;
   if ('programs' in config) {

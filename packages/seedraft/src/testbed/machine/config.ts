@@ -19,7 +19,13 @@ import type {
 type Any = any;
 
 type Call<All, Options = unknown> = {
-  [F in keyof All]: { readonly f: F } & Options &
+  [F in keyof All]: {
+    readonly f: All[F] extends { readonly internal: true } ? never : F;
+    /** Default: the one that was drawn for this client. With undefined the call has none. */
+    readonly caller?:
+      | { readonly id: string | number; readonly [field: string]: unknown }
+      | undefined;
+  } & Options &
     (undefined extends Input<All[F]>
       ? { readonly input?: Input<All[F]> }
       : { readonly input: Input<All[F]> });
@@ -43,15 +49,26 @@ interface Client<Commands, Queries> {
 }
 
 export interface AnyClient {
-  next(draw: UserDraw): { readonly f: string; readonly input?: unknown; readonly mode?: ReadMode };
+  next(draw: UserDraw): {
+    readonly f: string;
+    readonly input?: unknown;
+    readonly caller?: unknown;
+    readonly mode?: ReadMode;
+  };
   learn?(operation: object): void;
+}
+
+/** With tables a model gets these too. What it emits is dropped. */
+interface ModelContext extends HandlerContext {
+  readonly caller: Any;
+  readonly emit: Any;
 }
 
 type Rules<State, All> = {
   readonly [F in keyof All]: (
     state: State,
     input: ParsedInput<All[F]>,
-    context: HandlerContext,
+    context: ModelContext,
   ) => Result<All[F]> | Rejection;
 };
 
@@ -60,7 +77,7 @@ interface Specification<State, Commands, Queries> {
   readonly state: () => State;
   readonly commands: Rules<NoInfer<State>, Commands>;
   readonly queries?: Partial<Rules<NoInfer<State>, Queries>>;
-  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>>>>;
+  readonly timers?: Readonly<Record<string, Timer<NoInfer<State>, Omit<ModelContext, 'caller'>>>>;
 }
 
 export type AnySpecification = Specification<Any, Any, Any>;

@@ -40,10 +40,14 @@ export class DrawnCalls {
   }
 
   /** Undefined for a read that asks the machine nothing. */
-  next(menu: Menu, draw: UserDraw): { readonly f: string; readonly input: unknown } | undefined {
+  next(
+    menu: Menu,
+    draw: UserDraw,
+    caller?: Uint8Array,
+  ): { readonly f: string; readonly input: unknown } | undefined {
     this.#calls += 1;
     const item = this.#choose(menu, draw);
-    return item && { f: item[0], input: this.#input(item, draw) };
+    return item && { f: item[0], input: this.#input(item, draw, caller) };
   }
 
   /** `values` returns the input and the result. Most are never asked for. */
@@ -52,6 +56,8 @@ export class DrawnCalls {
   }
 
   #choose({ commands, queries }: Menu, draw: UserDraw): Item | undefined {
+    // All of them may be internal.
+    if (commands.length === 0) return queries.length > 0 ? draw.pick(queries) : undefined;
     const roll = draw.integer(0, 99);
     if (roll < 38) return draw.pick(commands);
     if (roll < 50) {
@@ -73,7 +79,7 @@ export class DrawnCalls {
     return this.#calls >= (this.#searches.get(f)?.from ?? 0);
   }
 
-  #input([f, inputs]: Item, draw: UserDraw): unknown {
+  #input([f, inputs]: Item, draw: UserDraw, caller: Uint8Array | undefined): unknown {
     const latest = this.#progress?.latest;
     const isSearched = latest && this.#isRare(f) && this.#maySearch(f);
     if (!isSearched || operationNamed(latest.member.spec, f)?.input === undefined) {
@@ -84,8 +90,12 @@ export class DrawnCalls {
 
     const seeded = fixedDraw(draw.integer(0, 0xffff));
     const sources = { ...this.#eager, isSearch: true };
-    const { input, isFound, tried, bytes } = searchInput(latest.member, latest.time, f, () =>
-      inputs(seeded, sources),
+    const { input, isFound, tried, bytes } = searchInput(
+      latest.member,
+      latest.time,
+      f,
+      () => inputs(seeded, sources),
+      caller,
     );
     const misses = isFound ? 0 : (this.#searches.get(f)?.misses ?? 0) + 1;
     const wait =

@@ -24,11 +24,12 @@ export function perform(
   state: object,
   request: Request,
   time: number,
+  context: object = {},
 ): unknown {
   const parsed = parseInput(input, inputOf(request));
   if (!parsed.ok) return new Rejection('INVALID_INPUT', undefined);
   try {
-    return run(state, parsed.value, { time });
+    return run(state, parsed.value, { time, ...context });
   } catch (thrown) {
     if (thrown instanceof Rejection) return thrown;
     throw thrown;
@@ -52,6 +53,7 @@ export function searchInput(
   time: number,
   f: string,
   candidate: () => unknown,
+  caller: Uint8Array | undefined,
 ): Search {
   let input = candidate();
   let bytes = 0;
@@ -66,7 +68,7 @@ export function searchInput(
         perform(operationNamed(spec, f)!, copy, request, time) instanceof Rejection;
     }
     for (; tried < CANDIDATES; tried += 1) {
-      if (!rejects(encodeRequest(f, input))) return { input, isFound: true, tried, bytes };
+      if (!rejects(encodeRequest(f, input), caller)) return { input, isFound: true, tried, bytes };
       input = candidate();
     }
     return { input, isFound: false, tried, bytes };

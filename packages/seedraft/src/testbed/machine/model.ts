@@ -16,10 +16,18 @@ import { shown, snapshotOf, sorted } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { AnySpecification } from './config.ts';
 import { takeStep } from './step.ts';
-import { inputFromJson, operationNamed, outputFromJson, outputToJson, viewOf } from './view.ts';
+import {
+  callerFromJson,
+  inputFromJson,
+  operationNamed,
+  outputFromJson,
+  outputToJson,
+  type Sent,
+  sentToJson,
+  viewOf,
+} from './view.ts';
 
-interface TimedInput {
-  readonly input: unknown;
+interface TimedInput extends Sent {
   readonly time: number;
 }
 
@@ -95,7 +103,7 @@ export function agree(expected: unknown, actual: unknown): boolean {
 export function describerOf(spec: Spec): (operation: Operation) => string {
   const { call, result } = viewOf(spec);
   return ({ f, input, output }) =>
-    `${call(f, (input as TimedInput).input)} -> ${output === undefined ? '?' : result(output)}`;
+    `${call(f, sentToJson(input as TimedInput))} -> ${output === undefined ? '?' : result(output)}`;
 }
 
 /** The user's simpler machine, which borrows the schemas of the real one. Throws UsageError. */
@@ -124,16 +132,17 @@ export function specificationOf(spec: Spec, specification: AnySpecification): Sp
 
 /**
  * Gives a model of seedraft/check real values: inputs as handlers get them, and what they returned.
- * With `timed`, inputs also hold `time`.
+ * With `timed`, inputs also hold `time`. An operation that has a caller holds it as `caller`.
  */
 export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
   const real = (operation: Operation): Operation => {
     const { f, output } = operation;
-    const { input: json, time } = operation.input as TimedInput;
+    const { input: json, time, caller } = operation.input as TimedInput;
     const parsed = parseInput(operationNamed(spec, f)?.input, inputFromJson(spec, f, json));
     const input = parsed.ok ? parsed.value : undefined;
     return {
       ...operation,
+      ...(caller !== undefined && { caller: callerFromJson(caller) }),
       input: timed ? { ...(input as object), time } : (input ?? null),
       // In a history, undefined is an unknown output.
       output: output === undefined ? undefined : (outputFromJson(output) ?? null),

@@ -11,7 +11,7 @@ export interface MemberState {
   readonly spec: Spec;
   readonly state: object;
   /** With tables `state` is only a copy, on which no handler can run. */
-  readonly isRejected?: (request: Request) => boolean;
+  readonly isRejected?: (request: Request, caller: Uint8Array | undefined) => boolean;
 }
 
 type Count = { -readonly [Key in keyof HandlerCount]: HandlerCount[Key] };
@@ -22,12 +22,15 @@ export class Progress {
   readonly #operations = new Map<string, Count>();
   readonly #timers = new Map<string, Count>();
   readonly #migrations = new Map<string, Count>();
+  readonly #effects = new Map<string, Count>();
+  /** With tables: the earlier version's share of each count. It has tested no current handler. */
+  readonly #ofEarlier = new Map<Count, { accepted: number; rejected: number }>();
   #position = 0;
   /** False while a member takes a step that another has taken before. */
   #isNew = true;
 
   /** `migrations` are the tables and fields that the run's upgrade is to migrate. */
-  constructor({ commands, queries, timers }: Spec, migrations: Iterable<string> = []) {
+  constructor({ commands, queries, timers, effects }: Spec, migrations: Iterable<string> = []) {
     const counts = { accepted: 0, rejected: 0 };
     for (const name of commands.keys())
       this.#operations.set(name, { kind: 'command', name, ...counts });
@@ -36,6 +39,7 @@ export class Progress {
     for (const name of timers.keys()) this.#timers.set(name, { kind: 'timer', name, ...counts });
     for (const name of migrations)
       this.#migrations.set(name, { kind: 'migration', name, ...counts });
+    for (const name of effects.keys()) this.#effects.set(name, { kind: 'effect', name, ...counts });
   }
 
   get handlers(): HandlerCount[] {
@@ -43,7 +47,11 @@ export class Progress {
       ...this.#operations.values(),
       ...this.#timers.values(),
       ...this.#migrations.values(),
-    ].map((one) => ({ ...one }));
+      ...this.#effects.values(),
+    ].map((one) => {
+      const { accepted = 0, rejected = 0 } = this.#ofEarlier.get(one) ?? {};
+      return { ...one, accepted: one.accepted - accepted, rejected: one.rejected - rejected };
+    });
   }
 
   /** Undefined for an operation that only the earlier version has. */
@@ -63,13 +71,15 @@ export class Progress {
   }
 
   migrated(name: string): void {
-    const count = this.#migrations.get(name);
-    if (count !== undefined) count.accepted += 1;
+    this.#add(this.#migrations.get(name), 'accepted', false);
   }
 
-  ran(timer: string): void {
-    const count = this.#timers.get(timer);
-    if (count !== undefined) count.accepted += 1;
+  emitted(effect: string, isEarlier: boolean): void {
+    this.#add(this.#effects.get(effect), 'accepted', isEarlier);
+  }
+
+  ran(timer: string, isEarlier = false): void {
+    this.#add(this.#timers.get(timer), 'accepted', isEarlier);
   }
 
   /** A member is about to change its state. Returns whether it is the first to take this step. */
@@ -81,9 +91,17 @@ export class Progress {
     return true;
   }
 
-  answered(step: Step, answer: Answer | null): void {
+  answered(step: Step, answer: Answer | null, isEarlier = false): void {
     const count = 'request' in step ? this.#operations.get(step.request[0]) : undefined;
-    if (count !== undefined) count[answer?.[1] === undefined ? 'accepted' : 'rejected'] += 1;
+    this.#add(count, answer?.[1] === undefined ? 'accepted' : 'rejected', isEarlier);
+  }
+
+  #add(count: Count | undefined, outcome: 'accepted' | 'rejected', isEarlier: boolean): void {
+    if (count === undefined) return;
+    count[outcome] += 1;
+    if (!isEarlier) return;
+    if (!this.#ofEarlier.has(count)) this.#ofEarlier.set(count, { accepted: 0, rejected: 0 });
+    this.#ofEarlier.get(count)![outcome] += 1;
   }
 }
 

@@ -15,8 +15,8 @@ import { Reference } from './reference.ts';
 import { Sampler } from './sampler.ts';
 import { Outcomes } from './step.ts';
 import type { TableMember } from './tables/member.ts';
-import { simplerModel, withEntries } from './tables/model.ts';
-import { tableRun } from './tables/run.ts';
+import { hasNotRunWith, simplerModel, withEntries } from './tables/model.ts';
+import { tableRuns } from './tables/run.ts';
 import { viewOf } from './view.ts';
 import { Watch } from './watch.ts';
 import { drawnWorkload, userWorkload } from './workload.ts';
@@ -45,9 +45,10 @@ function complete(config: DefinitionConfig): UserSystem {
 
   const { spec } = machine;
   const earlier = before?.spec;
+  const kinds = new Set([spec, earlier ?? spec].map(isTransactional));
   const workload =
     create === undefined
-      ? drawnWorkload(spec, earlier)
+      ? drawnWorkload(spec, earlier, kinds.has(true))
       : userWorkload(spec, earlier, create as (client: number) => AnyClient);
 
   const common = {
@@ -57,25 +58,26 @@ function complete(config: DefinitionConfig): UserSystem {
     ...(settles !== undefined && { settles }),
     view: viewOf(spec),
   };
-  if (earlier !== undefined && isTransactional(earlier) !== isTransactional(spec)) {
+  if (kinds.has(true) && kinds.has(false)) {
     throw new UsageError(
       `before and machine must both have tables, or both have none: data gets from one kind to the other by \`${commandLine('migrate')}\`, not by a rolling upgrade. Remove before`,
     );
   }
-  if (earlier !== undefined && isTransactional(spec) && earlier.version > spec.version) {
+  if (earlier !== undefined && kinds.has(true) && earlier.version > spec.version) {
     throw new UsageError(
       `before has version ${earlier.version}, and machine ${spec.version}: swap them, or raise version of machine`,
     );
   }
-  if (isTransactional(spec)) {
+  if (kinds.has(true)) {
     return {
       ...common,
       hasTables: true,
-      model: tableModelOf(spec, config),
+      view: { ...common.view, entry: (one, index) => (one as TableMember).ranAt(index) },
+      model: withEntries(spec, tableModelOf(spec, config), hasNotRunWith(earlier)),
       ...(settled !== undefined && {
         settled: (one) => (one as TableMember).inspect((state) => settled({ state })),
       }),
-      forRun: (run) => tableRun(spec, earlier, workload, run),
+      forRun: tableRuns(spec, earlier, workload, create === undefined),
     };
   }
 
@@ -115,20 +117,20 @@ function modelsOf(
   return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
 }
 
-function tableModelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model {
-  if (isModel(model)) return withEntries(spec, adaptedModel(spec, model, timed));
-  if (model === undefined) return withEntries(spec, null);
+function tableModelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model | null {
+  if (isModel(model)) return adaptedModel(spec, model, timed);
+  if (model === undefined) return null;
   const simpler = specificationOf(spec, model as AnySpecification);
-  if (!isTransactional(simpler)) return withEntries(spec, simplerModel(simpler));
+  if (!isTransactional(simpler)) return simplerModel(simpler, spec.effects.keys());
   throw new UsageError('model: its state cannot hold a table. Use a Map');
 }
 
-function isTransactional({ state }: Spec): boolean {
+/** Null if `state()` throws, which the first member of a run reports. */
+function isTransactional({ state }: Spec): boolean | null {
   try {
     return hasTables(state());
   } catch {
-    // The first member of a run reports it.
-    return false;
+    return null;
   }
 }
 

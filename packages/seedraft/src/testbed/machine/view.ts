@@ -1,9 +1,12 @@
 /**
  * The operations of a machine in histories, and for people. A history holds JSON forms: the input,
- * or null if the operation takes none, and the result, or `{"$rejected": {code, details}}`.
+ * or null if the operation takes none, and the result, or `{"$rejected": {code, details}}`. With a
+ * caller or a key, the input is `{"$call": {input, caller, key}}`.
  */
 import {
+  type Call,
   decodeAnswer,
+  decodeWritten,
   fromJson,
   inputOf,
   isRequest,
@@ -23,7 +26,29 @@ export function inputToJson(spec: Spec, f: string, input: unknown): unknown {
   return operationNamed(spec, f)?.input === undefined && input === undefined ? null : toJson(input);
 }
 
-export function inputFromJson(spec: Spec, f: string, json: unknown): unknown {
+/** The JSON forms of what a client has sent. */
+export interface Sent {
+  readonly input: unknown;
+  readonly caller?: unknown;
+  readonly key?: string | undefined;
+}
+
+export function sentToJson({ input, caller, key }: Sent): unknown {
+  if (caller === undefined && key === undefined) return input;
+  return { $call: { input, ...(caller !== undefined && { caller }), ...(key && { key }) } };
+}
+
+export function sentFromJson(json: unknown): Sent {
+  return isRecord(json) && Object.keys(json).join() === '$call'
+    ? (json.$call as Sent)
+    : { input: json };
+}
+
+export const callerFromJson = (json: unknown): unknown =>
+  json === undefined ? undefined : fromJson(json, 'caller');
+
+export function inputFromJson(spec: Spec, f: string, sent: unknown): unknown {
+  const json = sentFromJson(sent).input;
   const isAbsent = operationNamed(spec, f)?.input === undefined && json === null;
   return isAbsent ? undefined : fromJson(json, 'input');
 }
@@ -49,6 +74,19 @@ export function showRequest(request: unknown): string {
   return isRequest(request) ? showCall(request[0], inputOf(request)) : shown(request);
 }
 
+/** Enough of the key of an effect to tell it from the others of a run. */
+export const effectLabel = (key: string): string => key.slice(0, 8);
+
+function showSender(caller: unknown, key: string | undefined): string {
+  return (caller ? ` by ${shown(caller)}` : '') + (key ? ` with the key ${shown(key)}` : '');
+}
+
+/** A request with what a member has added to it: `book({"seat":3}) by {"id":"ann"}`. */
+export function showSent(request: unknown, { caller, key, effect }: Partial<Call> = {}): string {
+  const origin = effect === undefined ? '' : ` for the effect ${effectLabel(effect)}`;
+  return showRequest(request) + showSender(caller && decodeWritten(caller), key?.[1]) + origin;
+}
+
 export function showReturned(returned: unknown): string {
   if (!(returned instanceof Rejection)) return shown(returned);
   const { code, details } = returned;
@@ -57,7 +95,10 @@ export function showReturned(returned: unknown): string {
 
 export function viewOf(spec: Spec): MachineView {
   return {
-    call: (f, input) => showCall(f, inputFromJson(spec, f, input)),
+    call(f, sent) {
+      const { caller, key } = sentFromJson(sent);
+      return showCall(f, inputFromJson(spec, f, sent)) + showSender(callerFromJson(caller), key);
+    },
     result: (output) => showReturned(outputFromJson(output)),
     request: showRequest,
     answer(answer) {

@@ -5,17 +5,21 @@
 import type { ReadMode } from 'seedraft/replica';
 import type { UserClient, UserOperation } from 'seedraft/sim';
 import {
+  type Call,
   decodeAnswer,
   encodeRequest,
   type Operation,
   parseInput,
+  publicNames,
   Rejection,
   type Spec,
 } from '#machine';
 import { isRecord, shown, UserMistake } from '#simulator';
+import { Callers, candidatesOf, type SimulatedCaller, simulatedCaller } from './callers.ts';
 import type { AnyClient } from './config.ts';
 import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsOf } from './inputs/inputs.ts';
+import { KeyedCalls, type Sending } from './keyed-calls.ts';
 import type { Progress } from './progress.ts';
 import {
   inputFromJson,
@@ -23,10 +27,13 @@ import {
   operationNamed,
   outputFromJson,
   outputToJson,
+  sentToJson,
   showCall,
 } from './view.ts';
 
-/** Creates the clients of one run. */
+/**
+ * Creates the clients of one run. Without `progress` they are real, and have no callers or keys.
+ */
 export type Workload = (
   isUpgraded: () => boolean,
   progress?: Progress,
@@ -42,24 +49,34 @@ export const EMPTY_READ: UserOperation = {
 };
 
 /** Throws UsageError if the inputs of an operation cannot be drawn. */
-export function drawnWorkload(spec: Spec, before: Spec | undefined): Workload {
+export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boolean): Workload {
+  const candidates = candidatesOf(spec);
   const current = menuOf(spec, '');
   const earlier = before && menuOf(withoutRemovedQueries(before, spec), 'before.');
 
   return (isUpgraded, progress) => {
     const calls = new DrawnCalls(progress);
-    return () => ({
-      next(draw) {
+    const callers = new Callers(progress ? candidates : []);
+    const keys = hasKeys && progress ? new KeyedCalls() : null;
+    const learn: NonNullable<UserClient['learn']> = ({ f, input }, output) => {
+      if (f === EMPTY_READ.f || (isRecord(output) && '$rejected' in output)) return;
+      let values: unknown[] | undefined;
+      calls.accepted(() => (values ??= [inputFromJson(spec, f, input), outputFromJson(output)]));
+    };
+    return () => {
+      const ownCaller = callers.forClient();
+      const next: UserClient['next'] = (draw) => {
         const isEarlier = earlier !== undefined && !isUpgraded();
-        const call = calls.next(isEarlier ? earlier : current, draw);
-        return call ? operationOf(isEarlier ? before! : spec, call.f, call.input) : EMPTY_READ;
-      },
-      learn({ f, input }, output) {
-        if (f === EMPTY_READ.f || (isRecord(output) && '$rejected' in output)) return;
-        let values: unknown[] | undefined;
-        calls.accepted(() => (values ??= [inputFromJson(spec, f, input), outputFromJson(output)]));
-      },
-    });
+        const version = isEarlier ? before! : spec;
+        const caller = version.caller ? ownCaller(draw) : null;
+        const call = calls.next(isEarlier ? earlier : current, draw, caller?.bytes);
+        if (call === undefined) return EMPTY_READ;
+        const drawn = { ...call, caller };
+        const sent = keys && version.commands.has(call.f) ? keys.next(drawn, draw) : drawn;
+        return operationOf(version, version.commands.has(sent.f) ? sent : drawn);
+      };
+      return { next, learn };
+    };
   };
 }
 
@@ -70,7 +87,9 @@ function withoutRemovedQueries(before: Spec, spec: Spec): Spec {
 
 function menuOf(spec: Spec, prefix: string): Menu {
   const list = (group: keyof Menu): Menu[keyof Menu] =>
-    Array.from(spec[group], ([f, one]) => [f, inputsOf(`${prefix}${group}.${f}`, one)]);
+    [...spec[group]]
+      .filter(([, { isInternal }]) => !isInternal)
+      .map(([f, one]) => [f, inputsOf(`${prefix}${group}.${f}`, one)]);
   return { commands: list('commands'), queries: list('queries') };
 }
 
@@ -79,25 +98,45 @@ export function userWorkload(
   before: Spec | undefined,
   create: (client: number) => AnyClient,
 ): Workload {
-  return (isUpgraded) => (number) => {
-    const client = create(number);
-    return {
-      next(draw) {
-        const { f, input, mode } = validated(spec, client.next(draw));
-        const isEarly = before !== undefined && !isUpgraded();
-        if (isEarly && !understands(operationNamed(before, f), input)) return EMPTY_READ;
-        return operationOf(spec, f, input, mode);
-      },
-      learn({ f, input: json }, output) {
-        if (f === EMPTY_READ.f) return;
-        const input = inputFromJson(spec, f, json);
-        const returned = outputFromJson(output);
-        const ending =
-          returned instanceof Rejection ? { rejection: returned } : { result: returned };
-        client.learn?.({ f, input, ...ending });
-      },
+  const candidates = candidatesOf(spec);
+  return (isUpgraded, progress) => {
+    const callers = new Callers(progress ? candidates : []);
+    return (number) => {
+      const client = create(number);
+      const ownCaller = callers.forClient();
+      return {
+        next(draw) {
+          const call = validated(spec, client.next(draw));
+          const { f, input, mode } = call;
+          const caller = 'caller' in call ? givenCaller(spec, call.caller) : ownCaller(draw);
+          const isEarly = before !== undefined && !isUpgraded();
+          if (isEarly && !understands(operationNamed(before, f), input)) return EMPTY_READ;
+          const isTaken = progress !== undefined && (isEarly ? before : spec).caller !== undefined;
+          return operationOf(spec, { f, input, caller: isTaken ? caller : null }, mode);
+        },
+        learn({ f, input: json }, output) {
+          if (f === EMPTY_READ.f) return;
+          const input = inputFromJson(spec, f, json);
+          const returned = outputFromJson(output);
+          const ending =
+            returned instanceof Rejection ? { rejection: returned } : { result: returned };
+          client.learn?.({ f, input, ...ending });
+        },
+      };
     };
   };
+}
+
+function givenCaller({ caller }: Spec, given: unknown): SimulatedCaller | null {
+  if (given === undefined) return null;
+  try {
+    if (caller === undefined) throw new TypeError('the definition has no caller');
+    return simulatedCaller(given);
+  } catch (thrown) {
+    throw new UserMistake(
+      `the workload's caller ${shown(given)} is not valid: ${(thrown as Error).message}`,
+    );
+  }
 }
 
 function validated<Call extends { readonly f: string; readonly input?: unknown }>(
@@ -105,8 +144,8 @@ function validated<Call extends { readonly f: string; readonly input?: unknown }
   call: Call,
 ): Call {
   const operation = operationNamed(spec, call?.f);
-  if (operation === undefined || 'command' in call || 'query' in call) {
-    const names = [...spec.commands.keys(), ...spec.queries.keys()].join(', ');
+  if (operation === undefined || operation.isInternal || 'command' in call || 'query' in call) {
+    const names = [...publicNames(spec.commands), ...spec.queries.keys()].join(', ');
     throw new UserMistake(
       `next of the workload must return { f, input }, where f is one of ${names}; it returned ${shown(call)}`,
     );
@@ -138,10 +177,18 @@ function dropsKeys(input: unknown, parsed: unknown): boolean {
 
 const outputOf = (answer: unknown): unknown => outputToJson(decodeAnswer(answer));
 
-function operationOf(spec: Spec, f: string, given: unknown, mode?: ReadMode): UserOperation {
+/** Callers and keys are sent as a member passes them on. The scope of a key is its caller. */
+function operationOf(spec: Spec, sending: Sending, mode?: ReadMode): UserOperation {
+  const { f, input: given, caller, key } = sending;
   const request = encodeRequest(f, given);
-  const input = inputToJson(spec, f, given);
-  if (spec.commands.has(f)) return { f, input, output: outputOf, command: request };
-  const query = { f, input, output: outputOf, query: request };
+  const input = sentToJson({ input: inputToJson(spec, f, given), caller: caller?.json, key });
+  const call: Call = {
+    call: request,
+    ...(caller && { caller: caller.bytes }),
+    ...(key !== undefined && { key: [caller?.id ?? '', key] }),
+  };
+  const sent = caller === null && key === undefined ? request : call;
+  if (spec.commands.has(f)) return { f, input, output: outputOf, command: sent, logged: request };
+  const query = { f, input, output: outputOf, query: sent };
   return mode === undefined ? query : { ...query, mode };
 }

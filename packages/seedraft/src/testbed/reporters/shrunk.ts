@@ -63,9 +63,10 @@ export function shrunkText(
 ): string {
   const { shrunk, diagnosis, seconds } = report;
   const { result, rawEvents, runs } = shrunk;
+  const isSmaller = result.events < rawEvents;
   const lines = [
     ...(isTold ? [''] : causeLines({ sentence: result.sentence, diagnosis })),
-    `${pc.bold('Shrunk:')}     ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
+    `${isSmaller ? `${pc.bold('Shrunk:')}    ` : pc.bold('Not shrunk:')} ${ruleText(result)}, in ${result.events} events (before: ${rawEvents})`,
     `            ${sizeOf(shrunk)}; ${plural(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
   ];
   return wrap(

@@ -80,6 +80,7 @@ export function runCommands(
   let history: Operation[];
   try {
     history = runAlone(user, steps, {
+      finishesEffects: true,
       onOperation: (f, input) =>
         transcript.push(user.view?.call(f, input) ?? `${f}(${fc.stringify(input)})`),
       onRestore: () => transcript.push('snapshot and restore'),

@@ -24,7 +24,10 @@ const DIVE_EVERY = 100;
 const DIVES = [40, 40, 120, 250, 480];
 
 /** Throws UsageError if there are none. `path` names the operation: `commands.book`. */
-export function inputsOf(path: string, { input: schema, examples }: Operation): Inputs {
+export function inputsOf(
+  path: string,
+  { input: schema, examples }: Pick<Operation, 'input' | 'examples'>,
+): Inputs {
   if (examples !== undefined) {
     for (const [at, example] of examples.entries()) {
       assertValid(`${path}.examples[${at}]`, schema, example);
@@ -65,7 +68,9 @@ function generatorFor(path: string, schema: Schema): Generate {
   const { jsonSchema } = (schema as unknown as ZodSchema)['~standard'];
   try {
     if ('_zod' in schema) return zodGenerator(schema as unknown as ZodSchema);
-    const json = jsonSchema?.input({ target: 'draft-2020-12' });
+    // Valibot would throw for a step such as trim(). What is drawn is validated anyway.
+    const libraryOptions = { errorMode: 'ignore' };
+    const json = jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
     if (json !== undefined) return generatorOf(json as JsonSchema);
   } catch (thrown) {
     throw notDrawn(path, `it has no JSON Schema (${(thrown as Error).message?.split('\n')[0]})`);

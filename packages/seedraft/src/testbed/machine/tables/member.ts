@@ -5,18 +5,25 @@
 import type { Evaluation } from 'seedraft/replica';
 import {
   type Answer,
+  type Call,
+  type EffectsRequest,
   type EntryWithSteps,
   encodeAnswer,
   type HandlerContext,
   IndexNotBuilt,
+  isCall,
   type Outcome,
   type Request,
   TableMachine,
   type Task,
+  UNSUPERVISED,
 } from '#machine';
-import type { DatedTimers } from '#simulator';
+import type { DatedTimers, HostedMachine, MachineHost } from '#simulator';
 import { EMPTY_READ } from '../workload.ts';
+import type { Effects, Place } from './effects.ts';
+import type { LiveResults } from './live-results.ts';
 import type { Ran, TableReference } from './reference.ts';
+import { Subscribers } from './subscribers.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 const NUMBER_BYTES = 8;
@@ -25,8 +32,21 @@ const NUMBER_BYTES = 8;
  */
 const RETRY = { index: 1_000, failure: 60_000 };
 
-export class TableMember extends TableMachine implements DatedTimers {
+const RESUME: EffectsRequest = { effects: ['resume'] };
+
+interface Parts {
+  readonly reference: TableReference;
+  readonly effects: Effects;
+  readonly results: LiveResults;
+}
+
+export class TableMember extends TableMachine implements DatedTimers, HostedMachine {
   readonly #reference: TableReference;
+  readonly #effects: Effects;
+  readonly #subscribers: Subscribers;
+  /** Set before it takes any step. */
+  #host!: MachineHost;
+  #isResuming = false;
   readonly #version: Version;
   /** The tasks of the running evaluation or query. */
   readonly #ran = new Map<Task, Ran>();
@@ -34,28 +54,115 @@ export class TableMember extends TableMachine implements DatedTimers {
   /** Until this date, timers that are due may be waiting. */
   #retriesUntil = -Infinity;
 
-  constructor(reference: TableReference, version: Version) {
+  constructor({ reference, effects, results }: Parts, version: Version) {
     super(version.spec, version.spec.state());
     this.#reference = reference;
+    this.#effects = effects;
     this.#version = version;
+    this.#subscribers = new Subscribers({
+      name: () => this.#host.name,
+      resultAt: (index, call) => results.at(index, version, call, this.#changedIndexes),
+      suspect: () => this.#checkQueries(),
+    });
+    this.effects.perform = (run, done) => effects.perform(run, this.#place, done);
     this.executor.around = (task, run) => this.#around(task, run);
 
-    const { evaluate, write } = this.evaluation;
+    const { evaluate, write, live, effects: runner } = this.evaluation;
     const checked: Partial<Evaluation> = {
       evaluate: (proposals, context) => {
         this.#maxBytes = context.maxBytes - NUMBER_BYTES;
-        const evaluated = evaluate(proposals, { ...context, maxBytes: this.#maxBytes });
+        const isRestored = version.spec.effects.size > 0 && effects.seemsRestored;
+        const evaluated = evaluate(proposals, { ...context, maxBytes: this.#maxBytes, isRestored });
         const entries = evaluated.entries.map((entry) => this.#numbered(entry as EntryWithSteps));
         this.#ran.clear();
         return { ...evaluated, entries };
       },
       write: (numbered, index) => {
         const [number, change] = numbered as [number, unknown];
-        reference.follow(number, change, index);
+        reference.follow(number, change, index, this.#host);
         write(change, index);
+        if (live.size === 0) return;
+        this.#subscribers.written(change as unknown[]);
+        if (!live.isDue(index)) this.#subscribers.settle(index);
+      },
+      effects: {
+        ...runner,
+        start: (date) => {
+          runner.start(date);
+          this.#resumeLater();
+        },
       },
     };
     Object.assign(this.evaluation, checked);
+    const runLive = live.run.bind(live);
+    live.run = (index) => this.#runLive(index, runLive);
+  }
+
+  connect(host: MachineHost): void {
+    this.#host = host;
+    this.evaluation.supervise({
+      ...UNSUPERVISED,
+      wake: () => host.wake(),
+      propose: (command, done) => host.propose(command, done),
+    });
+  }
+
+  get #place(): Place {
+    return { host: this.#host, version: this.#version, index: this.rows.head.index };
+  }
+
+  get #changedIndexes(): ReadonlySet<string> {
+    const dryRun = this.evaluation.dryRun() as { changedIndexes: ReadonlySet<string> } | null;
+    return dryRun ? new Set(dryRun.changedIndexes) : NO_CONDITIONS.changedIndexes;
+  }
+
+  /** An operator who sees that effects are paused. */
+  #resumeLater(): void {
+    if (this.#isResuming || !this.#effects.isPausedAt(this.rows.head.index)) return;
+    this.#isResuming = true;
+    this.#host.after(this.#effects.pauseLength, () =>
+      this.#host.propose(RESUME, () => {
+        this.#isResuming = false;
+        this.#resumeLater();
+      }),
+    );
+  }
+
+  override watch(
+    query: unknown,
+    notify: (index: number, answer: Answer) => void,
+  ): (() => void) | null {
+    if (!isCall(query)) return null;
+    const { sends, end } = this.#subscribers.add(query as Call & { after: number });
+    const stop = super.watch(query, (index, answer) => {
+      sends(answer);
+      notify(index, answer);
+    })!;
+    return () => {
+      end();
+      stop();
+    };
+  }
+
+  #runLive(index: number, run: (index: number) => number): number {
+    this.#maxBytes = Infinity;
+    this.#subscribers.beforeRun();
+    const milliseconds = run(index);
+    if ([...this.#ran.values()].some(({ outcome }) => outcome.failure)) this.#checkQueries();
+    this.#subscribers.afterRun(index, [...this.#ran.keys()]);
+    if (!this.evaluation.live.isDue(index)) this.#subscribers.settle(index);
+    this.#ran.clear();
+    return milliseconds;
+  }
+
+  #checkQueries(): void {
+    for (const ran of this.#ran.values())
+      this.#reference.checkQuery(this.#version, ran, this.rows.head.index);
+  }
+
+  /** For people: the timers and commands of an entry. */
+  ranAt(index: number): string[] {
+    return this.#reference.ranAt(index);
   }
 
   /** The rows as they are stored. They come from the reference, so that no disk is read. */
@@ -65,7 +172,12 @@ export class TableMember extends TableMachine implements DatedTimers {
 
   inspect(read: (state: object) => void): void {
     const { index, date } = this.rows.head;
-    const { failure } = this.#version.inspect('settled', this.#reference.rowsAt(index), date, read);
+    const { failure } = this.#version.inspect(
+      'settled',
+      this.#reference.headAt(index).rows,
+      date,
+      read,
+    );
     if (failure !== null) throw failure.thrown;
   }
 
@@ -77,8 +189,7 @@ export class TableMember extends TableMachine implements DatedTimers {
     if ((query as Request)[0] === EMPTY_READ.f) return encodeAnswer(null);
     this.#maxBytes = Infinity;
     const answer = super.query(query, context);
-    for (const ran of this.#ran.values())
-      this.#reference.checkQuery(this.#version, ran, this.rows.head.index);
+    this.#checkQueries();
     this.#ran.clear();
     return answer;
   }
@@ -92,8 +203,7 @@ export class TableMember extends TableMachine implements DatedTimers {
       return outcome;
     }
 
-    const dryRun = this.evaluation.dryRun() as { changedIndexes: ReadonlySet<string> } | null;
-    const changedIndexes = dryRun ? new Set(dryRun.changedIndexes) : NO_CONDITIONS.changedIndexes;
+    const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });
     if (outcome.failure !== null && (task.kind === 'timer' || task.kind === 'deadline')) {
       const wait = outcome.failure.thrown instanceof IndexNotBuilt ? RETRY.index : RETRY.failure;

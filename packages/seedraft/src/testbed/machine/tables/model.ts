@@ -15,18 +15,30 @@ import {
 import { BuiltIns, shown, withoutAmbient, withSubstitutes } from '#simulator';
 import { perform } from '../look-ahead.ts';
 import { agree, describerOf } from '../model.ts';
-import { inputFromJson, operationNamed, outputFromJson, outputToJson } from '../view.ts';
+import {
+  callerFromJson,
+  inputFromJson,
+  operationNamed,
+  outputFromJson,
+  outputToJson,
+} from '../view.ts';
 import { seeded } from './seeded.ts';
 import type { EntryInput, Moment } from './timeline.ts';
 
 /** A model need not know the messages of these. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
 /** These say nothing about the state. */
-const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'UNKNOWN_OPERATION', 'INVALID_INPUT'];
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT'];
+/** A model cannot know which version has answered. With one version they are a handler's own. */
+const OF_OTHER_VERSION = ['UNKNOWN_OPERATION', 'INVALID_INPUT'];
 const MAX_TIMER_RUNS = 100_000;
 
-export const hasNotRun = (code: string | undefined): boolean =>
-  code !== undefined && NOT_RUN.includes(code);
+export type HasNotRun = (code: string | undefined) => boolean;
+
+export function hasNotRunWith(earlier: Spec | undefined): HasNotRun {
+  const codes = earlier === undefined ? NOT_RUN : [...NOT_RUN, ...OF_OTHER_VERSION];
+  return (code) => code !== undefined && codes.includes(code);
+}
 
 const inputOf = ({ input }: Operation): Partial<EntryInput> & Pick<EntryInput, 'time'> =>
   input as EntryInput;
@@ -46,7 +58,7 @@ function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, 
  * Requires that a command got the answer in its entry, which the reference has checked, and then
  * asks the user's model.
  */
-export function withEntries(spec: Spec, model: Model | null): Model {
+export function withEntries(spec: Spec, model: Model | null, hasNotRun: HasNotRun): Model {
   const isVoid = (operation: Operation): boolean => {
     const returned = operation.output === undefined ? null : outputFromJson(operation.output);
     return inputOf(operation).isVoid ?? (returned instanceof Rejection && hasNotRun(returned.code));
@@ -84,8 +96,10 @@ export function withEntries(spec: Spec, model: Model | null): Model {
  * The user's simpler machine. Its commands are transactions too, and its timers run when the real
  * ones have. It accepts any result of a query that it does not have.
  */
-export function simplerModel(spec: Spec): Model<Uint8Array> {
+export function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> {
   const builtIns = new BuiltIns();
+  // The results of the real effects come as commands of the history.
+  const emit = Object.fromEntries(Array.from(effects, (name) => [name, (): void => {}]));
 
   function runTimer(state: object, moment: Moment, preferred = ''): boolean {
     const due = [...spec.timers]
@@ -93,7 +107,8 @@ export function simplerModel(spec: Spec): Model<Uint8Array> {
       .filter(({ deadline }) => deadline <= moment.time)
       .sort((one, other) => one.deadline - other.deadline);
     const next = due.find(({ name }) => name === preferred) ?? due[0];
-    if (next !== undefined) at(moment, () => next.timer.run(state, { time: moment.time }));
+    const context = { time: moment.time, emit };
+    if (next !== undefined) at(moment, () => next.timer.run(state, context));
     return next !== undefined;
   }
 
@@ -118,12 +133,13 @@ export function simplerModel(spec: Spec): Model<Uint8Array> {
 
   function run(bytes: Uint8Array, operation: Operation): { state: object; returned: unknown } {
     const { f } = operation;
-    const { input, time } = inputOf(operation);
+    const { input, time, caller } = inputOf(operation);
+    const context = { caller: callerFromJson(caller), emit };
     const state = before(bytes, operation);
     const request = encodeRequest(f, inputFromJson(spec, f, input));
     try {
       const returned = at(inputOf(operation), () =>
-        perform(operationNamed(spec, f)!, state, request, time),
+        perform(operationNamed(spec, f)!, state, request, time, context),
       );
       return { state, returned: decodeAnswer(encodeAnswer(returned)) };
     } finally {

@@ -6,10 +6,12 @@
  * It tells the checks (sim/src/machine/checks.ts) what happened. What no definition can cause is a
  * plain MachineError, which breaks S22.
  */
+import { firstFrom } from 'seedraft/codec';
 import { MachineError } from 'seedraft/replica';
 import {
   type Answer,
   answerOf,
+  BuiltInAnswer,
   CATALOG,
   callTask,
   deadlineTask,
@@ -18,8 +20,11 @@ import {
   EntryFull,
   FIELDS,
   IndexNotBuilt,
+  inputOf,
+  isRequest,
   layoutOf,
   type Outcome,
+  parseInput,
   Rejection,
   type Request,
   type RowView,
@@ -31,6 +36,7 @@ import {
   BuiltInChanged,
   type Difference,
   firstDifferingPart,
+  type MachineHost,
   RESULT,
   shown,
   type Trial,
@@ -38,10 +44,15 @@ import {
 import type { Checker } from '../checker.ts';
 import { NEAR } from '../look-ahead.ts';
 import type { Progress } from '../progress.ts';
-import { showRequest, showReturned } from '../view.ts';
+import { showReturned, showSent } from '../view.ts';
+import type { Effects } from './effects.ts';
 import { misindexed } from './indexes.ts';
-import { hasNotRun } from './model.ts';
+import type { Keys } from './keys.ts';
+import { blameLibrary } from './library-state.ts';
+import type { HasNotRun } from './model.ts';
+import { readLast } from './read-last.ts';
 import { CommittedRows, stateOf } from './rows.ts';
+import { isSameAnswer, isSameBytes, isSameWrites } from './same.ts';
 import type { Seed, Seeds } from './seeded.ts';
 import { type Timeline, textOf } from './timeline.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from './version.ts';
@@ -62,19 +73,33 @@ interface Evaluated {
   readonly isBehind: boolean;
 }
 
+/** The rows after an entry that has taken effect. */
+export interface Head {
+  readonly index: number;
+  readonly date: number;
+  readonly position: number;
+  readonly rows: RowView;
+  readonly steps: Evaluated['steps'];
+}
+
 interface Parts {
   readonly current: Version;
   readonly checker: Checker;
   readonly progress: Progress;
   readonly seeds: Seeds;
   readonly timeline: Timeline;
+  readonly effects: Effects;
+  readonly keys: Keys;
   readonly latestDate: () => number;
+  readonly hasNotRun: HasNotRun;
 }
 
 /** Our own tests mark the exceptions with this that a run is to go on after. */
 const EXPECTED = Symbol.for('seedraft.expected');
 /** In one entry. Overdue timers run hundreds of times, and an invariant may scan a table. */
 const CHECKED_TIMER_RUNS = 20;
+/** The ms by which a jump may pass a timer, so that it passes those that were set after it too. */
+const MAX_OVERSHOOT = 30_000;
 /** More than the rows that a run writes, which may all have one deadline. */
 const MAX_RUNS_AT_ONE_TIME = 10_000;
 
@@ -84,8 +109,7 @@ export class TableReference {
   readonly #checker: Checker;
   readonly #rows = new CommittedRows();
   readonly #evaluated: Evaluated[] = [];
-  /** By the index of each entry that has taken effect: the rows after it, and its date. */
-  readonly #heads = new Map([[0, { position: 0, date: 0 }]]);
+  readonly #heads: Head[] = [{ index: 0, date: 0, position: 0, rows: this.#rows.at(), steps: [] }];
   #last: { readonly index: number; readonly date: number; readonly version: Version };
   /** Whether an entry has failed, so that people are shown the rows as it has left them. */
   #isInEntry = false;
@@ -120,7 +144,7 @@ export class TableReference {
   seedOf({ kind, name, subject }: Task, index: number): Seed {
     const { seeds } = this.#parts;
     if (kind === 'query') return seeds.at(textOf(subject as Request), index);
-    if (kind === 'command') return seeds.next(textOf(subject as Request));
+    if (kind === 'command' && isRequest(subject)) return seeds.next(textOf(subject));
     return kind === 'timer' ? seeds.next(name) : NO_CONDITIONS.seed;
   }
 
@@ -146,10 +170,10 @@ export class TableReference {
   }
 
   /** A member is about to apply the change of an entry. */
-  follow(number: number, change: unknown, index: number): void {
+  follow(number: number, change: unknown, index: number, host: MachineHost): void {
     if (index <= this.#last.index) return;
     const { version, steps, results, date, isBehind } = this.#evaluated[number]!;
-    const { timeline, progress, current } = this.#parts;
+    const { timeline, progress, current, effects, keys } = this.#parts;
     if (date < this.#last.date)
       throw new MachineError(this.#checker.index, `the date goes back at entry ${index}`);
     this.#checker.index = index;
@@ -169,13 +193,19 @@ export class TableReference {
       this.#repeat(version, ran, this.#rows.position);
       if (kept.failure !== null) this.judge(version, task, kept.failure.thrown, operation);
       this.#note(ran, kept);
+      const text = (): string => named(taskText(task), version);
+      if (!isPutOff(kept)) {
+        keys.follow(task, kept, index, text);
+        effects.follow(task, kept, { host, version, index }, text);
+      }
       if (this.#staysDue(task, kept))
         this.judge(version, { ...task, kind: 'timer' }, new Error(STAYS_DUE));
       if (kept.writes.length === 0) continue;
-
-      operation = () => named(taskText(task), version);
       this.#rows.write(kept.writes);
       for (const [name, value] of kept.writes) written.set(name, value);
+      if (isBuiltIn(task)) continue;
+
+      operation = text;
       if (task.kind !== 'catalog') this.#writers.add(version);
       if (task.kind === 'timer') timerRuns += 1;
       if (task.kind !== 'timer' || timerRuns <= CHECKED_TIMER_RUNS)
@@ -189,7 +219,8 @@ export class TableReference {
       isOtherVersion || written.has(CATALOG) ? null : [...written.keys()],
     );
 
-    this.#heads.set(index, { position: this.#rows.position, date });
+    const { position } = this.#rows;
+    this.#heads.push({ index, date, position, rows: this.#rows.at(), steps });
     this.#isInEntry = false;
     progress.latest = { time: date, member: this.#latestState(version) };
   }
@@ -197,14 +228,15 @@ export class TableReference {
   checkQuery(version: Version, ran: Ran, index: number): void {
     const { task, outcome } = ran;
     this.#checker.index = index;
-    const { position, date } = this.#heads.get(index)!;
+    const { position, date } = this.headAt(index);
     // The member's task would ask the member for the time.
-    const again = callTask(version.spec, 'query', task.subject, { time: date });
+    const again = callTask(version.spec, 'query', task.call ?? task.subject, { time: date });
     this.#repeat(version, { ...ran, task: again }, position);
     if (outcome.failure !== null) this.judge(version, task, outcome.failure.thrown);
     this.#parts.progress.answered(
       { kind: 'query', request: task.subject as Request, index, time: date },
       answerOf(outcome),
+      version.isEarlier,
     );
   }
 
@@ -219,6 +251,7 @@ export class TableReference {
     const isOrdinary =
       thrown instanceof IndexNotBuilt ||
       thrown instanceof EntryFull ||
+      isOfOtherVersion(version, task) ||
       (isCall && thrown instanceof Rejection && limit === null);
     if (isOrdinary || (thrown as Record<symbol, unknown> | null)?.[EXPECTED] === true) return;
 
@@ -246,17 +279,40 @@ export class TableReference {
     });
   }
 
-  rowsAt(index: number): RowView {
-    return this.#rows.at(this.#heads.get(index)!.position);
+  /** The last one up to this index. */
+  headAt(index: number): Head {
+    const heads = this.#heads;
+    return heads[firstFrom(heads.length, (at) => heads[at]!.index <= index) - 1]!;
+  }
+
+  /** For people: the timers and commands of an entry. */
+  ranAt(index: number): string[] {
+    const head = this.headAt(index);
+    return (head.index === index ? head.steps : [])
+      .map(({ ran }) => ran.task)
+      .filter(({ kind }) => kind === 'command' || kind === 'timer')
+      .map(taskText);
   }
 
   /** It must not be changed. */
   stateAt(index: number): object {
-    return this.#stateAt(this.#isInEntry ? this.#rows.position : this.#heads.get(index)!.position);
+    return this.#stateAt(this.#isInEntry ? this.#rows.position : this.headAt(index).position);
   }
 
-  /** A timer that has run before, and is due soon, needs no jump. */
+  /**
+   * A timer that has run before, and is due soon, needs no jump, unless an effect may be late for
+   * it.
+   */
   untilFarDeadline(): number {
+    const { progress, effects } = this.#parts;
+    if (!effects.areWaiting)
+      return this.untilDeadline((name, wait) => wait > NEAR || progress.runsOf(name) === 0);
+    const wait = this.untilDeadline();
+    return wait + Math.min(wait, MAX_OVERSHOOT);
+  }
+
+  /** The ms from the last entry until the first of these timers is due, or Infinity. */
+  untilDeadline(counts = (_timer: string, _wait: number): boolean => true): number {
     const { version, date, index } = this.#last;
     const waits = [...(index === 0 ? [] : version.spec.timers)].map(([name, timer]) => {
       const { failure, returned } = version.run(
@@ -265,7 +321,7 @@ export class TableReference {
         NO_CONDITIONS,
       );
       const wait = failure === null ? (returned as number) - date : Infinity;
-      return wait > NEAR || this.#parts.progress.runsOf(name) === 0 ? wait : Infinity;
+      return counts(name, wait) ? wait : Infinity;
     });
     return Math.min(...waits);
   }
@@ -287,9 +343,10 @@ export class TableReference {
       get state() {
         return state();
       },
-      isRejected: (request) => {
+      isRejected: (request, caller) => {
         const kind = version.spec.commands.has(request[0]) ? 'command' : 'query';
-        const task = callTask(version.spec, kind, request, { time: this.#last.date });
+        const call = caller ? { call: request, caller } : request;
+        const task = callTask(version.spec, kind, call, { time: this.#last.date });
         const { returned, failure } = version.run(task, this.#rows.at(), NO_CONDITIONS);
         return (failure?.thrown ?? returned) instanceof Rejection;
       },
@@ -314,7 +371,7 @@ export class TableReference {
     const take = (): Outcome => this.guarded(task, () => version.run(task, view, ran));
     const outcome = take();
     const operation = (): string => named(taskText(task), version);
-    const repeat = (): Difference | null => this.#difference(outcome, take());
+    const repeat = (): Difference | null => this.#difference(view, outcome, take());
     const start = {
       operation,
       repeat,
@@ -324,11 +381,12 @@ export class TableReference {
       isEarlier: false,
     };
     const kind = task.kind === 'command' || task.kind === 'query' ? task.kind : 'timers';
-    const trial: Trial = { kind, operation, repeat, usesHost: false, restart: () => start };
+    const cause = (): string | null => blameLibrary(take);
+    const trial: Trial = { kind, operation, repeat, cause, usesHost: false, restart: () => start };
     // Only a query can agree with its member and still read module state: it is repeated at once.
     if (kind === 'query') this.#latest.set(key, trial);
 
-    const difference = this.#difference(outcome, ran.outcome);
+    const difference = this.#difference(view, outcome, ran.outcome);
     if (difference === null) return;
     this.#checker.call('onMismatch', {
       trial,
@@ -339,7 +397,7 @@ export class TableReference {
     });
   }
 
-  #difference(expected: Outcome, actual: Outcome): Difference | null {
+  #difference(view: RowView, expected: Outcome, actual: Outcome): Difference | null {
     const [one, other] = [resultOf(expected), resultOf(actual)];
     if (!isSameAnswer(one, other)) {
       const [first, second] = [one, other].map((answer) =>
@@ -348,25 +406,25 @@ export class TableReference {
       return { path: RESULT, expected: first!, actual: second! };
     }
     if (isSameWrites(expected.writes, actual.writes)) return null;
+    // A row that only one of them has written or deleted keeps its value in the other.
+    const unwritten = [...expected.writes, ...actual.writes].map(
+      ([name]): Write => [name, view.get(name) ?? null],
+    );
     const [before, after] = [expected, actual].map(({ writes }) =>
-      stateOf([...this.#tables], writes),
+      stateOf([...this.#tables], new Map([...unwritten, ...writes])),
     );
+    if (shown(before, Infinity) !== shown(after, Infinity))
+      return firstDifferingPart('state', before, after);
     const names = ({ writes }: Outcome): string => shown(writes.map(([name]) => name));
-    return (
-      firstDifferingPart('state', before, after) ?? {
-        path: 'the list of written rows',
-        expected: names(expected),
-        actual: names(actual),
-      }
-    );
+    return { path: 'the list of written rows', expected: names(expected), actual: names(actual) };
   }
 
   #note({ task, seed }: Ran, kept: Outcome): void {
-    const { timeline, progress } = this.#parts;
+    const { timeline, progress, hasNotRun } = this.#parts;
     const { index, date: time, version } = this.#last;
     if (task.kind === 'timer' && kept.failure === null) {
       timeline.timer(task.name, seed);
-      progress.ran(task.name);
+      progress.ran(task.name, version.isEarlier);
     }
     if (task.kind === 'migration' && kept.failure === null && !version.isEarlier)
       progress.migrated(task.name);
@@ -378,15 +436,19 @@ export class TableReference {
     ) {
       for (const name of version.executor.declarations.fields) progress.migrated(name);
     }
-    if (task.kind !== 'command' || kept.failure?.thrown instanceof EntryFull) return;
+    if (task.kind !== 'command' || isBuiltIn(task) || kept.failure?.thrown instanceof EntryFull)
+      return;
+    const isUnrun = kept.returned instanceof BuiltInAnswer || isOfOtherVersion(version, task);
     const [request, answer] = [task.subject as Request, answerOf(kept)];
     timeline.command({
       request,
+      call: task.call,
       answer,
       seed,
-      isVoid: hasNotRun(answer[1]) || this.#isExcused(task, kept),
+      isVoid: isUnrun || hasNotRun(answer[1]) || this.#isExcused(task, kept),
     });
-    progress.answered({ kind: 'command', request, index, time }, answer);
+    if (!isUnrun)
+      progress.answered({ kind: 'command', request, index, time }, answer, version.isEarlier);
   }
 
   /** A leader gives up on such a timer only after more runs than a simulation has time for. */
@@ -436,6 +498,7 @@ export class TableReference {
         return state();
       },
       invariants: [...current.spec.invariants.keys()].filter(isUnknown),
+      readLast: (name) => readLast(current, name, this.#rows.at(), this.#last.date, state()),
       evaluate: (name) => {
         const { failure, returned } = evaluate(current, name);
         if (failure === null) return returned;
@@ -472,8 +535,28 @@ export class TableReference {
 const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;
 
-function taskText({ kind, name, subject }: Task): string {
-  if (kind === 'command' || kind === 'query') return showRequest(subject);
+/** It has changed nothing, and is sent again. */
+const isPutOff = ({ failure }: Outcome): boolean =>
+  failure?.thrown instanceof EntryFull || failure?.thrown instanceof IndexNotBuilt;
+
+/** It runs none of the user's code, and writes only the built-in tables. */
+const isBuiltIn = ({ kind, subject }: Task): boolean =>
+  kind === 'bookkeeping' || (kind === 'command' && !isRequest(subject));
+
+/**
+ * The result of a run on a member of the other version may fit no command of the leader. The effect
+ * then runs again.
+ */
+function isOfOtherVersion({ spec }: Version, { call }: Task): boolean {
+  if (call?.effect === undefined) return false;
+  const command = spec.commands.get(call.call[0]);
+  return command === undefined || !parseInput(command.input, inputOf(call.call)).ok;
+}
+
+function taskText(task: Task): string {
+  const { kind, name, subject, call } = task;
+  if (isBuiltIn(task)) return 'the bookkeeping of effects and keys';
+  if (kind === 'command' || kind === 'query') return showSent(subject, call);
   if (kind === 'timer') return `the timer ${name}`;
   if (kind === 'deadline') return `at() of the timer ${name}`;
   if (typeof subject === 'string')
@@ -492,23 +575,6 @@ const resultOf = (outcome: Outcome): unknown =>
     : typeof outcome.returned === 'number'
       ? outcome.returned
       : null;
-
-const isSameBytes = (
-  one: Uint8Array | null | undefined,
-  other: Uint8Array | null | undefined,
-): boolean => (one == null || other == null ? one === other : Buffer.compare(one, other) === 0);
-
-function isSameAnswer(one: unknown, other: unknown): boolean {
-  if (!Array.isArray(one) || !Array.isArray(other)) return one === other;
-  return one[1] === other[1] && isSameBytes(one[0], other[0]);
-}
-
-function isSameWrites(one: readonly Write[], other: readonly Write[]): boolean {
-  return (
-    one.length === other.length &&
-    one.every(([name, value], at) => name === other[at]![0] && isSameBytes(value, other[at]![1]))
-  );
-}
 
 /** A change is `[date, name, value, ...]`. */
 function assertChange(

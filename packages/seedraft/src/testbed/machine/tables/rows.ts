@@ -13,6 +13,7 @@ import {
   tableOfRow,
   type Write,
 } from '#machine';
+import { asTable } from '#simulator';
 
 interface Value {
   readonly since: number;
@@ -74,7 +75,9 @@ const decoded = new WeakMap<Uint8Array, { key: unknown; row: unknown }>();
  * Rows as they are stored, for people and for drawing inputs: the fields, and a Map for a table.
  */
 export function stateOf(tables: readonly string[], rows: Iterable<Write>): object {
-  const maps = new Map(tables.map((name) => [layoutOf(name).rows, new Map<unknown, unknown>()]));
+  const maps = new Map(
+    tables.map((name) => [layoutOf(name).rows, asTable(new Map<unknown, unknown>())]),
+  );
   let fields = {};
   for (const [name, bytes] of rows) {
     const prefix = name.slice(0, name.indexOf('\0') + 1);

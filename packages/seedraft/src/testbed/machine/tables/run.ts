@@ -1,38 +1,86 @@
-/** Puts together the parts of one run of a definition with tables. */
+/** Puts together the parts of the runs of a definition with tables. */
+import { Randomness } from 'seedraft/sim';
 import type { Spec } from '#machine';
 import { type CheckedRun, MACHINE_CHECKS, type RunSetting } from '#simulator';
 import { Checker } from '../checker.ts';
 import { Progress } from '../progress.ts';
 import type { Workload } from '../workload.ts';
 import { alone } from './alone.ts';
+import { Effects } from './effects.ts';
+import { DrawnEffects } from './endings.ts';
+import { Keys } from './keys.ts';
+import { LiveClients } from './live-clients.ts';
+import { LiveResults } from './live-results.ts';
 import { TableMember } from './member.ts';
+import { hasNotRunWith } from './model.ts';
 import { TableReference } from './reference.ts';
 import { Seeds } from './seeded.ts';
 import { Timeline } from './timeline.ts';
 import { Version } from './version.ts';
 
-export function tableRun(
+/** Throws UsageError if the results of an effect cannot be drawn. */
+export function tableRuns(
   spec: Spec,
   earlier: Spec | undefined,
   workload: Workload,
-  { isUpgraded, root, latestDate }: RunSetting,
-): CheckedRun {
-  const checker = new Checker(MACHINE_CHECKS);
-  const current = new Version(spec, false, checker.watch);
-  const before = earlier && new Version(earlier, true, checker.watch);
+  isDrawn: boolean,
+): (setting: RunSetting) => CheckedRun {
+  const drawn = new DrawnEffects(spec, '');
+  const drawnBefore = earlier && new DrawnEffects(earlier, 'before.');
   const isSwitch = earlier !== undefined && earlier.version < spec.version;
-  const progress = new Progress(spec, isSwitch ? spec.migrations.keys() : []);
-  const seeds = new Seeds(root);
-  const timeline = new Timeline(spec, seeds);
-  const reference = new TableReference({ current, checker, progress, seeds, timeline, latestDate });
-  const start = (version: Version): TableMember =>
-    reference.start(version, () => new TableMember(reference, version));
-  return {
-    machine: () => start(current),
-    ...(before && { before: () => start(before) }),
-    workload: workload(isUpgraded, progress),
-    observed: () => ({ handlers: progress.handlers, warnings: checker.watch.warnings }),
-    inputAt: (operation, index) => timeline.inputAt(operation, index),
-    alone,
+
+  return ({ isUpgraded, root, latestDate }) => {
+    const checker = new Checker(MACHINE_CHECKS);
+    const current = new Version(spec, false, checker.watch, drawn);
+    const before = earlier && new Version(earlier, true, checker.watch, drawnBefore!);
+    const progress = new Progress(spec, isSwitch ? spec.migrations.keys() : []);
+    const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
+    const timeline = new Timeline(spec, seeds);
+    const keys = new Keys();
+    const effects: Effects = new Effects({
+      randomness,
+      checker,
+      progress,
+      date: () => reference.headAt(Infinity).date,
+      untilTimer: () => reference.untilDeadline(),
+    });
+    const reference = new TableReference({
+      current,
+      checker,
+      progress,
+      seeds,
+      timeline,
+      effects,
+      keys,
+      latestDate,
+      hasNotRun: hasNotRunWith(earlier),
+    });
+    const results = new LiveResults((index) => reference.headAt(index), seeds);
+    const clients = new LiveClients({
+      randomness,
+      results,
+      versions: before ? [current, before] : [current],
+      lastIndex: () => reference.headAt(Infinity).index,
+    });
+    const start = (version: Version): TableMember =>
+      reference.start(version, () => new TableMember({ reference, effects, results }, version));
+
+    return {
+      machine: () => start(current),
+      ...(before && { before: () => start(before) }),
+      workload: workload(isUpgraded, progress),
+      observed: () => ({ handlers: progress.handlers, warnings: checker.watch.warnings }),
+      inputAt: (operation, index) => timeline.inputAt(operation, index),
+      alone,
+      application: {
+        internalCommands: timeline.internalCommands,
+        isDrawn,
+        offer: (client, query, port) => clients.offer(client, query, port),
+        heal: () => effects.heal(),
+        effects: () => effects.backlog(),
+        liveQueries: () => clients.backlog(),
+        checks: () => ({ S30: effects.checks, S31: keys.checks, S32: clients.checks }),
+      },
+    };
   };
 }

@@ -2,6 +2,7 @@
 import { hash64 } from 'seedraft/codec';
 import { Randomness, type Root } from 'seedraft/sim';
 import { FIRST_DATE, type Substitutes } from '#simulator';
+import { noteCall } from './library-state.ts';
 
 export type Seed = readonly [hi: number, lo: number];
 
@@ -87,14 +88,19 @@ const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unkno
   ['crypto.randomInt', randomInt],
 ]);
 
-export function seeded([hi, lo]: Seed, date: () => number): Substitutes {
+export function seeded([hi, lo]: Seed, date: () => number, onUse?: () => void): Substitutes {
   let stream: { uint32(): number } | undefined;
   const word = (): number => {
     stream ??= new Randomness([hi, lo, hi, lo]).own('handler', hi, lo);
     return stream.uint32();
   };
   return (name) => {
+    onUse?.();
     const substitute = SUBSTITUTES.get(name);
-    return substitute && ((...given) => substitute({ date, word }, ...given));
+    if (substitute === undefined) return undefined;
+    return (...given) => {
+      noteCall(name);
+      return substitute({ date, word }, ...given);
+    };
   };
 }

@@ -1,7 +1,17 @@
 /** What the log of a run tells a model about each operation, besides its input. */
-import { type Answer, decodeAnswer, encodeRequest, type Request, type Spec } from '#machine';
-import type { PlacedOperation } from '#simulator';
-import { inputFromJson, outputToJson } from '../view.ts';
+import {
+  type Answer,
+  type Call,
+  decodeAnswer,
+  decodeWritten,
+  encodeRequest,
+  inputOf,
+  type Request,
+  type Spec,
+  toJson,
+} from '#machine';
+import type { InternalCommand, PlacedOperation } from '#simulator';
+import { inputFromJson, inputToJson, outputToJson, type Sent, sentFromJson } from '../view.ts';
 import type { Seed, Seeds } from './seeded.ts';
 
 /** The clock and chance of a handler. With `isBehind`, timers that were due may not have run. */
@@ -16,8 +26,7 @@ export interface TimerRun extends Moment {
 }
 
 /** The input of an operation in a history. */
-export interface EntryInput extends Moment {
-  readonly input: unknown;
+export interface EntryInput extends Moment, Sent {
   /** The timers that have run since the last command before it. */
   readonly timers: readonly TimerRun[];
   /** Of a command: the output that its entry holds, or none if it is in no entry. */
@@ -28,6 +37,7 @@ export interface EntryInput extends Moment {
 
 export interface Command {
   readonly request: Request;
+  readonly call: Call | undefined;
   readonly answer: Answer;
   readonly seed: Seed;
   readonly isVoid: boolean;
@@ -47,6 +57,7 @@ const FIRST: Entry = { index: 0, time: 0, isBehind: true, results: [], commands:
 export const textOf = ([name, input]: Request): string => `${name} ${input?.join() ?? ''}`;
 
 export class Timeline {
+  readonly internalCommands: InternalCommand[] = [];
   readonly #spec: Spec;
   readonly #seeds: Seeds;
   readonly #entries: Entry[] = [FIRST];
@@ -72,7 +83,20 @@ export class Timeline {
   command(command: Command): void {
     const entry = this.#last;
     entry.commands.push({ ...command, timers: entry.timers });
-    if (!command.isVoid) entry.timers = [];
+    if (command.isVoid) return;
+    const { request, call, answer, seed } = command;
+    if (call?.effect !== undefined) {
+      const { index, time, isBehind, timers } = entry;
+      const [f] = request;
+      const input = inputToJson(this.#spec, f, inputOf(request));
+      this.internalCommands.push({
+        f,
+        input: { input, time, isBehind, seed, timers } satisfies EntryInput,
+        output: outputToJson(decodeAnswer(answer)),
+        index,
+      });
+    }
+    entry.timers = [];
   }
 
   inputAt({ f, input, readOnly, trailing }: PlacedOperation, index: number): EntryInput {
@@ -80,7 +104,7 @@ export class Timeline {
     const { time, isBehind, results } = entry;
     const text = textOf(encodeRequest(f, inputFromJson(this.#spec, f, input)));
     const unrun = {
-      input,
+      ...sentFromJson(input),
       time,
       isBehind,
       seed: this.#seeds.at(text, entry.index),
@@ -95,6 +119,10 @@ export class Timeline {
       return { ...unrun, logged: [] };
     const logged = [outputToJson(decodeAnswer(results[at]))];
     if (command === undefined || command.isVoid) return { ...unrun, logged, isVoid: true };
-    return { ...unrun, seed: command.seed, timers: command.timers, logged };
+    // Equal commands whose outcomes are unknown may have each other's entries.
+    const { caller: _, ...anonymous } = unrun;
+    const { seed, timers, call } = command;
+    const caller = call?.caller && { caller: toJson(decodeWritten(call.caller)) };
+    return { ...anonymous, ...caller, seed, timers, logged };
   }
 }

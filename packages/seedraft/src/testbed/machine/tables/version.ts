@@ -2,6 +2,7 @@
 import { Executor, type Outcome, type RowView, type Spec, Table, type Task } from '#machine';
 import { FIRST_DATE, withSubstitutes } from '#simulator';
 import type { Watch } from '../watch.ts';
+import type { DrawnEffects } from './endings.ts';
 import { type Seed, seeded } from './seeded.ts';
 
 /** What a task has got besides the rows. */
@@ -9,6 +10,8 @@ export interface Conditions {
   readonly seed: Seed;
   readonly maxBytes: number;
   readonly changedIndexes: ReadonlySet<string>;
+  /** Called when it uses the clock or chance. */
+  readonly onAmbient?: () => void;
 }
 
 export const NO_CONDITIONS: Conditions = {
@@ -22,10 +25,11 @@ const SEEDED: ReadonlySet<Task['kind']> = new Set(['command', 'query', 'timer'])
 export class Version {
   readonly spec: Spec;
   readonly isEarlier: boolean;
+  readonly effects: DrawnEffects;
   readonly #watch: Watch;
   #executor: Executor | undefined;
 
-  constructor(spec: Spec, isEarlier: boolean, watch: Watch) {
+  constructor(spec: Spec, isEarlier: boolean, watch: Watch, effects: DrawnEffects) {
     const migrations = Array.from(spec.migrations, ([name, one]) => [name, pure(one)] as const);
     const state = (): object =>
       watch.anywhere('state()', () =>
@@ -38,6 +42,7 @@ export class Version {
       );
     this.spec = { ...spec, state, migrations: new Map(migrations) };
     this.isEarlier = isEarlier;
+    this.effects = effects;
     this.#watch = watch;
   }
 
@@ -48,17 +53,17 @@ export class Version {
   }
 
   /** Every task runs through this, on a member and in the reference. */
-  around(task: Task, seed: Seed, run: () => Outcome): Outcome {
-    const substitutes = SEEDED.has(task.kind) ? seeded(seed, () => task.time) : null;
+  around(task: Task, seed: Seed, run: () => Outcome, onAmbient?: () => void): Outcome {
+    const substitutes = SEEDED.has(task.kind) ? seeded(seed, () => task.time, onAmbient) : null;
     const handler =
       task.kind === 'deadline' ? `at() of the timer ${task.name}` : `the ${task.kind} ${task.name}`;
     return this.#watch.anywhere(handler, () => withSubstitutes(substitutes, run));
   }
 
-  run(task: Task, view: RowView, { seed, maxBytes, changedIndexes }: Conditions): Outcome {
-    return this.around(task, seed, () =>
-      this.executor.run(task, { view, maxBytes, changedIndexes }),
-    );
+  run(task: Task, view: RowView, conditions: Conditions): Outcome {
+    const { seed, maxBytes, changedIndexes, onAmbient } = conditions;
+    const run = (): Outcome => this.executor.run(task, { view, maxBytes, changedIndexes });
+    return this.around(task, seed, run, onAmbient);
   }
 
   /** Reads the rows as a query does, but without its limits. */

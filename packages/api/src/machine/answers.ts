@@ -1,0 +1,92 @@
+/** The answers of a machine's HTTP API: `{ result }` or `{ error: { code, message, outcome } }`. */
+import type { ClientReply } from 'seedraft/replica';
+import { RejectedError, toJson, UnsendableResult, UnstorableError } from '#machine';
+import type { Gateway, GatewayRequest } from '../gateway.ts';
+import { type HttpAnswer, json } from '../http.ts';
+import { reasonOf } from '../reason.ts';
+
+/** Refusals that a retry cannot fix. All others are 503. */
+const REFUSAL_STATUSES: Readonly<Record<string, number>> = {
+  BAD_REQUEST: 400,
+  UNAUTHORIZED: 401,
+  ENTRY_TOO_LARGE: 413,
+  MACHINE_ERROR: 500,
+  STATE_LIMIT: 507,
+};
+
+/** Without tables, these codes are the user's. */
+const TABLE_STATUSES: ReadonlyMap<string, number> = new Map([
+  ['UNKNOWN_OPERATION', 404],
+  ['KEY_REUSED', 422],
+  ['LIMIT_EXCEEDED', 422],
+  ['TOO_MANY_KEYS', 429],
+  ['TOO_MANY_LIVE_QUERIES', 429],
+  ['MACHINE_ERROR', 500],
+  ['TOO_MANY_EFFECTS', 503],
+  ['TRY_AGAIN', 503],
+  ['STATE_LIMIT', 507],
+]);
+
+/** Ends a request with an error. */
+export class Failure extends Error {
+  readonly status: number;
+  readonly code: string;
+
+  constructor(status: number, code: string, message: string) {
+    super(message);
+    this.status = status;
+    this.code = code;
+  }
+}
+
+export const refused = (code: string, message: string): Failure =>
+  new Failure(REFUSAL_STATUSES[code] ?? 503, code, message);
+
+export function failureOf(gateway: Gateway, reply: Exclude<ClientReply, { type: 'Ok' }>): Failure {
+  const { code, sentence, isDefinite } = reasonOf(reply, gateway.status({ digest: false }));
+  return isDefinite ? refused(code, sentence) : new Failure(504, code, sentence);
+}
+
+export async function ask(
+  gateway: Gateway,
+  request: GatewayRequest,
+): Promise<Extract<ClientReply, { type: 'Ok' }>> {
+  const reply = await gateway.ask(request);
+  if (reply.type === 'Ok') return reply;
+  throw failureOf(gateway, reply);
+}
+
+export const resultBody = (result: unknown): object =>
+  result === undefined ? {} : { result: toJson(result) };
+
+/** Throws what is no error of the request. */
+export function describeError(
+  thrown: unknown,
+  hasTables: boolean,
+): { status: number; body: object } {
+  if (thrown instanceof Failure) return errorWith(thrown.status, thrown.code, thrown.message);
+  if (thrown instanceof UnstorableError) return errorWith(400, 'INVALID_INPUT', thrown.message);
+  if (thrown instanceof UnsendableResult) {
+    const { code, message, outcome } = thrown;
+    return { status: 500, body: { error: { code, message, outcome } } };
+  }
+  if (!(thrown instanceof RejectedError)) throw thrown;
+
+  const { code, message, details } = thrown as RejectedError;
+  const status = hasTables ? TABLE_STATUSES.get(code) : undefined;
+  return errorWith(code === 'INVALID_INPUT' ? 400 : (status ?? 409), code, message, details);
+}
+
+function errorWith(
+  status: number,
+  code: string,
+  message: string,
+  details?: unknown,
+): { status: number; body: object } {
+  const outcome = code === 'INTERNAL' || status === 504 ? 'unknown' : 'not applied';
+  const shown = details === undefined ? undefined : toJson(details);
+  return { status, body: { error: { code, message, outcome, details: shown } } };
+}
+
+export const error = (status: number, code: string, message: string): HttpAnswer =>
+  json(status, errorWith(status, code, message).body);

@@ -1,0 +1,166 @@
+/**
+ * The HTTP API of a user's state machine (docs/http.md). The body of a request is its input as
+ * JSON.
+ */
+import { createHash } from 'node:crypto';
+import type { StateMachine } from 'seedraft/replica';
+import {
+  type Call,
+  type Caller,
+  callOperation,
+  DefinedMachine,
+  needsTables,
+  type Request,
+  TableMachine,
+} from '#machine';
+import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
+import { type HttpAnswer, type HttpContext, HttpDialect, type HttpRequest, json } from '../http.ts';
+import type { Dialect } from '../listener.ts';
+import { type Handler, type Routes, router } from '../routes.ts';
+import { ask, describeError, error, Failure, refused, resultBody } from './answers.ts';
+import { LiveStreams } from './live-streams.ts';
+import { openApiDocument } from './openapi-document.ts';
+import { assertOperation, idempotencyKeyOf, inputOf, modeOf } from './requests.ts';
+
+const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
+const INDEX_HEADER = 'seedraft-index';
+
+interface Context extends HttpContext {
+  readonly gateway: Gateway;
+  warn(message: string): void;
+}
+
+/** Null for an operator's token, or none. */
+type MachineRoutes = Routes<Caller | null>;
+
+export function machineHttp(machine: StateMachine, context: Context): Dialect {
+  const hasTables = machine instanceof TableMachine;
+  const streams = hasTables ? new LiveStreams(machine.spec, context.gateway, context.access) : null;
+  const isDefinition = hasTables || machine instanceof DefinedMachine;
+  const routes = isDefinition
+    ? definitionRoutes(machine, context.gateway, streams)
+    : classRoutes(context.gateway);
+  const known = [...Object.keys(routes.write), ...Object.keys(routes.read)].join(', ');
+  const route = router(routes, (status, message) =>
+    error(status, ROUTE_ERRORS[status], status === 404 ? `${message} Use ${known}` : message),
+  );
+  let warnsOfKeys = !hasTables;
+
+  async function answer(request: HttpRequest): Promise<HttpAnswer> {
+    if (warnsOfKeys && request.headers['idempotency-key'] !== undefined) {
+      warnsOfKeys = false;
+      context.warn(
+        `A request has an Idempotency-Key, which is ignored: ${needsTables('idempotency keys')}.`,
+      );
+    }
+    // An operator's token never reaches the definition.
+    const isCallers =
+      hasTables && machine.spec.caller && request.access === 'none' && request.token !== '';
+    if (!isCallers) return route(request, null);
+    const caller = await machine.callers.of(request.token);
+    if ('code' in caller) throw refused(caller.code, caller.reason);
+    // This port has nothing but the machine's operations.
+    return route({ ...request, access: 'write' }, caller);
+  }
+
+  return new HttpDialect(context, {
+    answer: (request) =>
+      answer(request).catch((thrown) => {
+        const { status, body } = describeError(thrown, hasTables);
+        return json(status, body);
+      }),
+    error,
+    drainUpgraded: async () => streams?.endAll(),
+  });
+}
+
+function definitionRoutes(
+  { spec, machineInfo }: DefinedMachine | TableMachine,
+  gateway: Gateway,
+  streams: LiveStreams | null,
+): MachineRoutes {
+  const hasTables = streams !== null;
+  const call =
+    (group: 'commands' | 'queries'): Handler<Caller | null> =>
+    async ([name], caller, request) => {
+      assertOperation(spec, group, name);
+      const [input, mode] = [inputOf(request), modeOf(request)];
+      const key = hasTables && group === 'commands' ? idempotencyKeyOf(request) : undefined;
+      let index: number | undefined;
+      const send = async (plain: Request): Promise<unknown> => {
+        const operation =
+          caller === null && key === undefined
+            ? plain
+            : ({
+                call: plain,
+                ...(caller !== null && { caller: caller.bytes }),
+                ...(key !== undefined && { key: [caller?.id ?? scopeOf(request.token), key] }),
+              } satisfies Call);
+        const reply = await ask(
+          gateway,
+          group === 'commands'
+            ? { type: 'Command', command: operation }
+            : { type: 'Query', mode, query: operation },
+        );
+        index = reply.index;
+        return reply.value;
+      };
+
+      const operation = { name, schema: hasTables ? null : spec[group].get(name)!.input };
+      const { status, body } = await callOperation(operation, input, send, {
+        timeout: defaultGatewayLimits.within,
+      }).then(
+        (result) => ({ status: 200, body: resultBody(result) }),
+        (thrown: unknown) => describeError(thrown, hasTables),
+      );
+      const headers = {
+        [INDEX_HEADER]: String(index),
+        'access-control-expose-headers': INDEX_HEADER,
+      };
+      // A shared cache must not give one caller's result to another.
+      return json(status, body, {
+        ...(index !== undefined && headers),
+        'cache-control': 'no-store',
+      });
+    };
+
+  const live =
+    (one: boolean): Handler<Caller | null> =>
+    async ([name], caller, request) => {
+      if (streams === null)
+        throw new Failure(400, 'BAD_REQUEST', `The ${needsTables('live queries')}.`);
+      return streams.open(one ? name : null, caller, request);
+    };
+
+  let document: HttpAnswer | undefined;
+  return {
+    read: {
+      'GET /queries/:name': call('queries'),
+      'POST /queries/:name': call('queries'),
+      'GET /live/:name': live(true),
+      'POST /live/:name': live(true),
+      'POST /live': live(false),
+      'GET /openapi.json': async () => (document ??= json(200, openApiDocument(spec, hasTables))),
+      'GET /': async () => json(200, machineInfo),
+    },
+    write: { 'POST /commands/:name': call('commands') },
+    admin: {},
+  };
+}
+
+/** The log must not hold the token, and a part of its hash tells it from the few others. */
+const scopeOf = (token: string): string =>
+  token && createHash('sha256').update(token).digest('hex').slice(0, 12);
+
+/** The operations of a class have no names, so the body is the whole command or query. */
+function classRoutes(gateway: Gateway): MachineRoutes {
+  const success = ({ value }: { readonly value: unknown }): HttpAnswer =>
+    json(200, resultBody(value));
+  const command: Handler<unknown> = async (_, __, request) =>
+    success(await ask(gateway, { type: 'Command', command: inputOf(request) ?? null }));
+  const query: Handler<unknown> = async (_, __, request) => {
+    const mode = modeOf(request);
+    return success(await ask(gateway, { type: 'Query', mode, query: inputOf(request) ?? null }));
+  };
+  return { read: { 'POST /query': query }, write: { 'POST /command': command }, admin: {} };
+}

@@ -1,0 +1,61 @@
+/** Reads the parts of a request to a machine's HTTP API. All throw Failure. */
+import type { ReadMode } from 'seedraft/replica';
+import { fromJson, publicNames, type Spec } from '#machine';
+import type { HttpRequest } from '../http.ts';
+import { parseJsonBytes } from '../json-value.ts';
+import { Failure } from './answers.ts';
+
+const READ_MODES: readonly ReadMode[] = ['linearizable', 'lease', 'stale'];
+/** A string of RFC 8941, as the draft asks; and the bare text that most clients send. */
+const QUOTED_KEY = /^"((?:[ !#-[\]-~]|\\["\\])*)"$/;
+const BARE_KEY = /^[!#-~][!-~]*$/;
+const MAX_KEY_LENGTH = 255;
+
+/** Undefined for an empty body. A GET has it in the parameter `input` instead. */
+export function jsonOf({ body, query, method }: HttpRequest): unknown {
+  const text =
+    body.length === 0 && method !== 'POST' ? Buffer.from(query.get('input') ?? '') : body;
+  if (text.length === 0) return undefined;
+  const parsed = parseJsonBytes(text);
+  if (parsed.ok) return parsed.value;
+  throw new Failure(400, parsed.code, parsed.message);
+}
+
+export function inputFrom(json: unknown): unknown {
+  try {
+    return fromJson(json, 'input');
+  } catch (thrown) {
+    throw new Failure(400, 'INVALID_INPUT', (thrown as Error).message);
+  }
+}
+
+export const inputOf = (request: HttpRequest): unknown => inputFrom(jsonOf(request));
+
+export function modeOf({ query }: HttpRequest): ReadMode {
+  const written = query.get('mode') ?? 'linearizable';
+  const mode = READ_MODES.find((one) => one === written);
+  if (mode !== undefined) return mode;
+  throw new Failure(400, 'BAD_REQUEST', `mode must be one of ${READ_MODES.join(', ')}.`);
+}
+
+export function idempotencyKeyOf({ headers }: HttpRequest): string | undefined {
+  const text = headers['idempotency-key'] as string | undefined;
+  if (text === undefined) return undefined;
+  const key = BARE_KEY.test(text) ? text : QUOTED_KEY.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
+  if (key !== undefined && key !== '' && key.length <= MAX_KEY_LENGTH) return key;
+  throw new Failure(
+    400,
+    'BAD_REQUEST',
+    'Send one Idempotency-Key of 1 to 255 ASCII characters, such as a UUID.',
+  );
+}
+
+export function assertOperation(spec: Spec, group: 'commands' | 'queries', name: string): void {
+  if (spec[group].get(name)?.isInternal === false) return;
+  const known = publicNames(spec[group]);
+  throw new Failure(
+    404,
+    'UNKNOWN_OPERATION',
+    `The ${group} of the machine are: ${known.join(', ') || 'none'}.`,
+  );
+}

@@ -1,0 +1,74 @@
+/**
+ * A typed client over `fetch`, for browsers and any other runtime. It needs only the type of the
+ * definition, so a page ships none of its code.
+ *
+ * @module seedraft/browser
+ */
+import type { MachineDefinition } from '../define.ts';
+import { RejectedError, type Rejection, type TableRejection } from '../rejection.ts';
+import type { CallOptions, ErrorOf, Errors, LiveMethods, Methods, QueryOptions } from '../types.ts';
+import { LiveStream } from './live-stream.ts';
+import { type ConnectOptions, Members } from './members.ts';
+
+export { RejectedError } from '../rejection.ts';
+export { type ConnectOptions, RequestError } from './members.ts';
+
+export interface CommandOptions extends Omit<CallOptions, 'token'> {
+  /** Default: a random one for each call. Give your own to repeat a call after a reload. */
+  readonly idempotencyKey?: string;
+}
+
+type KeyRejection = Rejection<'KEY_REUSED', string> | Rejection<'TOO_MANY_KEYS', string>;
+
+export type Client<Definition> =
+  Definition extends MachineDefinition<infer _, infer Commands, infer Queries>
+    ? {
+        readonly commands: Methods<Commands, CommandOptions>;
+        readonly queries: Methods<Queries, Omit<QueryOptions, 'token'>>;
+        /** Yields the result of a query, and then each new one. Leave the loop to end it. */
+        readonly live: LiveMethods<Queries, Pick<CallOptions, 'signal'>>;
+        /** Whether the machine has rejected an operation with this error. Narrows its `code`. */
+        isRejection(
+          error: unknown,
+        ): error is Errors<Commands> | Errors<Queries> | ErrorOf<TableRejection | KeyRejection>;
+      }
+    : never;
+
+/**
+ * Creates a client of a definition with tables. It connects when it is first used.
+ *
+ * @example
+ * ```ts
+ * import type seats from './seats.ts';
+ * const client = connect<typeof seats>({ urls: ['https://a.example', 'https://b.example'] });
+ * for await (const free of client.live.free()) show(free);
+ * ```
+ */
+export function connect<Definition>(options: ConnectOptions): Client<Definition> {
+  const members = new Members(options);
+  const stream = new LiveStream(members);
+  const client = {
+    commands: methods((name, input, given?: CommandOptions) => members.command(name, input, given)),
+    queries: methods((name, input, given?: QueryOptions) => members.query(name, input, given)),
+    live: methods((name, input, given?: CallOptions) => stream.follow(name, input, given?.signal)),
+    isRejection: (error: unknown): boolean => error instanceof RejectedError,
+  };
+  return client as Client<Definition>;
+}
+
+function methods<Options>(
+  call: (name: string, input: unknown, options?: Options) => unknown,
+): object {
+  // `await` and JSON.stringify would otherwise call the cluster.
+  const isOperation = (name: string | symbol): name is string =>
+    typeof name === 'string' && name !== 'then' && name !== 'toJSON';
+  return new Proxy(
+    {},
+    {
+      get: (_, name) =>
+        isOperation(name)
+          ? (input: unknown, options?: Options) => call(name, input, options)
+          : undefined,
+    },
+  );
+}

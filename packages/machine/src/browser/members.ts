@@ -1,0 +1,229 @@
+/** Sends requests to one member after another, until one answers. */
+import { RejectedError, Rejection } from '../rejection.ts';
+import type { CallOptions, QueryOptions } from '../types.ts';
+import { fromJson, toJson } from '../values/json.ts';
+
+export interface ConnectOptions {
+  /** The HTTP ports of the members, or a load balancer in front of them. */
+  readonly urls: readonly string[];
+  /** A function is called for each request, so it can renew the token. */
+  readonly token?: string | (() => string | undefined | Promise<string | undefined>);
+  /** Of a call with all its retries, in milliseconds. Default 30,000. */
+  readonly timeout?: number;
+}
+
+type Outcome = 'not applied' | 'unknown';
+
+/** A request has failed, and not because the machine has rejected it. */
+export class RequestError extends Error {
+  override readonly name = 'RequestError';
+  readonly code: string;
+  /** With `unknown`, the command may have taken effect: repeat it with the same idempotency key. */
+  readonly outcome: Outcome;
+  /** Of a command. */
+  readonly idempotencyKey: string | undefined;
+
+  constructor(code: string, message: string, outcome: Outcome, idempotencyKey?: string) {
+    super(`${code}: ${message}`);
+    this.code = code;
+    this.outcome = outcome;
+    this.idempotencyKey = idempotencyKey;
+  }
+}
+
+export interface Body {
+  readonly result?: unknown;
+  readonly error?: {
+    readonly code: string;
+    readonly message: string;
+    readonly outcome: Outcome;
+    readonly details?: unknown;
+  };
+}
+
+/** A member gives up after 5 s, so one that takes longer is gone. In ms. */
+const ATTEMPT = 7000;
+const DEFAULT_TIMEOUT = 30_000;
+const FIRST_BACKOFF = 50;
+const LAST_BACKOFF = 2000;
+
+/** Whether another member, or a later attempt, may do better. */
+export function isTransient(status: number, { error }: Body): boolean {
+  if (status === 408 || status === 503) return true;
+  if (error === undefined) return status >= 500 || status === 429;
+  return error.outcome === 'unknown' || error.code === 'OVERLOADED';
+}
+
+/** The message of a rejection begins with the name of its operation. */
+export function errorOf(
+  name: string,
+  error: NonNullable<Body['error']>,
+  outcome = error.outcome,
+  key?: string,
+): Error {
+  const { code, message, details } = error;
+  if (outcome === 'not applied' && message.startsWith(`${name} was rejected`))
+    return new RejectedError(name, new Rejection(code, fromJson(details, 'details')));
+  return new RequestError(code, message, outcome, key);
+}
+
+export function badReply(url: string, status: number): NonNullable<Body['error']> {
+  const message = `${url} answered with status ${status}. Is it the HTTP port of a member?`;
+  return { code: 'BAD_REPLY', message, outcome: 'not applied' };
+}
+
+export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
+    signal?.addEventListener('abort', end);
+  });
+}
+
+export class Members {
+  /** The index of the latest command that was answered. */
+  lastIndex = 0;
+  readonly #options: ConnectOptions;
+  /** Counts upwards. Requests stay with one member for as long as it answers. */
+  #current: number;
+
+  constructor(options: ConnectOptions) {
+    if (!Array.isArray(options.urls) || options.urls.length === 0)
+      throw new TypeError("urls: name at least one member, such as ['http://127.0.0.1:8080']");
+    this.#options = options;
+    this.#current = Math.floor(Math.random() * options.urls.length);
+  }
+
+  /** Throws for a token or key that no header can hold, which must not count as a lost request. */
+  async headers(key?: string): Promise<Headers> {
+    const { token: given } = this.#options;
+    const token = typeof given === 'function' ? await given() : given;
+    return new Headers({
+      'content-type': 'application/json',
+      ...(token && { authorization: `Bearer ${token}` }),
+      ...(key !== undefined && { 'idempotency-key': JSON.stringify(key) }),
+    });
+  }
+
+  /** The member to ask, and a function that moves on from it unless another request has. */
+  choose(): { readonly url: string; leave(): void } {
+    const { urls } = this.#options;
+    const chosen = this.#current;
+    const leave = (): void => {
+      if (this.#current === chosen) this.#current += 1;
+    };
+    return { url: urls[chosen % urls.length]!.replace(/\/$/, ''), leave };
+  }
+
+  /** In ms. Each member is tried once before the first wait. */
+  backoff(failures: number): number {
+    const rounds = failures - this.#options.urls.length;
+    return rounds < 0
+      ? 0
+      : Math.min(FIRST_BACKOFF * 2 ** rounds, LAST_BACKOFF) * (0.5 + Math.random() / 2);
+  }
+
+  command(
+    name: string,
+    input: unknown,
+    options: CallOptions & { readonly idempotencyKey?: string } = {},
+  ): Promise<unknown> {
+    // `randomUUID` is missing on pages without TLS.
+    const key = options.idempotencyKey ?? crypto.getRandomValues(new Uint32Array(4)).join('-');
+    return this.#call(name, `/commands/${encodeURIComponent(name)}`, input, options, key);
+  }
+
+  query(name: string, input: unknown, options: QueryOptions = {}): Promise<unknown> {
+    const mode = options.mode === undefined ? '' : `?mode=${options.mode}`;
+    return this.#call(name, `/queries/${encodeURIComponent(name)}${mode}`, input, options);
+  }
+
+  async #call(
+    name: string,
+    path: string,
+    input: unknown,
+    options: CallOptions,
+    key?: string,
+  ): Promise<unknown> {
+    const { timeout = this.#options.timeout ?? DEFAULT_TIMEOUT, signal } = options;
+    const deadline = performance.now() + timeout;
+    const body = input === undefined ? '' : JSON.stringify(toJson(input));
+    let outcome: Outcome = 'not applied';
+    let last: NonNullable<Body['error']> = {
+      code: 'TIMEOUT',
+      message: 'no member has answered',
+      outcome,
+    };
+
+    for (let failures = 1; !signal?.aborted && performance.now() < deadline; failures += 1) {
+      const headers = await this.headers(key).catch((thrown: unknown) => {
+        if (outcome === 'not applied') throw thrown;
+        // An earlier attempt may have run, so the caller needs its key.
+        throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
+      });
+      const { url, leave } = this.choose();
+      const answer = await attempt(
+        url + path,
+        { method: 'POST', headers, body },
+        Math.min(ATTEMPT, deadline - performance.now()),
+        signal,
+      );
+      if (answer !== null && !isTransient(answer.status, answer.body)) {
+        const {
+          status,
+          index,
+          body: { result, error },
+        } = answer;
+        if (key !== undefined && index > this.lastIndex) this.lastIndex = index;
+        if (status === 200) return fromJson(result, 'result');
+        // An answer that is kept under the key is that of every attempt.
+        const isKept = index >= 0 && status !== 429 && status !== 507;
+        throw errorOf(name, error ?? badReply(url, status), isKept ? 'not applied' : outcome, key);
+      }
+
+      last = answer?.body.error ?? last;
+      if (key !== undefined && answer?.body.error?.outcome !== 'not applied') outcome = 'unknown';
+      leave();
+      await sleep(Math.min(this.backoff(failures), deadline - performance.now()), signal);
+    }
+    if (signal?.aborted)
+      throw new RequestError('ABORTED', 'the call was aborted by its signal', outcome, key);
+    throw errorOf(name, last, outcome, key);
+  }
+}
+
+/** Null if no whole answer has come. The index is -1 unless the machine has answered. */
+async function attempt(
+  url: string,
+  init: RequestInit,
+  timeout: number,
+  signal: AbortSignal | undefined,
+): Promise<{ status: number; index: number; body: Body } | null> {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort();
+  const timer = setTimeout(abort, timeout);
+  signal?.addEventListener('abort', abort);
+  try {
+    const response = await fetch(url, { ...init, signal: controller.signal });
+    const index = Number(response.headers.get('seedraft-index') ?? -1);
+    const body = await bodyOf(response);
+    // A server that answers every path with its page is no member.
+    return { status: response.ok && index === -1 ? 404 : response.status, index, body };
+  } catch {
+    return null;
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
+  }
+}
+
+/** Empty if it is not that of a member, as the error of a proxy. */
+export async function bodyOf(response: Response): Promise<Body> {
+  const isJson = response.headers.get('content-type') === 'application/json';
+  const body = (isJson ? await response.json() : {}) as Body | null;
+  return typeof body?.error?.message === 'string' ? body : { result: body?.result };
+}

@@ -1,0 +1,86 @@
+/** The answers to commands that had an idempotency key. docs/http.md states the limits. */
+import { Hash64 } from 'seedraft/codec';
+import { type Answer, encodeAnswer } from '../../protocol.ts';
+import { reject } from '../../rejection.ts';
+import type { Call } from '../operations.ts';
+import { encodeKey } from '../rows/keys.ts';
+import type { RowView } from '../rows/layout.ts';
+import { table } from '../table.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+import { addToCount, builtIn, countOf, reading } from './tables.ts';
+
+export const KEY_LIFETIME = 24 * 3_600_000;
+const MAX_KEYS_OF_CALLER = 100_000;
+/** All of an application's servers may share one operator's token. */
+const MAX_KEYS_OF_OTHERS = 10_000_000;
+
+type KeyedCall = Call & Required<Pick<Call, 'key'>>;
+
+interface KeyRow {
+  /** Of the command's name and input. */
+  readonly hash: string;
+  readonly answer: Answer;
+  readonly expiresAt: number;
+}
+
+const keysIn = builtIn(
+  '$keys',
+  table<KeyedCall['key'], KeyRow>().index('expiry', ({ expiresAt }) => expiresAt),
+);
+
+const KEY_REUSED = encodeAnswer(
+  reject(
+    'KEY_REUSED',
+    'this idempotency key was used for another command or input. Use a new key for each command',
+  ),
+);
+
+export const hasKey = (call: Call | undefined): call is KeyedCall => call?.key !== undefined;
+
+/** The answer that the command gets without being run, if there is one. */
+export function answerForKey(transaction: Transaction, call: KeyedCall): Answer | undefined {
+  const row = keysIn(transaction).get(call.key);
+  if (row !== undefined) return row.hash === hashOf(call) ? row.answer : KEY_REUSED;
+
+  const limit = call.caller === undefined ? MAX_KEYS_OF_OTHERS : MAX_KEYS_OF_CALLER;
+  if (countOf(transaction, ['keys', call.key[0]]) < limit) return undefined;
+  const message = `you have used ${limit} idempotency keys within 24 hours. Wait until some expire`;
+  return encodeAnswer(reject('TOO_MANY_KEYS', message));
+}
+
+export function storeAnswer(
+  transaction: Transaction,
+  call: KeyedCall,
+  answer: Answer,
+  time: number,
+): void {
+  keysIn(transaction).set(call.key, { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME });
+  addToCount(transaction, ['keys', call.key[0]], 1);
+}
+
+/** What the row, its index entry and the counters add to an entry, besides the answer. */
+export const bytesOfKey = ({ key }: Pick<KeyedCall, 'key'>): number =>
+  3 * encodeKey(key).length + 320;
+
+/** Deletes at least one key if one has expired, and further ones while `bytes` last. */
+export function deleteExpired(transaction: Transaction, time: number, bytes: number): void {
+  const keys = keysIn(transaction);
+  let left = bytes;
+  for (const key of keys.by.expiry.keys({ to: time, limit: 500 })) {
+    const isFirst = left === bytes;
+    left -= bytesOfKey({ key });
+    // A large answer counts towards the limit of bytes read.
+    if (!isFirst && (left < 0 || transaction.bytesRead > bytes)) return;
+    keys.delete(key);
+    addToCount(transaction, ['keys', key[0]], -1);
+  }
+}
+
+export const nextExpiry = (view: RowView): number =>
+  keysIn(reading(view)).by.expiry.first()?.expiresAt ?? Infinity;
+
+function hashOf({ call: [name, input] }: Call): string {
+  const hash = new Hash64().text(name);
+  const { hi, lo } = (input === undefined ? hash : hash.bytes(input)).digest();
+  return `${hi} ${lo}`;
+}

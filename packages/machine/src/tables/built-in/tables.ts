@@ -1,0 +1,55 @@
+/** The tables that every definition has besides its own. Handlers cannot reach them. */
+import { encodeKey, type Key } from '../rows/keys.ts';
+import { layoutOf, type RowView } from '../rows/layout.ts';
+import { Table } from '../table.ts';
+import { decodeCatalog } from '../transactions/catalog.ts';
+import type { Declarations, TableDeclaration } from '../transactions/declarations.ts';
+import { Transaction } from '../transactions/transaction.ts';
+
+const NAMES = ['$effects', '$keys', '$counters'] as const;
+
+export const isBuiltInName = (name: string): boolean => NAMES.some((one) => one === name);
+
+/** Returns a function that opens the table in a transaction. */
+export function builtIn<K extends Key, Row, Indexes>(
+  name: (typeof NAMES)[number],
+  { indexes }: Table<K, Row, Indexes>,
+): (transaction: Transaction) => Table<K, Row, Indexes> {
+  const layout = layoutOf(name);
+  const declaration: TableDeclaration = { name, layout, indexes, initialRows: [], isBuiltIn: true };
+  return (transaction) => new Table(() => transaction.table(declaration), indexes);
+}
+
+const countersIn = builtIn('$counters', new Table<Key, number>());
+
+export const countOf = (transaction: Transaction, name: Key): number =>
+  countersIn(transaction).get(name) ?? 0;
+
+export function addToCount(transaction: Transaction, name: Key, amount: number): void {
+  if (amount === 0) return;
+  const count = countOf(transaction, name) + amount;
+  if (count === 0) countersIn(transaction).delete(name);
+  else countersIn(transaction).set(name, count);
+}
+
+export const rowOfCount = (name: Key): string => layoutOf('$counters').rows + encodeKey(name);
+
+const NO_DECLARATIONS: Declarations = {
+  version: 0,
+  tables: [],
+  fields: [],
+  initialFields: new Uint8Array(0),
+  migrations: new Map(),
+};
+const NO_INDEXES: ReadonlySet<string> = new Set();
+
+/** A transaction that reads the built-in tables, and runs none of the user's code. */
+export const reading = (view: RowView): Transaction =>
+  new Transaction({
+    declarations: NO_DECLARATIONS,
+    view,
+    catalog: decodeCatalog(undefined),
+    mode: 'inspect',
+    maxBytes: Infinity,
+    changedIndexes: NO_INDEXES,
+  });

@@ -1,0 +1,175 @@
+/** Turns tokens into callers, outside of any transaction. A token goes no further than this. */
+import type { Refusal, Supervisor } from 'seedraft/replica';
+import { parseInput } from '../schema.ts';
+import type { CallerSpec } from '../spec.ts';
+import { encodeRow } from '../values/cbor.ts';
+import { errorOf } from './evaluation/supervised.ts';
+import { fieldsOf } from './operations.ts';
+import { isSameBytes } from './transactions/stored-row.ts';
+
+export interface Caller {
+  readonly id: string;
+  readonly bytes: Uint8Array;
+}
+
+/** All in ms. docs/callers.md states them. */
+const TIMEOUT = 3000;
+const MAX_AGE_OF_CHECK = 1000;
+const IDLE_CHECK = 5000;
+const MAX_TOKEN_LENGTH = 16_384;
+const MAX_ID_LENGTH = 255;
+const MAX_CALLER_BYTES = 16_384;
+
+const INVALID: Refusal = { code: 'UNAUTHORIZED', reason: 'The token is not valid. Get a new one.' };
+const NO_CALLERS: Refusal = {
+  code: 'UNAUTHORIZED',
+  reason: "This machine has no callers: send no caller's token.",
+};
+const TIMED_OUT: Refusal = {
+  code: 'NOT_READY',
+  reason: 'The token could not be checked within 3 s. Try again.',
+};
+
+interface Check {
+  readonly at: number;
+  readonly found: Promise<Caller | Refusal>;
+}
+
+/** Lets a stream send only while its token stands for the same caller. */
+export interface Guard {
+  /** Calls `send` once the token is known to be valid. A later call replaces one that waits. */
+  whenValid(send: () => void): void;
+  stop(): void;
+}
+
+export class Callers {
+  readonly #spec: CallerSpec | undefined;
+  readonly #supervisor: () => Supervisor;
+  /** The latest check of each token that has streams, and their number. */
+  readonly #streams = new Map<string, { check: Check; count: number }>();
+
+  constructor(spec: CallerSpec | undefined, supervisor: () => Supervisor) {
+    this.#spec = spec;
+    this.#supervisor = supervisor;
+  }
+
+  /** Replaces the token of an operation with its caller. Null if it has none. */
+  authenticate(operation: unknown): Promise<{ readonly operation: unknown } | Refusal> | null {
+    const { token, call, after } = fieldsOf(operation);
+    if (token === undefined) return null;
+    return this.of(token).then((found) =>
+      'code' in found
+        ? found
+        : {
+            operation: {
+              call: call ?? null,
+              caller: found.bytes,
+              ...(after !== undefined && { after }),
+            },
+          },
+    );
+  }
+
+  /** Never rejects. */
+  of(token: unknown): Promise<Caller | Refusal> {
+    const spec = this.#spec;
+    if (spec === undefined) return Promise.resolve(NO_CALLERS);
+    if (typeof token !== 'string' || token === '' || token.length > MAX_TOKEN_LENGTH)
+      return Promise.resolve(INVALID);
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, TIMEOUT, TIMED_OUT).unref();
+      void this.#find(spec, token).then((found) => {
+        clearTimeout(timer);
+        resolve(found);
+      });
+    });
+  }
+
+  async #find({ fromToken, schema }: CallerSpec, token: string): Promise<Caller | Refusal> {
+    try {
+      const returned = await fromToken(token);
+      if (returned === undefined || returned === null) return INVALID;
+      const parsed = parseInput(schema, returned);
+      if (parsed.ok) return callerOf(parsed.value);
+      throw new TypeError(`what it returned does not fit caller.schema: ${parsed.message}`);
+    } catch (thrown) {
+      const { message, frames } = errorOf(thrown);
+      const hidden = (text: string): string => text.replaceAll(token, '<token>');
+      const error = { message: hidden(message), frames: frames.map(hidden) };
+      this.#supervisor().onTransaction({
+        kind: 'caller',
+        name: '',
+        milliseconds: 0,
+        outcome: 'failed',
+        error,
+      });
+      return INVALID;
+    }
+  }
+
+  /** Calls `onCaller` once, and `onEnd` when the token no longer stands for that caller. */
+  guard(token: string, onCaller: (caller: Uint8Array) => void, onEnd: () => void): Guard {
+    const shared = this.#streams.get(token) ?? { check: this.#check(token), count: 0 };
+    this.#streams.set(token, shared);
+    shared.count += 1;
+    let caller: Uint8Array | undefined;
+    let validAt = -Infinity;
+    let waiting: (() => void) | null = null;
+    let [isChecking, isStopped] = [false, false];
+
+    const check = async (): Promise<void> => {
+      if (isChecking) return;
+      isChecking = true;
+      if (performance.now() - shared.check.at > MAX_AGE_OF_CHECK) shared.check = this.#check(token);
+      const { at, found } = shared.check;
+      const result = await found;
+      isChecking = false;
+      if (isStopped) return;
+      if ('code' in result || !isSameBytes(caller ?? result.bytes, result.bytes)) {
+        stop();
+        onEnd();
+        return;
+      }
+      validAt = at;
+      if (caller === undefined) onCaller(result.bytes);
+      caller = result.bytes;
+      const send = waiting;
+      waiting = null;
+      send?.();
+    };
+    const timer = setInterval(() => void check(), IDLE_CHECK).unref();
+    const stop = (): void => {
+      if (isStopped) return;
+      isStopped = true;
+      clearInterval(timer);
+      if (--shared.count === 0) this.#streams.delete(token);
+    };
+    const whenValid = (send: () => void): void => {
+      const isValid = waiting === null && performance.now() - validAt <= MAX_AGE_OF_CHECK;
+      waiting = isValid ? null : send;
+      if (isValid) send();
+      else void check();
+    };
+    void check();
+    return { whenValid, stop };
+  }
+
+  #check(token: string): Check {
+    return { at: performance.now(), found: this.of(token) };
+  }
+}
+
+/** Throws TypeError unless the value is a caller. */
+export function callerOf(value: unknown): Caller {
+  const id = (value as { readonly id?: unknown } | null | undefined)?.id;
+  const isId =
+    typeof id === 'number' ||
+    (typeof id === 'string' && id !== '' && id.length <= MAX_ID_LENGTH && !/\p{Cs}/u.test(id));
+  if (!isId)
+    throw new TypeError(
+      'a caller must be an object whose id is a number, or a string of 1 to 255 characters',
+    );
+  const bytes = encodeRow(value, MAX_CALLER_BYTES, () => 'caller');
+  if (bytes === null) throw new TypeError('a caller must have at most 16 KiB');
+  return { id: typeof id === 'number' ? `#${id}` : `:${id}`, bytes };
+}

@@ -1,0 +1,63 @@
+/** Calls the handlers of effects, in real time. */
+import { parseInput } from '../../schema.ts';
+import type { Spec } from '../../spec.ts';
+
+export interface Run {
+  readonly name: string;
+  readonly key: string;
+  readonly input: unknown;
+}
+
+export type Ending = { readonly result: unknown } | { readonly thrown: unknown };
+
+export class Performer {
+  readonly #effects: Spec['effects'];
+  readonly #running = new Set<() => void>();
+
+  constructor({ effects }: Spec) {
+    this.#effects = effects;
+  }
+
+  /** Calls `done` once, and never before it has returned. */
+  perform(run: Run, done: (ending: Ending) => void): void {
+    const controller = new AbortController();
+    const timeout = this.#effects.get(run.name)?.timeout;
+    const end = (ending: Ending): void => {
+      clearTimeout(timer);
+      if (this.#running.delete(stop)) done(ending);
+    };
+    const stop = (): void => {
+      clearTimeout(timer);
+      controller.abort(new Error('the member is stopping'));
+    };
+    const onTimeout = (): void => {
+      const thrown = new DOMException(`it has not ended within ${timeout} ms`, 'TimeoutError');
+      end({ thrown });
+      controller.abort(thrown);
+    };
+    const timer = timeout && setTimeout(onTimeout, timeout);
+    this.#running.add(stop);
+
+    // The handler must not run in the middle of the member's turn.
+    Promise.resolve()
+      .then(() => this.#call(run, controller.signal))
+      .then(
+        (result) => end({ result }),
+        (thrown: unknown) => end({ thrown }),
+      );
+  }
+
+  #call({ name, key, input }: Run, signal: AbortSignal): unknown {
+    const effect = this.#effects.get(name);
+    if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
+    const parsed = parseInput(effect.input, input);
+    if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);
+    return effect.run(parsed.value, { key, signal });
+  }
+
+  stop(): void {
+    const running = [...this.#running];
+    this.#running.clear();
+    for (const stop of running) stop();
+  }
+}

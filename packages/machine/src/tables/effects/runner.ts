@@ -1,0 +1,136 @@
+/**
+ * Starts the committed effects that are due while this member leads, and proposes how each run has
+ * ended. A run keeps its place until that entry is applied, so one leader does not start it twice.
+ * Another leader may, which is why effects run at least once.
+ */
+import type { Supervisor } from 'seedraft/replica';
+import { encodeRequest, retryDelayOf } from '../../protocol.ts';
+import type { Spec } from '../../spec.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import {
+  arePaused,
+  type EffectRow,
+  effectsIn,
+  inOrderOfDue,
+  waitingNames,
+} from '../built-in/effects.ts';
+import { reading } from '../built-in/tables.ts';
+import { describeThrown } from '../evaluation/answers.ts';
+import { shortened } from '../evaluation/bookkeeping.ts';
+import { errorOf } from '../evaluation/supervised.ts';
+import type { Call, EndOfRun } from '../operations.ts';
+import type { RowView } from '../rows/layout.ts';
+import { type Ending, Performer, type Run } from './performer.ts';
+
+/** How long a result waits after its proposal has failed, in ms. */
+const PROPOSE_AGAIN = 100;
+const MAX_RESULT_BYTES = 1 << 20;
+
+interface Started {
+  readonly name: string;
+  /** How it has ended, while that waits to be proposed again. */
+  unsent: Call | EndOfRun | null;
+}
+
+export class EffectRunner {
+  /** The simulator replaces this, and draws the ending. */
+  perform: (run: Run, done: (ending: Ending) => void) => void;
+  /** The date from which `start` has something to do. */
+  dueAt = -Infinity;
+  readonly #spec: Spec;
+  readonly #supervisor: () => Supervisor;
+  readonly #performer: Performer;
+  readonly #started = new Map<string, Started>();
+  /** The date of the last `start`. */
+  #date = 0;
+
+  constructor(spec: Spec, supervisor: () => Supervisor) {
+    this.#spec = spec;
+    this.#supervisor = supervisor;
+    this.#performer = new Performer(spec);
+    this.perform = (run, done) => this.#performer.perform(run, done);
+  }
+
+  start(rows: RowView, date: number): void {
+    this.#date = date;
+    this.dueAt = Infinity;
+    for (const [key, started] of [...this.#started])
+      if (started.unsent) this.#propose(key, started, started.unsent);
+
+    const transaction = reading(rows);
+    if (arePaused(transaction)) return;
+    for (const name of waitingNames(rows)) {
+      // An effect that this version lacks fails, and so shows in the status.
+      let free = this.#spec.effects.get(name)?.concurrency ?? 1;
+      for (const started of this.#started.values()) if (started.name === name) free -= 1;
+
+      for (const [key, dueAt] of free > 0 ? inOrderOfDue(rows, name) : []) {
+        if (this.#started.has(key)) continue;
+        if (dueAt > date) this.dueAt = Math.min(this.dueAt, dueAt);
+        else this.#run(key, effectsIn(transaction).get(key)!);
+        if (dueAt > date || --free === 0) break;
+      }
+    }
+  }
+
+  #run(key: string, row: EffectRow): void {
+    const { name, input } = row;
+    const started: Started = { name, unsent: null };
+    this.#started.set(key, started);
+    const began = this.#supervisor().now();
+    this.perform({ name, key, input: decodeWritten(input) }, (ending) => {
+      const [command, failure] = this.#commandFor(key, row, ending);
+      const report = {
+        kind: 'effect',
+        name,
+        milliseconds: this.#supervisor().now() - began,
+      } as const;
+      this.#supervisor().onTransaction(
+        failure === null
+          ? { ...report, outcome: 'ok' }
+          : { ...report, outcome: 'failed', error: errorOf(failure.thrown) },
+      );
+      this.#propose(key, started, command);
+    });
+  }
+
+  #commandFor(
+    key: string,
+    row: EffectRow,
+    ending: Ending,
+  ): [Call | EndOfRun, { readonly thrown: unknown } | null] {
+    const onResult = this.#spec.effects.get(row.name)?.onResult;
+    try {
+      if ('thrown' in ending) throw ending.thrown;
+      if (onResult === undefined) return [{ effect: key }, null];
+      const call = encodeRequest(onResult, {
+        input: decodeWritten(row.input),
+        result: ending.result,
+      });
+      if (call[1]!.length > MAX_RESULT_BYTES)
+        throw new RangeError('its result has more than 1 MiB');
+      return [{ call, effect: key }, null];
+    } catch (thrown) {
+      return [
+        { effect: key, failure: [row.failures, shortened(describeThrown(thrown))] },
+        { thrown },
+      ];
+    }
+  }
+
+  /** No session is needed, since only the first result of an effect counts. */
+  #propose(key: string, started: Started, command: Call | EndOfRun): void {
+    started.unsent = null;
+    this.#supervisor().propose(command, (answer) => {
+      const delay = answer === undefined ? PROPOSE_AGAIN : retryDelayOf(answer);
+      if (delay === undefined) this.#started.delete(key);
+      else started.unsent = command;
+      this.dueAt = Math.min(this.dueAt, delay === undefined ? -Infinity : this.#date + delay);
+    });
+  }
+
+  /** Aborts the runs. Their endings are not reported. */
+  stop(): void {
+    this.#performer.stop();
+  }
+}

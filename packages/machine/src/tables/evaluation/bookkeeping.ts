@@ -1,0 +1,127 @@
+/** The transactions on the built-in tables. They run none of the user's code. */
+import { reject } from '../../rejection.ts';
+import type { Spec } from '../../spec.ts';
+import type { HandlerContext } from '../../types.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import {
+  type EffectRow,
+  effectsIn,
+  postponeEffect,
+  removeEffect,
+  retryEffect,
+  setPaused,
+  TOO_MANY_EFFECTS,
+} from '../built-in/effects.ts';
+import { bytesOfKey, deleteExpired, hasKey, storeAnswer } from '../built-in/idempotency-keys.ts';
+import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
+import { IndexNotBuilt } from '../transactions/table-rows.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+import { answerOf, describeThrown, EntryFull, MAX_MESSAGE_LENGTH, STATE_LIMIT } from './answers.ts';
+import { BuiltInAnswer, type Outcome, type Recording, type Task } from './executor.ts';
+
+/** Of the row of an effect and its index entries, besides its input and its error. */
+const EFFECT_BYTES = 768;
+const PAGE = { rows: 1000, bytes: 1 << 20 };
+
+function task(
+  name: 'record' | 'expiry' | 'pause',
+  time: number,
+  run: (transaction: Transaction) => unknown,
+): Task {
+  return {
+    kind: 'bookkeeping',
+    name,
+    time,
+    mode: 'write',
+    run: (_, transaction) => void run(transaction),
+  };
+}
+
+export const expiryTask = (time: number, bytes: number): Task =>
+  task('expiry', time, (transaction) => deleteExpired(transaction, time, bytes / 2));
+
+/** The old cluster may have run the waiting effects, and those that timers will emit again. */
+export const pauseTask = ({ effects }: Spec, time: number): Task =>
+  task('pause', time, (transaction) => {
+    if (effects.size > 0 || effectsIn(transaction).size > 0) setPaused(transaction, true);
+  });
+
+/** Undefined for a command that leaves no record. */
+export function recordingOf(call: Call, time: number): Recording | undefined {
+  const recording = (
+    bytes: number,
+    write: (transaction: Transaction, outcome: Outcome) => unknown,
+  ): Recording => ({
+    bytes,
+    taskFor: (outcome) =>
+      isFinal(outcome) ? task('record', time, (one) => write(one, outcome)) : null,
+  });
+  if (hasKey(call))
+    return recording(bytesOfKey(call), (transaction, outcome) =>
+      storeAnswer(transaction, call, answerOf(outcome), time),
+    );
+
+  const { effect, call: request } = call;
+  if (effect === undefined) return undefined;
+  return recording(EFFECT_BYTES + (request[1]?.length ?? 0), (transaction, { failure }) => {
+    if (failure === null) return removeEffect(transaction, effect);
+    const error = shortened(`the command ${request[0]} failed: ${describeThrown(failure.thrown)}`);
+    return postponeEffect(transaction, effect, { error, time });
+  });
+}
+
+/** Whether the handler has run, and was not refused for a cause that passes. */
+function isFinal({ returned, failure }: Outcome): boolean {
+  if (failure === null) return !(returned instanceof BuiltInAnswer);
+  const { thrown } = failure;
+  const isPutOff = thrown instanceof EntryFull || thrown instanceof IndexNotBuilt;
+  return !isPutOff && thrown !== STATE_LIMIT && thrown !== TOO_MANY_EFFECTS;
+}
+
+/** The cut may leave half of a surrogate pair, which no frame can hold. */
+export const shortened = (message: string): string =>
+  message.slice(0, MAX_MESSAGE_LENGTH).replace(/\p{Cs}/gu, '?');
+
+export function endRun(
+  transaction: Transaction,
+  key: string,
+  failure: EndOfRun['failure'],
+  time: number,
+): void {
+  if (failure === undefined) removeEffect(transaction, key);
+  else postponeEffect(transaction, key, { failures: failure[0], error: failure[1], time });
+}
+
+/** A waiting effect, as an operator's `list` returns it. */
+export interface ListedEffect extends Omit<EffectRow, 'input'> {
+  readonly key: string;
+  readonly input: unknown;
+}
+
+/** `retry` and `drop` return the keys that they have found. */
+export function administerEffects(
+  kind: 'command' | 'query',
+  request: EffectsRequest['effects'],
+  transaction: Transaction,
+  context: HandlerContext,
+): unknown {
+  const [verb, operand] = Array.isArray(request) ? request : [];
+  if (kind === 'query' && verb === 'list' && typeof operand === 'string')
+    return pageAfter(transaction, operand);
+  if (kind === 'command' && verb === 'resume') return setPaused(transaction, false);
+  if (kind === 'command' && Array.isArray(operand)) {
+    if (verb === 'drop') return operand.filter((key) => removeEffect(transaction, key));
+    if (verb === 'retry')
+      return operand.filter((key) => retryEffect(transaction, key, context.time));
+  }
+  return reject('INVALID_INPUT', 'effects can be listed, retried, dropped and resumed');
+}
+
+function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
+  const page: ListedEffect[] = [];
+  for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
+    page.push({ key, ...row, input: decodeWritten(row.input) });
+    if (transaction.bytesRead > PAGE.bytes) break;
+  }
+  return page;
+}

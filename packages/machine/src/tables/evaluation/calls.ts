@@ -1,0 +1,146 @@
+/** The transaction of a command or query. */
+import { encodeAnswer, importedBy } from '../../protocol.ts';
+import { Rejection, reject } from '../../rejection.ts';
+import type { Spec } from '../../spec.ts';
+import type { HandlerContext } from '../../types.ts';
+import { callOf } from '../../validation.ts';
+import { decodeWritten } from '../../values/cbor.ts';
+import { effectsIn } from '../built-in/effects.ts';
+import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
+import { type Call, fieldsOf, isCall } from '../operations.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
+import { Emitter } from './emitter.ts';
+import { BuiltInAnswer, type Task } from './executor.ts';
+
+/** Reading either property of a query's context has consequences, so both may be getters. */
+interface Context extends HandlerContext {
+  onCallerRead?(): void;
+}
+
+export function callTask(
+  spec: Spec,
+  kind: 'command' | 'query',
+  operation: unknown,
+  context: Context,
+): Task {
+  const call = isCall(operation) ? operation : undefined;
+  const request = call?.call ?? operation;
+  const isCommand = kind === 'command';
+  const given: unknown = Array.isArray(request) ? request[0] : undefined;
+  const isKnown =
+    typeof given === 'string' && (isCommand ? spec.commands : spec.queries).has(given);
+  const record = isCommand && call !== undefined ? recordingOf(call, context.time) : undefined;
+  const task: Task = {
+    kind,
+    name: isKnown ? given : '',
+    subject: request,
+    time: isCommand ? context.time : 0,
+    mode: isCommand ? 'write' : 'read',
+    call,
+    record,
+    run(state, transaction) {
+      const builtIn = Array.isArray(request)
+        ? undefined
+        : runBuiltIn(kind, request, transaction, context);
+      if (builtIn !== undefined) return builtIn;
+      return isCommand
+        ? runCommand(spec, request, call, state, transaction, context.time)
+        : runQuery(spec, request, call, state, context);
+    },
+  };
+  // V8 takes microseconds to make an object with a getter, and a command needs none.
+  return isCommand ? task : Object.defineProperty(task, 'time', { get: () => context.time });
+}
+
+function runCommand(
+  { commands, effects }: Spec,
+  request: unknown,
+  call: Call | undefined,
+  state: object,
+  transaction: Transaction,
+  time: number,
+): unknown {
+  const stored = hasKey(call) ? answerForKey(transaction, call) : undefined;
+  if (stored !== undefined) return new BuiltInAnswer(stored);
+  const effect = call?.effect;
+  // The result of another run has come first, or an operator has dropped the effect.
+  if (effect !== undefined && !effectsIn(transaction).has(effect))
+    return new BuiltInAnswer(encodeAnswer(undefined));
+
+  const found = callOf(commands, request, true, effect === undefined);
+  if (found instanceof Rejection) {
+    if (effect !== undefined)
+      throw new TypeError(`the result of an effect does not fit: ${found.details}`);
+    // A corrected request may use its key again.
+    return hasKey(call) ? new BuiltInAnswer(encodeAnswer(found)) : found;
+  }
+
+  const emitter = new Emitter(effects, transaction);
+  const context = { time, caller: decodeCaller(call), emit: emitter.emit };
+  const returned = found.operation.run(state, found.input, context);
+  // The result of an effect frees the room that it takes.
+  if (!(returned instanceof Rejection)) emitter.store(time, effect === undefined);
+  return returned;
+}
+
+function runQuery(
+  { queries }: Spec,
+  request: unknown,
+  call: Call | undefined,
+  state: object,
+  given: Context,
+): unknown {
+  const found = callOf(queries, request);
+  if (found instanceof Rejection) return found;
+  let caller: unknown;
+  const context = {
+    get time(): number {
+      return given.time;
+    },
+    get caller(): unknown {
+      given.onCallerRead?.();
+      caller ??= decodeCaller(call);
+      return caller;
+    },
+  };
+  return found.operation.run(state, found.input, context);
+}
+
+/** Decoded for each transaction, since a handler may change the object. */
+const decodeCaller = (call: Call | undefined): unknown =>
+  call?.caller && decodeWritten(call.caller);
+
+/** Undefined for anything that is not built in. */
+function runBuiltIn(
+  kind: 'command' | 'query',
+  operation: unknown,
+  transaction: Transaction,
+  context: Context,
+): unknown {
+  const { effects, effect, failure } = fieldsOf(operation);
+  const answered = (result: unknown): BuiltInAnswer => new BuiltInAnswer(encodeAnswer(result));
+  if (effects !== undefined)
+    return answered(administerEffects(kind, effects, transaction, context));
+  if (kind === 'query') return undefined;
+  if (effect !== undefined) return answered(endRun(transaction, effect, failure, context.time));
+  const imported = importedBy(operation);
+  return imported && importRows(imported, transaction);
+}
+
+function importRows(
+  imported: NonNullable<ReturnType<typeof importedBy>>,
+  transaction: Transaction,
+): unknown {
+  if (imported instanceof Rejection) return imported;
+  const { tables } = transaction.setting.declarations;
+  const table = tables.find(({ name }) => name === imported.table);
+  if (table === undefined) {
+    return reject(
+      'INVALID_INPUT',
+      `the machine has the tables: ${tables.map(({ name }) => name).join(', ')}`,
+    );
+  }
+  for (const [key, row] of imported.rows) transaction.table(table).set(key, row);
+  return imported.rows.length;
+}

@@ -1,0 +1,82 @@
+/** What a query has read, so that only a write to those rows and ranges runs it again. */
+import { firstFrom } from 'seedraft/codec';
+import { ownerOf, type RowView } from '../rows/layout.ts';
+
+/** The names from the first (included) to the second (excluded). */
+export type NameRange = readonly [from: string, before: string];
+
+export interface ReadSet {
+  readonly names: readonly string[];
+  /** In order, and apart from each other and from `names`. */
+  readonly ranges: readonly NameRange[];
+}
+
+export const NO_READS: ReadSet = { names: [], ranges: [] };
+
+export const sizeOf = ({ names, ranges }: ReadSet): number => names.length + ranges.length;
+
+export function isSameReadSet(one: ReadSet, other: ReadSet): boolean {
+  return (
+    one.names.length === other.names.length &&
+    one.ranges.length === other.ranges.length &&
+    one.names.every((name, at) => name === other.names[at]) &&
+    one.ranges.every(
+      ([from, before], at) => from === other.ranges[at]![0] && before === other.ranges[at]![1],
+    )
+  );
+}
+
+export class RecordingView implements RowView {
+  readonly #view: RowView;
+  readonly #names = new Set<string>();
+  readonly #ranges: NameRange[] = [];
+
+  constructor(view: RowView) {
+    this.#view = view;
+  }
+
+  get(name: string): Uint8Array | undefined {
+    this.#names.add(name);
+    return this.#view.get(name);
+  }
+
+  /** A row beyond the one that is found would not change the answer. */
+  seek(from: string, before: string, isReverse: boolean): string | undefined {
+    const found = this.#view.seek(from, before, isReverse);
+    if (found === undefined) this.#ranges.push([from, before]);
+    else this.#ranges.push(isReverse ? [found, before] : [from, `${found}\0`]);
+    return found;
+  }
+
+  /** Beyond `maxSize`, it keeps one range for each table, from its first read to its last. */
+  readSet(maxSize: number): ReadSet {
+    const ranges = merged(this.#ranges, (last, from) => from <= last[1]);
+    const isCovered = (name: string): boolean => {
+      const range = ranges[firstFrom(ranges.length, (at) => ranges[at]![1] <= name)];
+      return range !== undefined && range[0] <= name;
+    };
+    const names = [...this.#names].filter((name) => !isCovered(name));
+    if (names.length + ranges.length <= maxSize) return { names, ranges };
+
+    const all = [...ranges, ...names.map((name): NameRange => [name, `${name}\0`])];
+    const isSameTable = ([first]: NameRange, from: string): boolean =>
+      first[0] === from[0] && ownerOf(first) === ownerOf(from) && ownerOf(from) !== '';
+    return { names: [], ranges: merged(all, isSameTable) };
+  }
+}
+
+function merged(
+  ranges: readonly NameRange[],
+  joins: (last: NameRange, from: string) => boolean,
+): NameRange[] {
+  const all: NameRange[] = [];
+  const sorted = ranges
+    .filter(([from, before]) => from < before)
+    .sort(([one], [other]) => (one < other ? -1 : 1));
+  for (const range of sorted) {
+    const last = all.at(-1);
+    if (last === undefined || !joins(last, range[0])) all.push(range);
+    else if (range[1] > last[1]) all[all.length - 1] = [last[0], range[1]];
+  }
+  return all;
+}

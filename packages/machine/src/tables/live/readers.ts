@@ -1,0 +1,63 @@
+/**
+ * Finds the readers of a row. A range is filed under the prefix that its two ends share, which all
+ * names in it begin with, so a write meets only the ranges near it.
+ */
+import { type NameRange, type ReadSet, sizeOf } from './read-set.ts';
+
+export class Readers<Reader> {
+  /** The names and ranges of all readers. */
+  size = 0;
+  readonly #byName = new Map<string, Set<Reader>>();
+  /** By the length of the prefix, and the prefix. */
+  readonly #byPrefix = new Map<number, Map<string, Map<NameRange, Reader>>>();
+
+  add(reader: Reader, reads: ReadSet): void {
+    this.size += sizeOf(reads);
+    for (const name of reads.names) ensure(this.#byName, name, () => new Set()).add(reader);
+    for (const range of reads.ranges) {
+      const prefix = prefixOf(range);
+      const prefixes = ensure(this.#byPrefix, prefix.length, () => new Map());
+      ensure(prefixes, prefix, () => new Map()).set(range, reader);
+    }
+  }
+
+  delete(reader: Reader, reads: ReadSet): void {
+    this.size -= sizeOf(reads);
+    for (const name of reads.names) remove(this.#byName, name, reader);
+    for (const range of reads.ranges) {
+      const prefix = prefixOf(range);
+      const prefixes = this.#byPrefix.get(prefix.length)!;
+      remove(prefixes, prefix, range);
+      if (prefixes.size === 0) this.#byPrefix.delete(prefix.length);
+    }
+  }
+
+  collect(name: string, found: Set<Reader>): void {
+    for (const reader of this.#byName.get(name) ?? []) found.add(reader);
+    for (const [length, prefixes] of this.#byPrefix) {
+      for (const [[from, before], reader] of prefixes.get(name.slice(0, length)) ?? [])
+        if (from <= name && name < before) found.add(reader);
+    }
+  }
+}
+
+function prefixOf([from, before]: NameRange): string {
+  let length = 0;
+  while (length < from.length && from[length] === before[length]) length += 1;
+  return from.slice(0, length);
+}
+
+function ensure<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
+  if (!map.has(key)) map.set(key, create());
+  return map.get(key)!;
+}
+
+function remove<Item>(
+  map: Map<string, { delete(item: Item): void; size: number }>,
+  key: string,
+  item: Item,
+): void {
+  const items = map.get(key)!;
+  items.delete(item);
+  if (items.size === 0) map.delete(key);
+}

@@ -1,0 +1,38 @@
+/** From the query of a watch to a subscriber, whose token is checked for as long as it lasts. */
+import { tryAgain } from '../../protocol.ts';
+import type { Callers } from '../callers.ts';
+import { fieldsOf, isCall, type LiveRequest } from '../operations.ts';
+import type { LiveQueries, Notify } from './live-queries.ts';
+
+/** Returns a function that ends it, or null if the query is no LiveRequest. */
+export function watchLive(
+  live: LiveQueries,
+  callers: Callers,
+  query: unknown,
+  notify: Notify,
+): (() => void) | null {
+  const { after, token } = fieldsOf(query);
+  if (!isCall(query) || typeof after !== 'number' || !(after >= 0)) return null;
+  const request: LiveRequest = { call: query.call, after };
+  if (token === undefined || live.refusalOf(query.call) !== null)
+    return live.subscribe({ ...request, ...(query.caller && { caller: query.caller }) }, notify);
+
+  let unsubscribe = (): void => {};
+  const guard = callers.guard(
+    token,
+    (caller) => {
+      unsubscribe = live.subscribe({ ...request, caller }, (index, answer) =>
+        guard.whenValid(() => notify(index, answer)),
+      );
+    },
+    // The client reads again, and so learns of its new caller or of the refusal.
+    () => {
+      unsubscribe();
+      notify(0, tryAgain(0));
+    },
+  );
+  return () => {
+    guard.stop();
+    unsubscribe();
+  };
+}

@@ -1,0 +1,131 @@
+/**
+ * A branch of the tree, and its bytes: the number of children, their checksums, what their names
+ * begin with, and the rest of each.
+ */
+import { allocateOffHeap } from 'seedraft/codec';
+import { AFTER } from './keys.ts';
+import type { Leaf } from './leaf.ts';
+
+export type Page = Leaf | Branch;
+
+const MAX_CHILDREN = 64;
+
+export class Branch {
+  /** 1 if its children are leaves. */
+  readonly height: number;
+  /** The lowest name that each child may hold. */
+  readonly lows: string[];
+  /** Outdated for a child that is changed. */
+  readonly checksums: number[];
+  /** Null for a child that is not in memory. */
+  readonly children: (Page | null)[];
+  isChanged = false;
+  /** The encoded `lows`, until they change. */
+  #names: string | null = null;
+  #wasAppended = false;
+  /** Tried first, since a scan stays in one child. */
+  #lastPosition = 0;
+
+  constructor(height: number, lows: string[], checksums: number[], children: (Page | null)[]) {
+    this.height = height;
+    this.lows = lows;
+    this.checksums = checksums;
+    this.children = children;
+  }
+
+  static decode(height: number, { buffer, byteOffset, length }: Uint8Array): Branch {
+    const bytes = Buffer.from(buffer, byteOffset, length);
+    const branch = new Branch(height, [], [], []);
+    const count = bytes.readUint16LE(0);
+    branch.#names = bytes.toString('latin1', 2 + 4 * count);
+    const [prefix, ...rests] = branch.#names.split(AFTER);
+    for (const [n, rest] of rests.entries()) {
+      branch.lows.push(prefix! + rest);
+      branch.checksums.push(bytes.readInt32LE(2 + 4 * n));
+      branch.children.push(null);
+    }
+    return branch;
+  }
+
+  encode(): Uint8Array {
+    const { length } = this;
+    this.#names ??= encodeNames(this.lows);
+    const encoded = allocateOffHeap(2 + 4 * length + this.#names.length);
+    const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
+    bytes.writeUint16LE(length, 0);
+    for (let n = 0; n < length; n += 1) bytes.writeInt32LE(this.checksums[n]!, 2 + 4 * n);
+    bytes.write(this.#names, 2 + 4 * length, 'latin1');
+    return encoded;
+  }
+
+  get low(): string {
+    return this.lows[0]!;
+  }
+
+  get length(): number {
+    return this.lows.length;
+  }
+
+  get isOverfull(): boolean {
+    return this.length > MAX_CHILDREN;
+  }
+
+  get isSparse(): boolean {
+    return this.length < MAX_CHILDREN / 4;
+  }
+
+  /** The position of the child that would hold this name. */
+  positionOf(name: string): number {
+    const { lows } = this;
+    const last = this.#lastPosition;
+    let low = 1;
+    let high = lows.length;
+    if (last < high && name >= lows[last]!) {
+      if (last + 1 === high || name < lows[last + 1]!) return last;
+      low = last + 2;
+    } else high = Math.min(high, last);
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (name < lows[middle]!) high = middle;
+      else low = middle + 1;
+    }
+    this.#lastPosition = low - 1;
+    return low - 1;
+  }
+
+  insert(at: number, child: Page): void {
+    this.#wasAppended = at === this.length;
+    this.#names = null;
+    this.lows.splice(at, 0, child.low);
+    this.checksums.splice(at, 0, 0);
+    this.children.splice(at, 0, child);
+  }
+
+  remove(at: number): void {
+    this.#names = null;
+    for (const list of [this.lows, this.checksums, this.children]) list.splice(at, 1);
+  }
+
+  /** Like `Leaf.split`. */
+  split(): Branch {
+    const kept = this.#wasAppended ? MAX_CHILDREN - MAX_CHILDREN / 8 : this.length >> 1;
+    const { height, lows, checksums, children } = this;
+    this.#names = null;
+    return new Branch(height, lows.splice(kept), checksums.splice(kept), children.splice(kept));
+  }
+
+  append(other: Branch): void {
+    this.#names = null;
+    this.lows.push(...other.lows);
+    this.checksums.push(...other.checksums);
+    this.children.push(...other.children);
+    this.#wasAppended = false;
+  }
+}
+
+function encodeNames(sorted: readonly string[]): string {
+  const [first, last] = [sorted[0]!, sorted.at(-1)!];
+  let shared = 0;
+  while (shared < first.length && first[shared] === last[shared]) shared += 1;
+  return [first.slice(0, shared), ...sorted.map((name) => name.slice(shared))].join(AFTER);
+}

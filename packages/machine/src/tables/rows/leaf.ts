@@ -1,0 +1,250 @@
+/**
+ * A leaf of the tree. It is searched and changed as bytes, so that its rows are not on the heap.
+ *
+ * A cell has the number of characters that its name shares with the leaf's (1 byte), the lengths of
+ * the rest of the name and of the value (2 bytes each), and then these two.
+ */
+import { asciiDecode, copyBytes, copyInto, unitAt } from 'seedraft/codec';
+import { EMPTY } from './layout.ts';
+
+/** The hash of a row's name and value, and their length. */
+export type Summary = readonly [hi: number, lo: number, bytes: number];
+/** A leaf holds the value of a small row, and the summary of a large one. */
+export type Held = Uint8Array | Summary;
+
+export const MAX_HELD_BYTES = 256;
+/** A change of one row writes its whole leaf. With its checksum, the codec pools one this small. */
+const MAX_BYTES = 1000;
+/** With room for the row that makes it split. */
+export const LEAF_CAPACITY = 1152;
+const LEAVES_PER_BLOCK = 32;
+
+const HEAD = 5;
+const MAX_SHARED = 255;
+const SUMMARY_BYTES = 12;
+/** Set in the length of a value that is a summary. */
+const IS_SUMMARY = 0x8000;
+
+export class Leaf {
+  /** The lowest name that it may hold, and its own. */
+  readonly low: string;
+  length: number;
+  isChanged = false;
+  /** See `Tree.#generation`. */
+  generation = 0;
+  #bytes: Uint8Array;
+  /** The result of the last `#find`, where a scan goes on, and whether that cell had the name. */
+  #lastFound = 0;
+  #isFound = false;
+  #wasAppended = false;
+
+  constructor(low: string, bytes: Uint8Array = EMPTY) {
+    this.low = low;
+    this.#bytes = roomFor(bytes.length);
+    this.#bytes.set(bytes);
+    this.length = bytes.length;
+  }
+
+  get isOverfull(): boolean {
+    return this.length > MAX_BYTES && this.#next(0) < this.length;
+  }
+
+  get isSparse(): boolean {
+    return this.length < MAX_BYTES / 4;
+  }
+
+  get(name: string): Held | undefined {
+    const at = this.#find(name, this.#sharedBy(name));
+    return this.#isFound ? this.#heldAt(at) : undefined;
+  }
+
+  /** The first name that is not less than `from`. */
+  first(from: string): string | undefined {
+    const at = from <= this.low ? 0 : this.#find(from, this.#sharedBy(from));
+    return at < this.length ? this.#nameAt(at) : undefined;
+  }
+
+  /** The last name that is less than `before`. */
+  last(before: string): string | undefined {
+    const end = before <= this.low ? 0 : this.#find(before, this.#sharedBy(before));
+    let at = 0;
+    while (at < end && this.#next(at) < end) at = this.#next(at);
+    return end === 0 ? undefined : this.#nameAt(at);
+  }
+
+  rows(): (readonly [name: string, held: Held])[] {
+    const rows: (readonly [string, Held])[] = [];
+    for (let at = 0; at < this.length; at = this.#next(at))
+      rows.push([this.#nameAt(at), this.#heldAt(at)]);
+    return rows;
+  }
+
+  /** Adds, replaces or, with null, removes a row. Returns what it held before. */
+  put(name: string, held: Held | null): Held | undefined {
+    const shared = this.#sharedBy(name);
+    const at = this.#find(name, shared);
+    const previous = this.#isFound ? this.#heldAt(at) : undefined;
+    const end = this.#isFound ? this.#next(at) : at;
+    this.#wasAppended = at === this.length;
+    if (held === null) this.#resize(at, end, 0);
+    else this.#write(at, end, name, shared, held);
+    return previous;
+  }
+
+  /** Returns the upper part. Rows that arrive in order, as in a restore, leave it nearly full. */
+  split(): Leaf {
+    const kept = this.#wasAppended ? MAX_BYTES - MAX_BYTES / 8 : this.length / 2;
+    let at = this.#next(0);
+    while (at < kept && this.#next(at) < this.length) at = this.#next(at);
+    const right = this.#copyFrom(at);
+    this.length = at;
+    this.#lastFound = 0;
+    return right;
+  }
+
+  /** Only the names that share as much with this leaf's as the first can share more with that. */
+  #copyFrom(first: number): Leaf {
+    const bytes = this.#bytes;
+    const right = new Leaf(this.#nameAt(first));
+    right.#resize(0, 0, this.length - first);
+    const [copy, { low }] = [right.#bytes, right];
+    let [at, to] = [first, 0];
+    for (; at < this.length && bytes[at] === bytes[first]; at = this.#next(at)) {
+      const rest = uint16At(bytes, at + 1);
+      const shared = bytes[at]!;
+      const most = Math.min(rest, low.length - shared, MAX_SHARED - shared);
+      let more = 0;
+      while (more < most && bytes[at + HEAD + more] === bytes[first + HEAD + more]) more += 1;
+      copy[to] = shared + more;
+      setUint16(copy, to + 1, rest - more);
+      setUint16(copy, to + 3, uint16At(bytes, at + 3));
+      copyInto(copy, to + HEAD, bytes, at + HEAD + more, this.#next(at));
+      to += this.#next(at) - at - more;
+    }
+    copyInto(copy, to, bytes, at, this.length);
+    right.length = to + this.length - at;
+    return right;
+  }
+
+  /** Copies the rows of a leaf with higher names. */
+  append(other: Leaf): void {
+    for (const [name, held] of other.rows())
+      this.#write(this.length, this.length, name, this.#sharedBy(name), held);
+    this.#wasAppended = false;
+  }
+
+  encode(): Uint8Array {
+    return copyBytes(this.#bytes, 0, this.length);
+  }
+
+  #sharedBy(name: string): number {
+    const { low } = this;
+    const most = Math.min(name.length, low.length, MAX_SHARED);
+    let shared = 0;
+    while (shared < most && unitAt(name, shared) === unitAt(low, shared)) shared += 1;
+    return shared;
+  }
+
+  /** The first cell whose name is not less than this one. */
+  #find(name: string, shared: number): number {
+    let at = this.#lastFound;
+    if (at >= this.length || this.#compare(at, name, shared) > 0) at = 0;
+    let order = 1;
+    for (; at < this.length; at = this.#next(at)) {
+      order = this.#compare(at, name, shared);
+      if (order >= 0) break;
+    }
+    this.#isFound = order === 0;
+    this.#lastFound = at;
+    return at;
+  }
+
+  /** Negative if the cell's name is the lower one. Higher names share less with `low`. */
+  #compare(at: number, name: string, shared: number): number {
+    const bytes = this.#bytes;
+    let order = shared - bytes[at]!;
+    if (order !== 0) return order;
+    const length = uint16At(bytes, at + 1);
+    const rest = name.length - shared;
+    for (let n = 0; n < length && n < rest && order === 0; n += 1)
+      order = bytes[at + HEAD + n]! - unitAt(name, shared + n);
+    return order === 0 ? length - rest : order;
+  }
+
+  #next(at: number): number {
+    const bytes = this.#bytes;
+    return at + HEAD + uint16At(bytes, at + 1) + (uint16At(bytes, at + 3) & ~IS_SUMMARY);
+  }
+
+  #nameAt(at: number): string {
+    const bytes = this.#bytes;
+    const rest = asciiDecode(bytes, at + HEAD, at + HEAD + uint16At(bytes, at + 1));
+    return this.low.slice(0, bytes[at]) + rest;
+  }
+
+  #heldAt(at: number): Held {
+    const bytes = this.#bytes;
+    const from = at + HEAD + uint16At(bytes, at + 1);
+    const length = uint16At(bytes, at + 3);
+    if (length < IS_SUMMARY) return copyBytes(bytes, from, from + length);
+    return [int32At(bytes, from), int32At(bytes, from + 4), int32At(bytes, from + 8)];
+  }
+
+  /** Replaces the bytes from `at` to `end` by a cell. */
+  #write(at: number, end: number, name: string, shared: number, held: Held): void {
+    const isValue = held instanceof Uint8Array;
+    const rest = name.length - shared;
+    this.#resize(at, end, HEAD + rest + (isValue ? held.length : SUMMARY_BYTES));
+
+    const bytes = this.#bytes;
+    bytes[at] = shared;
+    setUint16(bytes, at + 1, rest);
+    setUint16(bytes, at + 3, isValue ? held.length : IS_SUMMARY | SUMMARY_BYTES);
+    for (let n = 0; n < rest; n += 1) bytes[at + HEAD + n] = unitAt(name, shared + n);
+    const from = at + HEAD + rest;
+    if (isValue) copyInto(bytes, from, held, 0, held.length);
+    else
+      for (let n = 0; n < SUMMARY_BYTES; n += 1) bytes[from + n] = held[n >> 2]! >> (8 * (n & 3));
+  }
+
+  /** Gives the range from `at` to `end` another size. */
+  #resize(at: number, end: number, size: number): void {
+    const before = this.#bytes;
+    const length = this.length + size - (end - at);
+    if (length > before.length) {
+      this.#bytes = new Uint8Array(length + MAX_BYTES / 2);
+      this.#bytes.set(before);
+    }
+    if (length !== this.length && end < this.length)
+      this.#bytes.copyWithin(at + size, end, this.length);
+    this.length = length;
+  }
+}
+
+let block = new ArrayBuffer(0);
+let used = 0;
+
+/**
+ * A buffer for each leaf would cost more than reading it. Leaves are evicted in the order of their
+ * age.
+ */
+function roomFor(length: number): Uint8Array {
+  if (length > LEAF_CAPACITY) return new Uint8Array(length);
+  if (used + LEAF_CAPACITY > block.byteLength) {
+    block = new ArrayBuffer(LEAVES_PER_BLOCK * LEAF_CAPACITY);
+    used = 0;
+  }
+  const from = used;
+  used += LEAF_CAPACITY;
+  return new Uint8Array(block, from, LEAF_CAPACITY);
+}
+
+const uint16At = (bytes: Uint8Array, at: number): number => bytes[at]! | (bytes[at + 1]! << 8);
+
+const int32At = (bytes: Uint8Array, at: number): number =>
+  uint16At(bytes, at) | (uint16At(bytes, at + 2) << 16);
+
+function setUint16(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >> 8;
+}

@@ -1,0 +1,74 @@
+/**
+ * Checks a definition's invariants on the rows of a snapshot, as its migration leaves them. An
+ * invariant reads rows and indexes in any order, so the migration is carried out, in memory.
+ */
+import { SnapshotError } from '../../snapshot.ts';
+import { describeThrown } from '../evaluation/answers.ts';
+import type { Outcome, Task } from '../evaluation/executor.ts';
+import { catalogTask, migrationTask, progressTask } from '../evaluation/tasks.ts';
+import type { TableMachine } from '../machine.ts';
+import { AFTER } from '../rows/keys.ts';
+import { recordOf } from '../transactions/catalog.ts';
+import type { TimeLimit } from './in-time.ts';
+import { type ReadRow, rowsReadLast } from './rows-read-last.ts';
+
+export type CheckedInvariant = { readonly name: string } & (
+  | { readonly outcome: 'holds' | 'timeout' }
+  | { readonly outcome: 'broken'; readonly rows: readonly ReadRow[] }
+  | { readonly outcome: 'threw'; readonly error: string }
+);
+
+/**
+ * The dry run must have passed, and have found `changedIndexes`. The machine keeps the migrated
+ * rows. Throws SnapshotError.
+ */
+export function checkInvariants(
+  machine: TableMachine,
+  chunks: Iterable<unknown>,
+  changedIndexes: readonly string[],
+  limit: TimeLimit,
+): CheckedInvariant[] {
+  machine.restore(chunks);
+  const { executor, rows: view } = machine;
+  const surroundings = { view, maxBytes: Infinity, changedIndexes: new Set(changedIndexes) };
+  migrate(machine, (task) => executor.run(task, surroundings));
+  surroundings.changedIndexes.clear();
+
+  return Array.from(machine.spec.invariants, ([name, invariant]): CheckedInvariant => {
+    let checked: CheckedInvariant = { name, outcome: 'holds' };
+    const run: Task['run'] = (state, transaction) => {
+      if (invariant(state)) return;
+      checked = { name, outcome: 'broken', rows: rowsReadLast(invariant, transaction) };
+    };
+    const task: Task = { kind: 'dry run', name, time: view.head.date, mode: 'inspect', run };
+    const isInTime = limit.inTime(() => {
+      const { failure } = executor.run(task, surroundings);
+      if (failure) checked = { name, outcome: 'threw', error: describeThrown(failure.thrown) };
+    });
+    if (isInTime) return checked;
+    executor.abort();
+    view.clearCaches();
+    return { name, outcome: 'timeout' };
+  });
+}
+
+/** Runs the tasks of a leader, but no timer. */
+function migrate({ executor, evaluation, rows }: TableMachine, run: (task: Task) => Outcome): void {
+  const { date, index } = rows.head;
+  const commit = (task: Task): void => {
+    const { failure, writes } = run(task);
+    if (failure !== null)
+      throw new SnapshotError(`${task.name || 'the switch'}: ${describeThrown(failure.thrown)}`);
+    evaluation.write([date, ...writes.flat()], index);
+  };
+  commit(catalogTask(date));
+  for (const table of executor.declarations.tables) {
+    const record = recordOf(executor.catalogOf(rows), table.name)!;
+    if (record.migration === null) continue;
+    const { rows: prefix } = table.layout;
+    const next = (from: string): string | undefined => rows.seek(from, prefix + AFTER, false);
+    for (let name = next(prefix); name !== undefined; name = next(`${name}\0`))
+      commit(migrationTask(table, name.slice(prefix.length), date));
+    commit(progressTask(record, null, date));
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Finds what a misspelled property leaves in a row: undefined or NaN, also as a date or in a text.
+ */
+import { propertyStep } from '../../values/kinds.ts';
+
+/** Such as `.contacts[].value is undefined`, for each that `after` has and `before` has not. */
+export function lostValues(before: unknown, after: unknown): string[] {
+  const found = suspectsIn(after);
+  if (found.size === 0) return [];
+  const known = suspectsIn(before);
+  // Users write such words too, and a migration may move their texts.
+  const hadWords = [...known].some((one) => one.endsWith(IN_TEXT));
+  return [...found].filter((one) => !known.has(one) && !(hadWords && one.endsWith(IN_TEXT)));
+}
+
+const IN_TEXT = 'is a text with "undefined" or "NaN"';
+
+function suspectsIn(root: unknown): Set<string> {
+  const found = new Set<string>();
+  const seen = new Set<object>();
+  const visit = (value: unknown, path: string): void => {
+    if (value === undefined || Number.isNaN(value)) found.add(`${path} is ${value}`);
+    if (typeof value === 'string' && /undefined|NaN/.test(value)) found.add(`${path} ${IN_TEXT}`);
+    if (typeof value !== 'object' || value === null || seen.has(value)) return;
+    seen.add(value);
+    if (value instanceof Date) {
+      if (Number.isNaN(value.getTime())) found.add(`${path} is an invalid date`);
+    } else if (Array.isArray(value) || value instanceof Set || value instanceof Map) {
+      for (const item of value.values()) visit(item, `${path}[]`);
+    } else if (!ArrayBuffer.isView(value)) {
+      for (const [key, part] of Object.entries(value)) visit(part, path + propertyStep(key));
+    }
+  };
+  visit(root, '');
+  return found;
+}

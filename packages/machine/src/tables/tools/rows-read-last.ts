@@ -1,0 +1,101 @@
+/** Finds the rows for which an invariant has returned false: those that it looked at last. */
+import { propertyStep } from '../../values/kinds.ts';
+import { decodeKey, isKey, type Key } from '../rows/keys.ts';
+import { stateFor } from '../state.ts';
+import type { TableDeclaration } from '../transactions/declarations.ts';
+import type { Cell, TableRows } from '../transactions/table-rows.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+
+export interface ReadRow {
+  /** Such as `.accounts`. */
+  readonly table: string;
+  readonly key: Key;
+  readonly isThere: boolean;
+  readonly row: unknown;
+}
+
+const MAX_ROWS = 3;
+
+/** For each table, the last row of a scan and the last one that was looked up; the latest last. */
+export function rowsReadLast(
+  invariant: (state: object) => unknown,
+  transaction: Transaction,
+): ReadRow[] {
+  const last = new Map<string, { table: TableDeclaration; key: Key }>();
+  const watch = (table: TableDeclaration): TableRows =>
+    watched(transaction.table(table), (how, key) => {
+      last.delete(`${how} ${table.name}`);
+      if (key !== null) last.set(`${how} ${table.name}`, { table, key });
+    });
+  const running = { table: watch, fields: () => transaction.fields() } as unknown as Transaction;
+  invariant(stateFor(transaction.setting.declarations, () => running));
+
+  const found = [...last.values()].map(({ table, key }): [string, ReadRow] => {
+    const rows = transaction.table(table);
+    const cell = rows.find(key);
+    const row = cell && rows.valueOf(cell);
+    const read = { table: propertyStep(table.name), key, isThere: cell !== undefined, row };
+    return [JSON.stringify([table.name, key]), read];
+  });
+  return [...new Map(found).values()].slice(-MAX_ROWS);
+}
+
+type How = 'scan' | 'lookup';
+
+/**
+ * An invariant often copies a table into an array first. So the end of a scan forgets its last row,
+ * and a row counts again when one of its properties is read.
+ */
+function watched(rows: TableRows, note: (how: How, key: Key | null) => void): TableRows {
+  let how: How = 'lookup';
+  function* noted(cells: Iterable<Cell>): Generator<Cell, undefined> {
+    for (const cell of cells) {
+      how = 'scan';
+      note(how, decodeKey(cell.id));
+      yield cell;
+    }
+    note('scan', null);
+  }
+  const own: Partial<TableRows> = {
+    scan: (range) => noted(rows.scan(range)),
+    scanIndex: (index, range) => noted(rows.scanIndex(index, range)),
+    find(key) {
+      how = 'lookup';
+      if (isKey(key)) note(how, key);
+      return rows.find(key);
+    },
+    valueOf(cell) {
+      const [row, origin] = [rows.valueOf(cell), how];
+      // The methods of a Date or a Map do not work through a proxy.
+      if (!isPlain(row)) return row;
+      const get = (target: object, property: PropertyKey): unknown => {
+        note(origin, decodeKey(cell.id));
+        return Reflect.get(target, property);
+      };
+      if (!proxies.has(row)) proxies.set(row, new Proxy(row, { get }));
+      return proxies.get(row);
+    },
+  };
+  return new Proxy(rows, {
+    get(_, name) {
+      const member: unknown = Reflect.get(Object.hasOwn(own, name) ? own : rows, name);
+      return typeof member === 'function' ? member.bind(rows) : member;
+    },
+  });
+}
+
+/** So that an invariant can compare two rows with ===. */
+const proxies = new WeakMap<object, object>();
+
+const isPlain = (row: unknown): row is object =>
+  Array.isArray(row) ||
+  (typeof row === 'object' && row !== null && Object.getPrototypeOf(row) === Object.prototype);
+
+/** Such as `state.users.get(1) is { age: -1 }; state.teams has no "a"`. */
+export function describeRows(rows: readonly ReadRow[], show: (value: unknown) => string): string {
+  const describe = ({ table, key, isThere, row }: ReadRow): string =>
+    isThere
+      ? `state${table}.get(${show(key)}) is ${show(row)}`
+      : `state${table} has no ${show(key)}`;
+  return rows.map(describe).join('; ');
+}

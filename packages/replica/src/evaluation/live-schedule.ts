@@ -1,0 +1,84 @@
+/** Decides when a member runs its live queries, and ends them if it cannot keep them current. */
+import type { LiveQueries } from '../contract/evaluation.ts';
+import type { Member } from '../member.ts';
+import { CommitProbe } from './commit-probe.ts';
+import { proposeTick } from './tick.ts';
+
+interface Conditions {
+  hasRows(): boolean;
+  /** Whether its version of the machine answers queries. */
+  canServe(): boolean;
+  isDateOld(maxAge: number): boolean;
+}
+
+/** How often the time is brought up to date for live queries that read it, in ms. */
+const TIME_INTERVAL = 1000;
+
+export class LiveSchedule {
+  readonly #member: Member;
+  readonly #live: LiveQueries;
+  readonly #conditions: Conditions;
+  readonly #probe: CommitProbe;
+  /** On the local clock. */
+  #notBefore = 0;
+  #timeAt = 0;
+  #leaderlessSince = Infinity;
+  #tickId = 0;
+
+  constructor(member: Member, live: LiveQueries, conditions: Conditions) {
+    this.#member = member;
+    this.#live = live;
+    this.#conditions = conditions;
+    this.#probe = new CommitProbe(member);
+  }
+
+  get dueAt(): number {
+    return this.#live.size === 0
+      ? Infinity
+      : Math.min(this.#runAt, this.#tickAt, this.#probe.dueAt);
+  }
+
+  get #runAt(): number {
+    const isDue = this.#live.isDue(this.#member.state.index) && this.#conditions.hasRows();
+    return isDue && this.#conditions.canServe() ? this.#notBefore : Infinity;
+  }
+
+  get #tickAt(): number {
+    return this.#live.readsTime && this.#tickId === 0 ? this.#timeAt : Infinity;
+  }
+
+  runDue(at: number): void {
+    const member = this.#member;
+    if (this.#live.size === 0) return;
+    if (this.#probe.dueAt <= at) this.#probe.send(at);
+    if (this.#runAt <= at) {
+      const { index } = member.state;
+      const milliseconds = this.#live.run(index);
+      // Live queries get at most half of the member's time.
+      this.#notBefore =
+        at + Math.max(Math.floor(2 * milliseconds), Number(this.#live.isDue(index)));
+    }
+    if (this.#tickAt > at) return;
+    this.#timeAt = at + TIME_INTERVAL;
+    if (this.#conditions.isDateOld(TIME_INTERVAL / 10)) this.#tickId = proposeTick(member, at);
+  }
+
+  /**
+   * A member that is cut off, or whose disk is full, would leave its subscribers silently stale.
+   */
+  afterInput(): void {
+    const { raft, state, now, config } = this.#member;
+    this.#leaderlessSince = raft.leader === 0 ? Math.min(this.#leaderlessSince, now) : Infinity;
+    if (this.#live.size === 0) return;
+    const isCutOff =
+      this.#probe.takeFailure() || now - this.#leaderlessSince >= config.electionTimeoutMin;
+    if (isCutOff || state.disk?.isRefused || !this.#conditions.canServe()) state.watches.loseAll();
+  }
+
+  /** Ends a request to the core, and returns whether it came from here. */
+  ended(id: number, isRefused: boolean): boolean {
+    if (id !== this.#tickId) return this.#probe.ended(id, isRefused);
+    this.#tickId = 0;
+    return true;
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Calls the user's state machine: loads the rows that a call needs, notes what is running, and
+ * turns an exception or a promise into a MachineError.
+ */
+import type { Index } from 'seedraft/core';
+import type { ApplyContext, Definition, StateMachine } from '../contract/ports.ts';
+import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import type { StateOnDisk } from '../rows/state-on-disk.ts';
+import type { ClusterTime } from '../sessions/cluster-time.ts';
+
+/** The result of a command that waits for its rows. */
+export const WAITS = Symbol('waits for rows');
+
+export class MachineCalls {
+  /** The command or query being run. It stays after an exception. */
+  runningOperation: unknown;
+  /** Whether the latest query of a user's machine has read the time. */
+  hasReadTime = false;
+  readonly #machine: StateMachine;
+  readonly #definition: Definition | undefined;
+  readonly #time: ClusterTime;
+  readonly #disk: StateOnDisk | null;
+
+  constructor(machine: StateMachine, time: ClusterTime, disk: StateOnDisk | null) {
+    this.#machine = machine;
+    this.#definition = machine.definedMachine;
+    this.#time = time;
+    this.#disk = disk;
+  }
+
+  /** Returns what the entry of a definition's command is to record about it. */
+  validate(command: unknown, whoLacks: (name: string) => string | null): unknown {
+    this.runningOperation = command;
+    const validation = this.#definition!.validate(command, whoLacks);
+    this.runningOperation = undefined;
+    return validation;
+  }
+
+  /** Returns WAITS if its rows are being loaded. */
+  apply(command: unknown, context: ApplyContext, validation: unknown): unknown {
+    let result: unknown;
+    try {
+      if (!this.hasRowsFor(command)) return WAITS;
+      this.runningOperation = command;
+      result =
+        this.#definition === undefined
+          ? this.#machine.apply(command, context)
+          : this.#definition.apply(command, context, validation);
+      this.#disk?.rows.unload();
+    } catch (thrown) {
+      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
+      throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
+    }
+    if (isPromise(result)) throw new MachineError(context.index, PROMISE);
+    return result === undefined ? null : result;
+  }
+
+  /** Returns false if it waits for rows. */
+  onTime(time: number, index: Index): boolean {
+    if (this.#disk === null) {
+      this.#machine.onTime?.(time, index);
+      return true;
+    }
+    while ((this.#machine.nextDeadline?.() ?? Infinity) <= time) {
+      if (!this.hasRowsFor(undefined)) return false;
+      this.#machine.onTime?.(time, index);
+      this.#disk.rows.unload();
+    }
+    return true;
+  }
+
+  /**
+   * Throws MachineError if the state machine returns a promise. Other errors of the state machine
+   * are passed on. On disk, `hasRowsFor` must have returned true.
+   */
+  query(query: unknown, index: Index): unknown {
+    this.runningOperation = query;
+    this.hasReadTime = false;
+    try {
+      const value = this.#machine.query(query, this.#queryContext(index));
+      if (isPromise(value)) throw new MachineError(0, PROMISE);
+      return value === undefined ? null : value;
+    } finally {
+      this.runningOperation = undefined;
+      this.#disk?.rows.unload();
+    }
+  }
+
+  #queryContext(index: Index): { readonly index: Index; readonly time: number } {
+    if (this.#machine.isKeyValueStore) return { index, time: this.#time.now };
+    const readTime = (): number => {
+      this.hasReadTime = true;
+      return this.#time.now;
+    };
+    return {
+      index,
+      get time(): number {
+        return readTime();
+      },
+    };
+  }
+
+  /**
+   * Whether the rows that this operation reads are loaded. If not, starts loading them, and the
+   * caller asks again when they have arrived.
+   */
+  hasRowsFor(operation: unknown): boolean {
+    if (this.#disk === null || this.#disk.rows.hasLoaded()) return true;
+    const ranges = this.#machine.disk!.ranges(operation, this.#time.now);
+    if (ranges.length === 0) return true;
+    this.#disk.rows.load(ranges);
+    return false;
+  }
+}
+
+const PROMISE =
+  'the state machine returned a promise: apply and query must be synchronous, or members would diverge';
+
+function isPromise(value: unknown): boolean {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    typeof (value as { then?: unknown }).then === 'function'
+  );
+}
+
+export function describe(thrown: unknown): string {
+  return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
+}

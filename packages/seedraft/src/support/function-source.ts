@@ -1,0 +1,26 @@
+/** The syntax tree of a user's function. */
+import { createRequire } from 'node:module';
+import type * as acorn from 'acorn';
+
+/** Null if its source cannot be read, as that of a bound function. */
+export function parsedFunction(given: (...given: never[]) => unknown): acorn.AnyNode | null {
+  // Most commands parse nothing, and should not wait for the parser to load.
+  const { parseExpressionAt } = createRequire(import.meta.url)('acorn') as typeof acorn;
+  const source = String(given);
+  // The source of a method is no expression by itself.
+  for (const text of [`({ given: ${source} })`, `({ ${source} })`]) {
+    try {
+      const object = parseExpressionAt(text, 0, { ecmaVersion: 'latest' });
+      const [property] = object.type === 'ObjectExpression' ? object.properties : [];
+      if (property?.type === 'Property') return property.value;
+    } catch {
+      // The other form is next.
+    }
+  }
+  return null;
+}
+
+export const childrenOf = (node: acorn.AnyNode): acorn.AnyNode[] =>
+  Object.values(node)
+    .flat()
+    .filter((child) => typeof child?.type === 'string');

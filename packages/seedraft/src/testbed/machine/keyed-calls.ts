@@ -1,0 +1,41 @@
+/**
+ * Gives some drawn commands an idempotency key, and uses keys again as clients of HTTP do: rightly
+ * and wrongly. Any client repeats a command, so its first request may be open, lost or answered.
+ */
+import type { UserDraw } from 'seedraft/sim';
+import type { SimulatedCaller } from './callers.ts';
+
+export interface Sending {
+  readonly f: string;
+  readonly input: unknown;
+  readonly caller: SimulatedCaller | null;
+  readonly key?: string;
+}
+
+/** Of a hundred rolls, from the lowest: no key, a new one, and the three ways to use one again. */
+const NEW_FROM = 84;
+const REPEAT_FROM = 92;
+const OTHER_INPUT_FROM = 97;
+const OTHER_CALLER_FROM = 98;
+const MAX_RECENT = 8;
+
+export class KeyedCalls {
+  readonly #recent: Sending[] = [];
+  #keys = 0;
+
+  /** Returns what is sent in place of a drawn command. */
+  next(drawn: Sending, draw: UserDraw): Sending {
+    const roll = draw.integer(0, 99);
+    if (roll < NEW_FROM) return drawn;
+    if (roll < REPEAT_FROM || this.#recent.length === 0) {
+      const keyed = { ...drawn, key: `key${++this.#keys}` };
+      if (this.#recent.push(keyed) > MAX_RECENT) this.#recent.shift();
+      return keyed;
+    }
+
+    const first = draw.pick(this.#recent);
+    if (roll < OTHER_INPUT_FROM) return first;
+    if (roll < OTHER_CALLER_FROM) return { ...first, f: drawn.f, input: drawn.input };
+    return { ...first, caller: drawn.caller };
+  }
+}

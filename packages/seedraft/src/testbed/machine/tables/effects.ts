@@ -1,0 +1,338 @@
+/**
+ * The effects of a run, from their commit to their end. It stands in for the outside when a member
+ * runs one, and checks S30.
+ */
+import { hash64 } from 'seedraft/codec';
+import type { Randomness, Stream } from 'seedraft/sim';
+import {
+  answerOf,
+  BuiltInAnswer,
+  decodeKey,
+  decodeStored,
+  decodeWritten,
+  type EffectRow,
+  type EffectsRequest,
+  type Ending,
+  layoutOf,
+  type Outcome,
+  type Run,
+  type Task,
+} from '#machine';
+import { type Backlog, BrokenRule, type MachineHost, msg, ref, shown } from '#simulator';
+import type { Checker } from '../checker.ts';
+import type { Progress } from '../progress.ts';
+import { effectLabel, showCall } from '../view.ts';
+import { type Course, quickCourse, troubledCourse } from './endings.ts';
+import type { Version } from './version.ts';
+
+interface Effect {
+  readonly key: string;
+  readonly name: string;
+  readonly input: unknown;
+  readonly isOfEarlier: boolean;
+  /** The indexes between which it waits. */
+  readonly from: number;
+  until: number;
+  dueAt: number;
+  readonly runs: DrawnRun[];
+  /** Where its command has taken a result, or 0; and how often it has failed with one. */
+  resultAt: number;
+  failedResults: number;
+}
+
+interface DrawnRun extends Course {
+  readonly effect: Effect;
+  readonly host: MachineHost;
+  readonly hasCommand: boolean;
+  hasEnded: boolean;
+  end(): void;
+}
+
+/** A member, with the last entry that has changed its rows. */
+export interface Place {
+  readonly host: MachineHost;
+  readonly version: Version;
+  readonly index: number;
+}
+
+interface Parts {
+  readonly randomness: Randomness;
+  readonly checker: Checker;
+  readonly progress: Progress;
+  /** The date of the last entry, and the ms from there to the next timer. */
+  date(): number;
+  untilTimer(): number;
+}
+
+const ROWS = layoutOf('$effects').rows;
+/** Shares (ppm) of the runs that are late or fail, of which a seed takes one. */
+const TROUBLE = [50_000, 200_000, 500_000];
+/** Later runs of an effect succeed, since each failure doubles the wait. */
+const MAX_TROUBLED_RUNS = 4;
+/** The share (ppm) of seeds with a pause, the most effects before it, and its most ms. */
+const PAUSE = { share: 250_000, after: 30, length: 500 };
+/** The dates of members differ by less, in ms. */
+const SKEW = 5000;
+
+const REASONS = {
+  timeout: 'the run timed out after it had reached the outside',
+  failed: 'the run threw after it had reached the outside',
+};
+
+export class Effects {
+  /** The number of runs. */
+  checks = 0;
+  readonly #parts: Parts;
+  readonly #all = new Map<string, Effect>();
+  readonly #running = new Set<DrawnRun>();
+  readonly #pauses: { readonly from: number; until: number }[] = [];
+  readonly #trouble: number;
+  readonly #pauseAfter: number;
+  /** How long an operator takes to resume the effects, in ms. */
+  readonly pauseLength: number;
+  #isHealed = false;
+
+  constructor(parts: Parts) {
+    const draw = parts.randomness.draw('effects', 0);
+    this.#parts = parts;
+    this.#trouble = draw.pick('trouble', TROUBLE);
+    const hasPause = draw.chance('has pause', PAUSE.share);
+    this.#pauseAfter = hasPause ? draw.between('pause', 1, PAUSE.after) : Infinity;
+    this.pauseLength = draw.between('resume', 1, PAUSE.length);
+  }
+
+  /** Simulated clusters are never restored, so in some runs a leader is told that it was. */
+  get seemsRestored(): boolean {
+    return this.#all.size >= this.#pauseAfter && this.#pauses.length === 0 && !this.#isHealed;
+  }
+
+  isPausedAt(index: number): boolean {
+    return this.#pauses.some(({ from, until }) => from <= index && index < until);
+  }
+
+  /** A transaction takes effect. `text` names it. */
+  follow(task: Task, kept: Outcome, place: Place, text: () => string): void {
+    const { index, host } = place;
+    if (task.kind === 'bookkeeping' && task.name === 'pause' && !this.isPausedAt(index))
+      this.#pauses.push({ from: index, until: Infinity });
+    const isResumed = (task.subject as Partial<EffectsRequest>)?.effects?.[0] === 'resume';
+    if (isResumed && kept.failure === null && this.isPausedAt(index))
+      this.#pauses.at(-1)!.until = index;
+    const ofResult = this.#all.get(task.call?.effect ?? '');
+    if (ofResult !== undefined) this.#onResult(ofResult, task, kept, place);
+
+    for (const [name, bytes] of kept.writes) {
+      if (!name.startsWith(ROWS)) continue;
+      const key = decodeKey(name, ROWS.length) as string;
+      const known = this.#all.get(key);
+      const row = bytes && (decodeWritten(decodeStored(bytes).value) as EffectRow);
+      if (row === null) this.#onEnd(known!, index);
+      else if (known !== undefined) known.dueAt = row.dueAt;
+      else {
+        const effect = this.#add(key, row, place);
+        host.note(effectLabel(key), () => `${text()} commits, and emits ${textOf(effect)}`);
+      }
+    }
+  }
+
+  #add(key: string, { name, input, dueAt }: EffectRow, { index, version }: Place): Effect {
+    const effect: Effect = {
+      key,
+      name,
+      input: decodeWritten(input),
+      isOfEarlier: version.isEarlier,
+      from: index,
+      until: Infinity,
+      dueAt,
+      runs: [],
+      resultAt: 0,
+      failedResults: 0,
+    };
+    this.#all.set(key, effect);
+    this.#parts.progress.emitted(name, version.isEarlier);
+    return effect;
+  }
+
+  #onResult(effect: Effect, { name }: Task, kept: Outcome, { host, index }: Place): void {
+    const { returned, failure } = kept;
+    const label = effectLabel(effect.key);
+    const note = (fate: string): void =>
+      host.note(label, () => `a result of the effect ${label} ${fate} at index ${index}`);
+    if (failure !== null) {
+      effect.failedResults += 1;
+      note('makes its command fail');
+      // Any other failure is a finding. This one may pass, or keep the effect waiting for ever.
+      if (answerOf(kept)[1] === 'DUPLICATE_KEY') {
+        this.#parts.checker.watch.warn(
+          `result ${name}`,
+          () =>
+            `the command ${name} fails with DUPLICATE_KEY for a result, so the effect ${effect.name} runs again for as long as that lasts. Look for the other row first, and return or reject`,
+        );
+      }
+    } else if (returned instanceof BuiltInAnswer) note('is ignored');
+    else {
+      note('takes effect');
+      if (effect.resultAt > 0) {
+        const places = msg`at index ${ref.index(effect.resultAt)}, and another at ${ref.index(index)}`;
+        throw new BrokenRule('S30.result', msg`${textOf(effect)}, has had one result ${places}`);
+      }
+      effect.resultAt = index;
+    }
+  }
+
+  #onEnd(effect: Effect, index: number): void {
+    effect.until = index;
+    const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
+    if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;
+    const lack = succeeded.length === 0 ? 'no run has succeeded' : 'its command has got no result';
+    throw new BrokenRule(
+      'S30.result',
+      msg`${textOf(effect)}, ends at index ${ref.index(index)}, although ${lack}`,
+    );
+  }
+
+  /** Takes the place of the handler of an effect. */
+  perform(given: Run, place: Place, done: (ending: Ending) => void): void {
+    const { host, version, index } = place;
+    const effect = this.#checkStart(given, place);
+    const { name, key, input, runs } = effect;
+    const stream = this.#parts.randomness.own('effect', hash64(key).lo >>> 0, runs.length);
+    const drawn = version.effects.resultOf(name, input, stream);
+    const misfit = 'misfit' in drawn ? drawn.misfit : null;
+    const course = misfit === null ? this.#course(effect, version, stream) : UNFIT;
+    const isReached = course.ending !== 'unreached';
+    const label = effectLabel(key);
+    host.note(label, () => {
+      const how = isReached ? ', and reaches the outside' : '';
+      return `${host.name} runs the effect ${label}${runs.length > 0 ? ' again' : ''}${how}`;
+    });
+
+    const earlier = isReached ? runs.findLast(({ ending }) => ending !== 'unreached') : undefined;
+    if (!version.isEarlier) {
+      this.#parts.checker.index = index;
+      this.#parts.checker.call('onEffect', {
+        name,
+        operation: () => textOf(effect),
+        misfit,
+        isOfEarlier: effect.isOfEarlier,
+        repeat: earlier === undefined ? null : storyOf(earlier, host),
+        mayRepeat: version.effects.mayRepeat(name),
+      });
+    }
+
+    const ending = course.ending === 'result' && 'result' in drawn ? drawn : null;
+    const run: DrawnRun = {
+      ...course,
+      effect,
+      host,
+      hasCommand: version.spec.effects.get(name)?.onResult !== undefined,
+      hasEnded: false,
+      end: () => {
+        if (!this.#running.delete(run)) return;
+        run.hasEnded = true;
+        const how = (): string =>
+          ending ? `returns ${shown(ending.result)}` : FAILURES[course.ending];
+        host.note(label, () => `the run of the effect ${label} on ${host.name} ${how()}`);
+        done(ending ?? { thrown: `the simulated run ${how()}` });
+      },
+    };
+    runs.push(run);
+    this.#running.add(run);
+    host.after(course.delay, run.end);
+  }
+
+  #course({ name, runs }: Effect, { spec }: Version, stream: Stream): Course {
+    const { timeout } = spec.effects.get(name)!;
+    const mayBeTroubled = !this.#isHealed && runs.length < MAX_TROUBLED_RUNS;
+    return mayBeTroubled && stream.chance(this.#trouble)
+      ? troubledCourse(stream, timeout, this.#parts.untilTimer)
+      : quickCourse(stream, timeout);
+  }
+
+  #checkStart({ name, key, input }: Run, { host, version, index }: Place): Effect {
+    this.checks += 1;
+    const effect = this.#all.get(key);
+    const starts = msg`${host} runs ${textOf({ key, name, input })}, at index ${ref.index(index)}`;
+    if (effect === undefined || index < effect.from)
+      throw new BrokenRule('S30.commit', msg`${starts}, where no effect with its key is committed`);
+    if (index >= effect.until)
+      throw new BrokenRule(
+        'S30.commit',
+        msg`${starts}, after its end at ${ref.index(effect.until)}`,
+      );
+    if (name !== effect.name || shown(input, Infinity) !== shown(effect.input, Infinity))
+      throw new BrokenRule('S30.commit', msg`${starts}, where the log has ${textOf(effect)}`);
+    if (this.isPausedAt(index))
+      throw new BrokenRule('S30.paused', msg`${starts}, where effects are paused`);
+
+    for (const run of this.#running) if (!run.host.isUp) this.#running.delete(run);
+    const others = [...this.#running].filter(
+      (one) => one.host === host && one.effect.name === name,
+    );
+    if (others.some((one) => one.effect === effect))
+      throw new BrokenRule('S30.concurrency', msg`${starts}, while its earlier run goes on`);
+    const { concurrency = Infinity } = version.spec.effects.get(name) ?? {};
+    if (others.length < concurrency) return effect;
+    throw new BrokenRule(
+      'S30.concurrency',
+      msg`${starts}, beside ${others.length} runs, and its concurrency is ${concurrency}`,
+    );
+  }
+
+  heal(): void {
+    this.#isHealed = true;
+    for (const { host, end } of this.#running) if (host.isUp) host.after(0, end);
+  }
+
+  get areWaiting(): boolean {
+    return this.backlog().left() > 0;
+  }
+
+  /** One whose command fails has been run, which is all that a cluster can do. */
+  backlog(): Backlog {
+    let waiting = Array.from(this.#all.values(), (effect) => ({
+      effect,
+      failed: effect.failedResults,
+    }));
+    const left = (): number => {
+      waiting = waiting.filter(
+        ({ effect, failed }) => effect.until === Infinity && effect.failedResults === failed,
+      );
+      return waiting.length;
+    };
+    const wait = (): number => {
+      const dueAt = waiting.reduce((first, { effect }) => Math.min(first, effect.dueAt), Infinity);
+      // A failure that is on its way into the log adds a back-off.
+      return Math.max(0, dueAt - this.#parts.date()) + MAX_BACKOFF + PAUSE.length + SKEW;
+    };
+    return { left, wait, describe: () => `${textOf(waiting[0]!.effect)}, still waits` };
+  }
+}
+
+/** As the manual states it, in ms. */
+const MAX_BACKOFF = 300_000;
+
+/** An earlier version may lack an effect, which then waits for the next upgrade. */
+const UNFIT: Course = { ending: 'unreached', delay: 0 };
+
+const FAILURES = {
+  result: '',
+  unreached: 'throws before it has reached the outside',
+  failed: 'throws',
+  timeout: 'times out',
+};
+
+const textOf = ({ key, name, input }: Run): string =>
+  `the effect ${effectLabel(key)}, ${showCall(name, input)}`;
+
+/** Why a run that has reached the outside is followed by another. */
+function storyOf({ host, ending, hasEnded, effect }: DrawnRun, next: MachineHost): string {
+  const { name } = host;
+  const hasFailed = hasEnded && (ending === 'timeout' || ending === 'failed');
+  const cause = host.isUp ? 'ceased to lead' : 'went down';
+  const lost =
+    effect.failedResults > 0
+      ? 'the command for its result failed'
+      : `${name} ${cause} before its end was committed`;
+  return `${name} ran it, ${hasFailed ? REASONS[ending] : lost}, and ${next.name} ran it again`;
+}

@@ -1,0 +1,69 @@
+/** Checks S31 on the committed commands. It keeps its own record of the keys, and reads no rows. */
+import {
+  type Answer,
+  answerOf,
+  BuiltInAnswer,
+  decodeAnswer,
+  type Outcome,
+  type Request,
+  type Task,
+} from '#machine';
+import { BrokenRule, msg, ref } from '#simulator';
+import { showReturned } from '../view.ts';
+import { isSameAnswer } from './same.ts';
+import { textOf } from './timeline.ts';
+
+interface First {
+  readonly request: string;
+  readonly answer: Answer;
+  readonly index: number;
+  readonly time: number;
+}
+
+/** As the manual states it, in ms. */
+const LIFETIME = 24 * 3_600_000;
+/** Refusals whose cause passes, so the key stays free. */
+const PASSING: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS'];
+/** Refusals of a request before its handler. */
+const UNRUN: readonly unknown[] = ['INVALID_INPUT', 'UNKNOWN_OPERATION', 'TOO_MANY_KEYS'];
+
+export class Keys {
+  /** The number of commands whose key had been used. */
+  checks = 0;
+  readonly #firsts = new Map<string, First>();
+
+  /** A command takes effect. `text` names it. */
+  follow({ call, time }: Task, kept: Outcome, index: number, text: () => string): void {
+    if (call?.key === undefined) return;
+    const answer = answerOf(kept);
+    if (kept.failure !== null && PASSING.includes(answer[1])) return;
+    const id = JSON.stringify(call.key);
+    const first = this.#firsts.get(id);
+    const request = textOf(call.call as Request);
+    const at = (): ReturnType<typeof msg> => msg`${text()} at index ${ref.index(index)}`;
+    if (first !== undefined) this.checks += 1;
+
+    if (!(kept.returned instanceof BuiltInAnswer)) {
+      if (first !== undefined && time < first.time + LIFETIME) {
+        const before = msg`its key was used at index ${ref.index(first.index)}`;
+        throw new BrokenRule('S31.once', msg`${at()} runs, although ${before}`);
+      }
+      this.#firsts.set(id, { request, answer, index, time });
+      return;
+    }
+
+    const isRepeat = first?.request === request;
+    const isRight = isRepeat
+      ? isSameAnswer(answer, first.answer)
+      : first !== undefined && answer[1] === 'KEY_REUSED';
+    const isFree = first === undefined || time >= first.time + LIFETIME;
+    if (isRight || (isFree && UNRUN.includes(answer[1]))) return;
+    const expected =
+      first === undefined
+        ? 'its caller has not used that key'
+        : msg`its key was used at index ${ref.index(first.index)} ${isRepeat ? `with the answer ${shown(first.answer)}` : 'for another command or input'}`;
+    throw new BrokenRule('S31.answer', msg`${at()} gets ${shown(answer)}, but ${expected}`);
+  }
+}
+
+const shown = (answer: Answer): string => showReturned(decodeAnswer(answer));

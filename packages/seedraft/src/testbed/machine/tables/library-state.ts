@@ -1,0 +1,65 @@
+/**
+ * Recognizes a library that keeps random bytes or a counter in its module, as nanoid and uuid do.
+ * That is harmless on a member. But what a run gets from it depends on all earlier runs of the
+ * process, so the run could not be replayed.
+ */
+import { callerOf } from '#simulator';
+
+const FILLS_BYTES = /^crypto\.(getRandomValues|randomFillSync|randomBytes)$/;
+/** Enough to use up a pool of the usual sizes, which is then filled again. */
+const MAX_REPETITIONS = 2000;
+
+/** The substitutes that one repetition has called, with the package that called each. */
+let calls: Map<string, string | null> | null = null;
+
+export function noteCall(name: string): void {
+  if (calls === null || calls.has(name)) return;
+  const { stack = '' } = callerOf({ kind: 'ambient', called: name, trap: noteCall });
+  const frames = stack.split('\n');
+  const caller = frames[frames.findIndex((frame) => /\btrap\b/.test(frame)) + 1] ?? '';
+  const [, found] = /.*node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/.exec(caller) ?? [];
+  calls.set(name, found?.replace('\\', '/') ?? null);
+}
+
+/**
+ * Returns the advice for an operation whose outcomes differ, or null if no library is the cause.
+ */
+export function blameLibrary(repeat: () => unknown): string | null {
+  let before: [string, string | null] | undefined;
+  for (let done = 0; done < MAX_REPETITIONS; done += 1) {
+    const made = callsOf(repeat);
+    const fill = [...made].find(([name]) => FILLS_BYTES.test(name));
+    const clock = made.get('Date.now');
+    if (clock != null && clock === fill?.[1]) return advice(clock, 'a counter');
+    if (done > 0 && (fill === undefined) !== (before === undefined))
+      return advice((fill ?? before)![1], 'a pool of random bytes');
+    before = fill;
+  }
+  return null;
+}
+
+function callsOf(repeat: () => unknown): ReadonlyMap<string, string | null> {
+  const made = new Map<string, string | null>();
+  calls = made;
+  try {
+    repeat();
+  } finally {
+    calls = null;
+  }
+  return made;
+}
+
+const REMEDIES = new Map([
+  [
+    'nanoid',
+    'customRandom(urlAlphabet, 21, (size) => crypto.getRandomValues(new Uint8Array(size)))(), with both names imported from nanoid',
+  ],
+  ['uuid', 'v7({ msecs: time, random: crypto.getRandomValues(new Uint8Array(16)) })'],
+]);
+
+function advice(library: string | null, kept: string): string {
+  const subject = library === null ? 'a library' : `the package ${library}`;
+  const own =
+    REMEDIES.get(library ?? '') ?? 'give it new bytes from crypto.getRandomValues() in each call';
+  return `Likely cause: ${subject} keeps ${kept} between calls. That is harmless on a member, but a simulated run could not be replayed. Use crypto.randomUUID(), or ${own}.`;
+}

@@ -1,0 +1,86 @@
+/** What a live query must give: its result on the committed rows, and what that depends on. */
+import { type Answer, answerOf, type Call, callTask, IndexNotBuilt, type RowView } from '#machine';
+import type { Head } from './reference.ts';
+import type { Seeds } from './seeded.ts';
+import { textOf } from './timeline.ts';
+import { NO_CONDITIONS, type Version } from './version.ts';
+
+export interface LiveResult {
+  /** Null while an index is being built, and for a version that cannot read the rows. */
+  readonly answer: Answer | null;
+  /** It may change without a write, since it has used the time or chance. */
+  readonly isVolatile: boolean;
+  /** The number of rows and ranges that it has read. */
+  readonly reads: number;
+  hasRead(name: string): boolean;
+}
+
+const MAX_CACHED = 200;
+
+export class LiveResults {
+  readonly #headAt: (index: number) => Head;
+  readonly #seeds: Seeds;
+  readonly #cache = new Map<string, LiveResult>();
+
+  constructor(headAt: (index: number) => Head, seeds: Seeds) {
+    this.#headAt = headAt;
+    this.#seeds = seeds;
+  }
+
+  at(
+    index: number,
+    version: Version,
+    call: Call,
+    changedIndexes = NO_CONDITIONS.changedIndexes,
+  ): LiveResult {
+    const head = this.#headAt(index);
+    const text = textOf(call.call);
+    const key = `${head.index} ${version.isEarlier} ${changedIndexes.size} ${text} ${call.caller?.join()}`;
+    if (!this.#cache.has(key)) {
+      if (this.#cache.size === MAX_CACHED) this.#cache.clear();
+      this.#cache.set(key, this.#run(head, version, call, changedIndexes));
+    }
+    return this.#cache.get(key)!;
+  }
+
+  #run(head: Head, version: Version, call: Call, changedIndexes: ReadonlySet<string>): LiveResult {
+    const names = new Set<string>();
+    const ranges: ((name: string) => boolean)[] = [];
+    const view: RowView = {
+      get(name) {
+        names.add(name);
+        return head.rows.get(name);
+      },
+      seek(from, before, isReverse) {
+        const found = head.rows.seek(from, before, isReverse);
+        const isPassed = (name: string): boolean =>
+          found === undefined || (isReverse ? name >= found : name <= found);
+        ranges.push((name) => from <= name && name < before && isPassed(name));
+        return found;
+      },
+    };
+
+    let isVolatile = false;
+    const onAmbient = (): void => {
+      isVolatile = true;
+    };
+    const task = callTask(version.spec, 'query', call, {
+      get time(): number {
+        onAmbient();
+        return head.date;
+      },
+    });
+    const seed = this.#seeds.at(textOf(call.call), head.index);
+    const canRead = version.executor.catalogOf(view).version <= version.spec.version;
+    const outcome = canRead
+      ? version.run(task, view, { seed, maxBytes: Infinity, changedIndexes, onAmbient })
+      : null;
+    const hasAnswer = outcome !== null && !(outcome.failure?.thrown instanceof IndexNotBuilt);
+    return {
+      answer: hasAnswer ? answerOf(outcome) : null,
+      isVolatile,
+      reads: names.size + ranges.length,
+      hasRead: (name) => names.has(name) || ranges.some((holds) => holds(name)),
+    };
+  }
+}

@@ -1,0 +1,24 @@
+/** The rows at which an invariant has failed, for its finding. */
+import { describeRows, type ReadRow, type RowView, rowsReadLast } from '#machine';
+import { shown } from '#simulator';
+import type { Version } from './version.ts';
+
+/** Null if there is at most one, and the finding shows the whole state anyway. */
+export function readLast(
+  version: Version,
+  name: string,
+  view: RowView,
+  date: number,
+  state: object,
+): { readonly text: string; readonly rows: string[][] } | null {
+  const { returned = [] } = version.inspect(name, view, date, (_, transaction) =>
+    rowsReadLast(version.spec.invariants.get(name)!, transaction),
+  );
+  const rows = returned as readonly ReadRow[];
+  const isWhole = shown(state) === shown(state, Infinity);
+  if (rows.length < (isWhole ? 2 : 1)) return null;
+  return {
+    text: describeRows(rows, (value) => shown(value)),
+    rows: rows.map(({ table, key }) => [table, `.get(${shown(key)})`]),
+  };
+}

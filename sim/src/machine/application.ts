@@ -1,0 +1,72 @@
+/**
+ * What a run of a definition with tables has besides commands and queries: effects, and live
+ * queries. packages/seedraft/src/testbed/machine/tables draws and checks them.
+ */
+import type { Operation } from 'seedraft/check';
+
+/** What a member gives its machine, from its boot to its crash. */
+export interface MachineHost {
+  readonly name: string;
+  readonly isUp: boolean;
+  /** Runs `action` as an input of the member, after these ms of its clock. */
+  after(milliseconds: number, action: () => void): void;
+  /** Requests a command without a session. `done` gets its answer, or undefined for none. */
+  propose(command: unknown, done: (answer: unknown) => void): void;
+  /** The replica's deadline may have moved. */
+  wake(): void;
+  /** Tells a recording what has happened to an effect. `line` is called only if there is one. */
+  note(effect: string, line: () => string): void;
+}
+
+export interface HostedMachine {
+  connect(host: MachineHost): void;
+}
+
+type End = { readonly error: Error | null };
+
+/** The `LivePort` of packages/machine, on the engine of a simulated client. */
+export interface LiveClient {
+  read(
+    query: unknown,
+    done: (outcome: { readonly index: number; readonly value: unknown } | End) => void,
+  ): () => void;
+  watch(
+    query: unknown,
+    onEvent: (index: number, value: unknown) => void,
+    onEnd: (end: End | null) => void,
+  ): () => void;
+  after(milliseconds: number, action: () => void): () => void;
+  lastIndex(): number;
+}
+
+/** What a healed cluster still has to do. */
+export interface Backlog {
+  /** The number of items that are not done. */
+  left(): number;
+  /** The ms for which the next may wait in a cluster that works. */
+  wait(): number;
+  /** Names one that is not done. */
+  describe(): string;
+}
+
+/** A command that a member has proposed: the result of an effect. */
+export interface InternalCommand extends Pick<Operation, 'f' | 'input' | 'output'> {
+  readonly index: number;
+}
+
+export interface Application {
+  /** Those that have taken effect, in the order of the log. */
+  readonly internalCommands: readonly InternalCommand[];
+  /** Whether its workload is drawn, so that any further client may send commands. */
+  readonly isDrawn: boolean;
+  /** A client has drawn this query, and may follow it too. */
+  offer(client: number, query: unknown, port: LiveClient): void;
+  /** From now on effects end soon, and succeed. */
+  heal(): void;
+  /** The effects that wait now. */
+  effects(): Backlog;
+  /** The live queries whose clients lack the result that they have now. */
+  liveQueries(): Backlog;
+  /** The cases that S30 to S32 have checked. */
+  checks(): Record<string, number>;
+}

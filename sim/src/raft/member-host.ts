@@ -1,0 +1,58 @@
+/** The timers and proposals of a member's machine, in one boot. They run in its ticks. */
+import type { MachineHost } from '../machine/application.ts';
+import type { MemberWorld, SimMember } from './member.ts';
+
+interface Timer {
+  /** On the member's clock, in ms. */
+  readonly at: number;
+  readonly action: () => void;
+}
+
+export class MemberHost implements MachineHost {
+  readonly name: string;
+  readonly #member: SimMember;
+  readonly #world: MemberWorld;
+  readonly #epoch: number;
+  /** In the order in which they are due. */
+  readonly #timers: Timer[] = [];
+
+  constructor(member: SimMember, world: MemberWorld) {
+    this.name = member.name;
+    this.#member = member;
+    this.#world = world;
+    this.#epoch = member.epoch;
+  }
+
+  get isUp(): boolean {
+    return this.#member.epoch === this.#epoch;
+  }
+
+  get deadline(): number {
+    return this.#timers[0]?.at ?? Infinity;
+  }
+
+  runDue(at: number): void {
+    while (this.deadline <= at) this.#timers.shift()!.action();
+  }
+
+  after(milliseconds: number, action: () => void): void {
+    const at = this.#member.clock() + milliseconds;
+    this.#timers.splice(this.#timers.findLastIndex((one) => one.at <= at) + 1, 0, { at, action });
+    this.wake();
+  }
+
+  /** The machine may call this in the middle of the replica's step. */
+  propose(command: unknown, done: (answer: unknown) => void): void {
+    this.after(0, () => this.#member.propose(command, done));
+  }
+
+  /** A member sets its tick by itself at the end of each input. */
+  wake(): void {
+    if (this.#world.acting !== this.#member) this.#member.arm();
+  }
+
+  note(effect: string, line: () => string): void {
+    for (const observer of this.#world.observers.effect)
+      observer.onEffect(this.#member, effect, line());
+  }
+}

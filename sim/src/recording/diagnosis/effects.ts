@@ -1,0 +1,51 @@
+/** Adds the life of each effect that a diagnosis mentions: its commit, its runs and their ends. */
+import type { Action, RecordedEvent } from '../format/recording.ts';
+import type { Evidence, Findings, Step } from './evidence.ts';
+
+type Noted = Extract<Action, { type: 'effect' }>;
+
+/** The latest ones. Each has at least three steps. */
+const MAX_EFFECTS = 3;
+
+export function withEffects({ recording }: Evidence, found: Findings): Findings {
+  const { events, header } = recording;
+  const { steps = [] } = found;
+  const notes = events.flatMap(({ number, did }) =>
+    did.flatMap((action) => (action.type === 'effect' ? [{ event: number, ...action }] : [])),
+  );
+  const named = (text: string): string[] =>
+    notes.map(({ effect }) => effect).filter((effect) => text.includes(effect));
+  const blamed = named(header.sentence!);
+  const mentioned = [...steps.flatMap(({ why }) => named(why)), ...blamed];
+  const effects = [...new Set(mentioned.reverse())].slice(0, MAX_EFFECTS);
+  const own = notes.filter(({ effect }) => effects.includes(effect));
+  if (own.length === 0) return found;
+
+  const ofBlamed = own.filter(({ effect }) => blamed.includes(effect));
+  const all = [...own.map(({ event, line }) => ({ event, why: line })), ...steps];
+  return { ...found, steps: joined([...all, ...changesOfLeader(events, ofBlamed)]) };
+}
+
+/** They tell why another member has run an effect again. */
+function changesOfLeader(
+  events: readonly RecordedEvent[],
+  notes: readonly (Noted & Pick<Step, 'event'>)[],
+): Step[] {
+  const [first, last] = [notes[0]?.event ?? 0, notes.at(-1)?.event ?? 0];
+  const isRunner = (member: string | null): boolean => notes.some((one) => one.member === member);
+  const matters = (action: Action): boolean =>
+    isRunner(action.member) &&
+    (action.type === 'down' || (action.type === 'role' && action.role === 'leader'));
+  return events
+    .filter(({ number }) => number > first && number <= last)
+    .flatMap(({ number, did }) =>
+      did.filter(matters).map(({ line }) => ({ event: number, why: line })),
+    );
+}
+
+/** One step for each event. */
+function joined(steps: readonly Step[]): Step[] {
+  const byEvent = new Map<number, string[]>();
+  for (const { event, why } of steps) byEvent.set(event, [...(byEvent.get(event) ?? []), why]);
+  return Array.from(byEvent, ([event, whys]) => ({ event, why: whys.join('; ') }));
+}
