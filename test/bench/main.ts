@@ -1,7 +1,8 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns` and `tables` take minutes, and run only if they are named.
+ * fails for being slow. `campaigns`, `tables` and `live` take minutes, and run only if they are
+ * named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -14,6 +15,7 @@ import { benchPrograms } from './programs.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
+import { benchLive } from './tables/live.ts';
 import { benchTransfers } from './tables/transfers.ts';
 
 const { values, positionals } = parseArgs({
@@ -40,6 +42,7 @@ const method =
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
 if (positionals.includes('tables')) report.tables = await benchTransfers(rounds, say);
+if (positionals.includes('live')) report.live = await benchLive(rounds, say);
 if (wants('core')) {
   say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
   report.core = [1, 64].map((batch) => {

@@ -11,10 +11,23 @@ import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith, seatTable } from './f
 
 const README = new URL('../../packages/seedraft/src/testbed/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
-const BOOK = expect.stringMatching(/^book\(\{"seat":\d+,"guest":".*"\}\)$/);
+const BOOK = expect.stringMatching(
+  /^book\(\{"seat":\d+,"guest":".*"\}\)( with the key "key\d+")?$/,
+);
+const MAIL = expect.stringMatching(/^the effect [\da-f]{8}, mail\(\d+\)$/);
 const invariants = {
   'one seat a guest': ({ seats }) => new Set(seats.values()).size === seats.size,
 };
+
+/** Each booking emits the effect `mail`. */
+const mailing = (effect, input = z.unknown()) =>
+  seatTable(
+    {
+      ...booking((_, { seat }, { emit }) => emit.mail(seat)),
+      mailed: { input, internal: true, run() {} },
+    },
+    { effects: { mail: { input: z.int(), run: (_, { key }) => key, ...effect } } },
+  );
 
 function withModuleCounter() {
   let next = 0;
@@ -293,6 +306,27 @@ const MISTAKES = [
     'transaction onMismatch',
     { operation: BOOK, path: 'the result' },
     /returned true on the committed rows, and false on the member that ran it/,
+  ],
+  [
+    'an effect that assumes exactly once',
+    () => mailing({ run: (_, { signal }) => signal }),
+    'idempotent onEffect',
+    { operation: MAIL, effect: 'mail' },
+    /twice, .*: n\d ran it, .*, and n\d ran it again\. .* Pass it on .* idempotent: true/,
+  ],
+  [
+    "a command that refuses its effect's input",
+    () => mailing({ onResult: 'mailed' }, z.object({ input: z.string(), result: z.boolean() })),
+    'effect onEffect',
+    { operation: MAIL },
+    /the schema of mailed refuses it \(input\.input: /,
+  ],
+  [
+    'an effect that is removed while some wait',
+    () => ({ before: mailing({ concurrency: 1 }), machine: seatTable() }),
+    'upgrade onEffect',
+    { operation: MAIL },
+    /would wait for ever: this version has no effect mail/,
   ],
 ];
 

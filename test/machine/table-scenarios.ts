@@ -33,3 +33,23 @@ export const ROTTEN = {
   workload,
   faults: [{ at: '1500ms', 'state-rot': 'leader', settle: '1s', restart: '100ms' }],
 };
+
+/** Runs of effects outlast their leaders, so that two results of one effect meet. */
+export const CHANGING = {
+  name: 'changing',
+  cluster: { voters: 3 },
+  workload: { clients: 6, rate: 150, for: '2s' },
+  faults: [
+    { at: 0, campaign: 'n1' },
+    { at: '600ms', transfer: 'n2' },
+    { at: '1100ms', transfer: 'n3' },
+    { at: '1500ms', crash: 'leader', restart: '100ms' },
+  ],
+};
+
+/** Only the liveness phase has a fault: it cuts one member off, which its clients still reach. */
+export const STRANDED = {
+  name: 'stranded',
+  cluster: { voters: 3 },
+  workload: { clients: 4, rate: 80, for: '800ms' },
+};

@@ -33,7 +33,7 @@ test('an entry that was evaluated on another state has no effect', () => {
 });
 
 test('a leader stops at an old row from its disk', () => {
-  const result = simulate(shop, ROTTEN, 1);
+  const result = simulate(shop, ROTTEN, 3);
   expect(result).toMatchObject(PASS);
   expect(JSON.stringify(result)).toContain('STATE_DAMAGED');
 });
@@ -97,7 +97,7 @@ test.each([
     'an invariant',
     seatTable({}, fewSeats),
     'invariant',
-    /^book\(.*broke the invariant "few seats"\. State: \{"seats":Map \{\d+ => /,
+    /^book\(.*broke the invariant "few seats"\. State: \{"seats":Table \{\d+ => /,
   ],
   ['an exception', named(fail), 'exception', /threw RangeError: no at tables\.sim\.test\.ts:\d+/],
   [
@@ -107,6 +107,41 @@ test.each([
     /state\.seats\.get\(\d+\)/,
   ],
   ['a counter in the module', named(() => ++counter.next), 'module-state', /when it is repeated/],
+  [
+    'a counter in the module that only a row shows',
+    seatTable(booking(({ seats }, { seat }) => void seats.set(seat, ++counter.next))),
+    'module-state',
+    /state\.seats\.get\(\d+\)/,
+  ],
+  [
+    'a variable that decides whether a row is deleted',
+    seatTable({
+      cancel: {
+        ...SEATS.commands.cancel,
+        run: ({ seats }, seat) => void (++counter.next % 2 === 0 && seats.delete(seat)),
+      },
+    }),
+    'module-state',
+    /state\.seats\.get\(\d+\).*absent/,
+  ],
+  [
+    'a timer that breaks an invariant until its next run',
+    seatTable(
+      {},
+      {
+        ...timer(isBusy, ({ seats }) => void (seats.has(0) ? seats.clear() : seats.set(0, 'x'))),
+        invariants: { 'no seat 0': ({ seats }) => !seats.has(0) },
+      },
+    ),
+    'invariant',
+    /^the timer sweep broke/,
+  ],
+  [
+    'a state() that throws after one with tables',
+    { before: seatTable(), machine: seatTable({}, { state: fail }) },
+    'exception',
+    /^state\(\) threw RangeError/,
+  ],
   ['a timer in a handler', named(() => setTimeout(fail)), 'ambient', /called setTimeout\(\)/],
   [
     'the clock in an index',
@@ -187,7 +222,7 @@ test.each([
     /of the earlier version threw .* Raise version/,
   ],
 ])('it finds %s', (_, config, check, sentence) => {
-  expect(runOf(config, 3)).toMatchObject({
+  expect(runOf(config, 4)).toMatchObject({
     check: `MACHINE.${check}`,
     sentence: expect.stringMatching(sentence),
   });
@@ -201,6 +236,32 @@ test('a migration that has met no row is named as not tested', () => {
     machine: seatTable({}, { state, version: 2, migrate }),
   });
   expect(untested.map(({ sentence }) => sentence)).toEqual(['the migration waiting never ran']);
+});
+
+test('a command that only the earlier version accepts is named as not tested', () => {
+  const { untested } = runOf({
+    before: seatTable(),
+    machine: seatTable(booking(() => reject('CLOSED'))),
+  });
+  expect(untested).toMatchObject([{ kind: 'command', name: 'book' }]);
+});
+
+test('a command whose client got no entry with its answer fits no model', () => {
+  const { model } = systemOf({ machine: seatTable() });
+  const fits = (logged) =>
+    model.step(model.initial(), { f: 'book', input: { time: 0, logged }, output: 1 }) !== null;
+  expect([[1], [2], []].map(fits)).toEqual([true, false, false]);
+});
+
+test('the seed chooses where the rows are, unless the scenario does', () => {
+  const options = planOptionsOf(systemOf({ machine: seatTable() }));
+  const statesOf = (cluster) => {
+    const scenario = defineScenario({ name: 'any', swarm: 'machine', cluster });
+    const plans = Array.from({ length: 12 }, (_, n) => scenarioToPlan(scenario, `${n}`, options));
+    return [...new Set(plans.map(({ state = 'memory' }) => state))].sort();
+  };
+  expect(statesOf({})).toEqual(['disk', 'memory', 'mixed']);
+  expect(statesOf({ state: 'disk' })).toEqual(['disk']);
 });
 
 test('the report shows the rows that a step changed, by their keys', () => {
@@ -242,6 +303,8 @@ test('a model finds a wrong answer, and a timer that is late', () => {
     cancel: { ...SEATS.commands.cancel, run: ({ seats }, seat) => seats.has(seat) },
   });
   expect(runOf({ machine: wrong, model }).rule).toBe('LIN');
+  const refusing = seatTable(booking(() => reject('INVALID_INPUT')));
+  expect(runOf({ machine: refusing, model }).rule).toBe('LIN');
 
   const clear = timer(
     ({ seats }) => (seats.size > 1 ? 0 : undefined),

@@ -8,6 +8,7 @@ import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
 import { convertToTables } from '#machine';
+import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
 import { documented } from '../served/documented.ts';
 import { freeAddress, startMember, temporaryFolder } from '../served/members.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';
@@ -108,7 +109,7 @@ function converted(earlier, state, migrate = {}) {
   const conversion = convertToTables(
     machine,
     { [Symbol.iterator]: () => chunks },
-    { index: 9, origin: 1000, maxBytes: 10_000 },
+    { index: 9, origin: 1000, maxBytes: 10_000, limit: timeLimit(1000) },
   );
   const run = (all) =>
     Object.entries(all).map(([name, value]) => [name, value?.entries ? [...value] : value]);
@@ -181,6 +182,16 @@ test.each([
     },
   ],
   ['the row 1: LIMIT_EXCEEDED', { rows: new Map([[1, 'x'.repeat(20_000)]]) }],
+  ['the row 1: LIMIT_EXCEEDED: its input', { rows: new Map([[1, 'x'.repeat(9900)]]) }],
+  [
+    'the row 1: it has not returned',
+    { rows: new Map([[1, {}]]) },
+    {
+      rows() {
+        for (;;);
+      },
+    },
+  ],
   ['migrate.rows must return a value', { rows: new Map([[1, {}]]) }, { rows() {} }],
   [
     'dateOf needs a number',

@@ -8,6 +8,7 @@ import {
   COMMAND,
   encodeEnvelope,
   encodeEvaluated,
+  TICK,
 } from '../../packages/replica/src/contract/envelope.ts';
 import { drawSchedule } from '../../packages/seedraft/src/chaos/classes.ts';
 import { CommittedLog, identify } from '../../packages/seedraft/src/chaos/committed-log.ts';
@@ -100,4 +101,42 @@ test.each([
   [/^illegal.*size\(\) answered 0/, { add: drawing, logged: 1.5, read: 0 }],
 ])('with tables, %s: %j', (verdict, run) => {
   expect(tablesVerdict(run)).toMatch(verdict);
+});
+
+test('with tables, a model gets the date at which a timer ran, and a gap in the log decides nothing', () => {
+  const handlers = {
+    commands: { ranAt: ({ rows }) => rows.get(0) },
+    timers: {
+      once: {
+        at: ({ rows }) => (rows.has(0) ? undefined : 0),
+        run: ({ rows }, { time }) => void rows.set(0, time),
+      },
+    },
+  };
+  const machine = defineMachine({ state: () => ({ rows: table() }), ...handlers });
+  const model = { state: () => ({ rows: new Map() }), ...handlers };
+  const { evaluation } = machine();
+  const log = new CommittedLog();
+  for (const [base, commands] of [[], [['ranAt']]].entries()) {
+    const context = { date: 5 + 100 * base, maxBytes: 10_000, isFull: false };
+    const [{ change, results }] = evaluation.evaluate([commands], context).entries;
+    const kind = base === 0 ? TICK : COMMAND;
+    const envelope = { kind, sessionId: 0, sequence: 0, firstIncomplete: 0 };
+    const index = base + 1;
+    const data = encodeEvaluated(envelope, 0, commands, [index, base, change, results[0] ?? null]);
+    log.add({ index, term: 1, kind: 'command', data, checksum: crc32c(data), configuration: null });
+  }
+
+  const events = [
+    { process: 0, type: 'invoke', f: 'ranAt', value: null },
+    { process: 0, type: 'ok', f: 'ranAt', value: 5 },
+  ];
+  const sent = ['ranAt'];
+  const requests = new Map([
+    [0, { command: identify(sent), sent, index: 2, answer: encodeAnswer(5) }],
+  ]);
+  const evidence = { system: machineSystemOf({ machine, model }), requests, log };
+  expect(checkTablesHistory(events, evidence)).toMatchObject({ verdict: 'ok' });
+  log.hasGaps = true;
+  expect(checkTablesHistory(events, evidence)).toMatchObject({ verdict: 'unknown' });
 });

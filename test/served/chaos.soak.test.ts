@@ -57,6 +57,36 @@ test('tables with chance pass, and the result says what was not run again', asyn
   ]);
 });
 
+test('members call no handler of an effect, and the result says so', async () => {
+  const exported = `defineMachine({
+    state: () => ({ rows: table() }),
+    commands: { add: ({ rows }, _, { emit }) => (emit.leave(), rows.set(rows.size, 1).size) },
+    effects: { leave: { run: () => process.exit(3) } },
+  })`;
+  expect(await chaos(exported)).toEqual([
+    0,
+    expect.stringMatching(/and [1-9]\d* calls with a second run.*No effect was run/s),
+  ]);
+});
+
+test('a definition with tables inside a function is refused, since its effects would run', async () => {
+  const exported = `{
+    machine: () => tables({})(),
+    workload: () => ({ next: () => ({ f: 'add', command: ['add'] }) }),
+    model: { initial: () => 0, step: () => 0, key: String, isReadOnly: () => false },
+  }`;
+  expect(await chaos(exported)).toEqual([64, expect.stringContaining('the definition itself')]);
+});
+
+test('a timer that throws fails the run', async () => {
+  const exported = `defineMachine({
+    state: () => ({ rows: table() }),
+    commands: { add: ({ rows }) => rows.set(rows.size, 1).size },
+    timers: { sweep: { at: ({ rows }) => (rows.size > 0 ? 0 : undefined), run: () => null.x } },
+  })`;
+  expect(await chaos(exported)).toEqual([10, expect.stringContaining('The timer sweep failed')]);
+});
+
 test('healthy members trip no guard while they are killed and restarted', async () => {
   const flags = '--faults kill,restart --every 1s --for 4s --seed 1 --json';
   const [code, output] = await chaos('machine((s) => ++s.n)', flags);

@@ -4,14 +4,16 @@
  * harm.
  */
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineMachine, reject, table } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { encodeImport } from '#machine';
+import { S3Server } from '../seedraft/server/s3-server.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { isSoak } from '../tools/soak.ts';
 import { until } from '../tools/until.ts';
 import { documented } from './documented.ts';
 import { freeAddress, startMember, temporaryFolder } from './members.ts';
@@ -40,12 +42,12 @@ const users = (more = {}) =>
   });
 
 /** The same machine in a file. */
-function writeMachine(cwd, version, migrate) {
+function writeMachine(cwd, version, migrate, key = 'user.email') {
   writeFileSync(
     path.join(cwd, 'app.ts'),
     `import { defineMachine, table } from 'seedraft';
      export default defineMachine({ name: 'users', version: ${version}, migrate: { users: ${migrate} },
-       state: () => ({ users: table().unique('email', (user) => user.email) }), commands: { a() {} } });`,
+       state: () => ({ users: table().unique('email', (user) => ${key}) }), commands: { a() {} } });`,
   );
 }
 
@@ -114,6 +116,9 @@ test('status, the page and the metrics show tables and handlers; the log has few
   const checked = spawnSync('promtool', ['check', 'metrics'], { input: metrics, encoding: 'utf8' });
   if (checked.error === undefined) expect(checked.stderr).toBe('');
 
+  const long = { method: 'POST', body: JSON.stringify('x'.repeat(1001)) };
+  expect((await fetch(`http://${node.apis.http}/commands/add`, long)).status).toBe(422);
+
   expect((await seedraft('debug', 'entries', data, '--json')).stdout).toContain(
     '"rows":[{"table":"users","key":0,"row":{"email":"ada"}}]',
   );
@@ -169,7 +174,54 @@ test('rows come back as they were imported, which only an admin may do', async (
   expect(await node.queries.size()).toBe(706);
 });
 
-test.runIf(process.env.SOAK_TESTS)(
+test('a backup in a bucket is exported, and shows an index that has changed', async () => {
+  const { node, cwd, clientAddress } = await serve();
+  const bucket = new S3Server('backups');
+  await bucket.start();
+  onTestFinished(() => bucket.stop());
+  const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
+  const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
+  await node.commands.add('ada');
+  expect((await seedraft('backup s3://backups/team')).code).toBe(0);
+
+  expect(await seedraft('rows export users --backup s3://backups/team --latest')).toMatchObject({
+    code: 0,
+    stdout: linesOf([[0, { email: 'ada' }]]),
+  });
+  writeMachine(cwd, 1, '(user) => user', 'user.email.toUpperCase()');
+  const [key] = bucket.keys('backups');
+  expect(await seedraft(`migrate s3://backups/${key} --machine app.ts`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('the index users.email has other keys'),
+  });
+  expect(await seedraft('migrate old.backup --out s3://backups/new')).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining('give a local file'),
+  });
+  expect(readdirSync(cwd).filter((name) => name.startsWith('seedraft-restore-'))).toEqual([]);
+});
+
+test('a time that a wrong clock has left ahead is a problem, which exported rows leave behind', async () => {
+  const codesOf = ({ node }) => node.status().problems.map(({ code }) => code);
+  const old = await serve();
+  const { now } = Date;
+  const ahead = vi.spyOn(Date, 'now').mockImplementation(() => now() + 3_600_000);
+  onTestFinished(() => ahead.mockRestore());
+  await old.node.commands.add('ada');
+  expect(codesOf(old)).not.toContain('TIME_AHEAD');
+  ahead.mockRestore();
+  expect(codesOf(old)).toContain('TIME_AHEAD');
+
+  const fresh = await serve();
+  const { stdout } = await old.seedraft('rows', 'export', 'users');
+  writeFileSync(path.join(fresh.cwd, 'users.jsonl'), stdout);
+  expect((await fresh.seedraft('rows', 'import', 'users', 'users.jsonl')).stdout).toBe(
+    '1 row of users is set\n',
+  );
+  expect(codesOf(fresh)).not.toContain('TIME_AHEAD');
+});
+
+test.runIf(isSoak)(
   'a migration that would fail is found on a backup, and keeps a member from being ready',
   async () => {
     const { node, start, cwd, seedraft, page } = await serve();
@@ -192,6 +244,13 @@ test.runIf(process.env.SOAK_TESTS)(
     expect(await tried(2, twice)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('the row 1407: DUPLICATE_KEY'),
+    });
+
+    expect(
+      await tried(2, '(user, _, { key }) => { while (key === 900); return user; }'),
+    ).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('the row 900: LIMIT_EXCEEDED: it has not returned'),
     });
 
     await node.stop();

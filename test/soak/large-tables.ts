@@ -1,12 +1,14 @@
 /**
  * `npm run soak -- large-tables [--rows N]`: members with a heap of 160 MB load a table, answer
  * queries on it, back it up, send it to a new member and migrate it; the backup is restored. It
- * fails for a wrong sum, an election that nobody asked for, or a pause above 250 ms.
+ * fails for a wrong sum, an election that nobody asked for, a pause above 250 ms, or if ten times
+ * the rows double the cost of a command.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import type { MemberStatus } from 'seedraft/wire';
 import { OPENING_BALANCE } from '../bench/tables/bank.ts';
@@ -27,6 +29,7 @@ const { values } = parseArgs({ options: { rows: { type: 'string', default: '1000
 const ROWS = Number(values.rows);
 const HEAP = ['--max-old-space-size=160'];
 const MAX_PAUSE = 250;
+const MAX_COST_RATIO = 2;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
@@ -37,20 +40,23 @@ const failures: string[] = [];
 const seedraft = (...words: string[]) =>
   promisify(execFile)(process.execPath, [...HEAP, BIN, ...words]);
 const termOf = async (): Promise<number> => (await members[0]!.until(() => true)).term;
+const cpu = (): number => members.reduce((sum, member) => sum + member.cpuSeconds(), 0);
 
 async function phase(name: string, work: () => Promise<unknown>, mayElect = false): Promise<void> {
-  const [began, term] = [performance.now(), await termOf()];
+  const [began, cpuBefore, term] = [performance.now(), cpu(), await termOf()];
   await work();
   const seconds = ((performance.now() - began) / 1000).toFixed(0);
-  const pause = Math.max(...members.map((member) => member.longestPause));
-  console.log(`${name}: ${seconds} s; the longest pause so far is ${pause} ms`);
+  // The members record their last pauses.
+  await sleep(500);
+  const pause = Math.max(...members.map((member) => member.takeLongestPause()));
+  const used = (cpu() - cpuBefore).toFixed(0);
+  console.log(`${name}: ${seconds} s, ${used} s of the members' CPU, longest pause ${pause} ms`);
   if (pause > MAX_PAUSE) failures.push(`${name}: a pause of ${pause} ms`);
   if (!mayElect && (await termOf()) !== term) failures.push(`${name}: an election`);
 }
 
 /** The members' CPU time for one transfer, in µs. The first round fills the caches. */
 async function costOf(accounts: number): Promise<number> {
-  const cpu = (): number => members.reduce((sum, member) => sum + member.process.cpuSeconds(), 0);
   let calls = 0;
   const transfer = () => {
     calls += 1;
@@ -75,7 +81,7 @@ async function checkSum(caller: BankClient): Promise<void> {
     failures.push(`${count} accounts hold ${sum}`);
 }
 
-/** A few transfers go on meanwhile, and none may fail. */
+/** Transfers go on meanwhile, and none may fail. */
 async function underLoad(work: () => Promise<unknown>): Promise<void> {
   let [isDone, longest] = [false, 0];
   const load = async (): Promise<void> => {
@@ -83,6 +89,8 @@ async function underLoad(work: () => Promise<unknown>): Promise<void> {
       const began = performance.now();
       await client.commands.transfer(drawTransfer(ROWS));
       longest = Math.max(longest, performance.now() - began);
+      // Or these alone would take one of the cores.
+      await sleep(20);
     }
   };
   const done = work().finally(() => {
@@ -104,8 +112,7 @@ async function migrate(): Promise<void> {
   const canServe = ({ rows, leader }: MemberStatus): boolean =>
     leader !== 0 && (rows?.dryRun?.status === 'passed' || rows?.version === 2);
   for (const member of members) {
-    await member.process.end('SIGTERM');
-    member.start([], 2);
+    await member.restart(2);
     await member.until(canServe);
   }
   const isMigrated = ({ rows }: MemberStatus): boolean =>
@@ -135,9 +142,10 @@ try {
   });
   await phase('load the rest', () => openAccounts(client, ROWS / 10, ROWS));
   await phase('transfers', async () => {
-    console.log(
-      `ten times the rows cost ${((await costOf(ROWS)) / small).toFixed(2)} times as much`,
-    );
+    const ratio = (await costOf(ROWS)) / small;
+    const line = `ten times the rows cost ${ratio.toFixed(2)} times as much`;
+    console.log(line);
+    if (ratio >= MAX_COST_RATIO) failures.push(line);
   });
   await phase('query all rows', () => checkSum(client));
   await phase('back up', () =>

@@ -24,6 +24,9 @@ export class Alone {
   isFull = false;
   pending = [];
   reports = [];
+  /** What the machine has proposed by itself. */
+  proposed = [];
+  isRestored = false;
 
   /** Without a disk the rows are in memory. */
   constructor(definition, disk = null) {
@@ -41,6 +44,8 @@ export class Alone {
       inTime: (action) => this.inTime(action),
       now: () => 0,
       onTransaction: (report) => this.reports.push(report),
+      wake() {},
+      propose: (command, done) => this.proposed.push({ command, done }),
       onRecovered: (kind, name) => this.reports.push({ kind, name, outcome: 'recovered' }),
     });
   }
@@ -75,13 +80,14 @@ export class Alone {
     restorer.end();
   }
 
-  /** Evaluates entries, each a list of `[name, input]`, and leaves them unapplied. */
+  /** Evaluates entries, each a list of `[name, input]` or objects, and leaves them unapplied. */
   evaluate(...proposals) {
     const requests = proposals.map((calls) =>
-      calls.map(([name, input]) => encodeRequest(name, input)),
+      calls.map((call) => (Array.isArray(call) ? encodeRequest(...call) : call)),
     );
-    const { date, maxBytes, isFull } = this;
-    const { entries } = this.machine.evaluation.evaluate(requests, { date, maxBytes, isFull });
+    const { date, maxBytes, isFull, isRestored } = this;
+    const context = { date, maxBytes, isFull, isRestored };
+    const { entries } = this.machine.evaluation.evaluate(requests, context);
     this.pending.push(...entries);
     return entries.map(({ results }) => results.map(resultOf));
   }
@@ -101,6 +107,13 @@ export class Alone {
 
   command(name, input) {
     const [[result]] = this.evaluate([[name, input]]);
+    this.apply();
+    return result;
+  }
+
+  /** A command of tables/operations.ts. */
+  send(operation) {
+    const [[result]] = this.evaluate([operation]);
     this.apply();
     return result;
   }

@@ -188,6 +188,26 @@ test('new tables, fields and indexes need no version, and survive a rollback', (
   ]);
 });
 
+test('a migration may return undefined only for what was undefined', () => {
+  const of = (version, migrate) =>
+    defineMachine({
+      version,
+      migrate,
+      state: () => ({ rows: table().set(1, undefined), settings: { fee: 1 } }),
+      commands: { none() {} },
+    });
+  const dryRunOf = (migrate) => {
+    const alone = new Alone(of(1));
+    alone.tick();
+    alone.restart(of(2, migrate));
+    return [alone.dryRun(), ...alone.failures];
+  };
+  expect(dryRunOf({ rows: (row) => row })).toEqual(['passed']);
+  expect(
+    dryRunOf({ settings: (settings) => void Object.assign(settings, { cents: 100 }) }),
+  ).toEqual(['failed', 'TypeError: migrate.settings must return the row or field']);
+});
+
 test('a field cannot become a table, which would seem to be empty', () => {
   const alone = filled();
   alone.restart(version(2, () => ({ users: users(), fee: table() })));

@@ -60,7 +60,13 @@ describe('a command that fails changes nothing, and says why', () => {
       'an index key that is none',
       ({ rows }) => void rows.set(1, { value: true }),
       'MACHINE_ERROR',
-      'a key of the index rows.value must be',
+      'in the index rows.value must be',
+    ],
+    [
+      'an index key with a part that is none',
+      ({ rows }) => void rows.set(1, { value: { length: ['a', undefined] } }),
+      'MACHINE_ERROR',
+      'state.rows.get(1) in the index rows.value must be a string, a number or a list of them, not ["a", undefined]',
     ],
     [
       'an unknown option',

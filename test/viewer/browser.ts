@@ -22,6 +22,14 @@ export function findChromium(): string | null {
   return null;
 }
 
+export function launch(executablePath: string): Promise<Browser> {
+  // The sandbox is not available to root, which most containers run as.
+  return chromium.launch({
+    executablePath,
+    args: process.getuid?.() === 0 ? ['--no-sandbox'] : [],
+  });
+}
+
 /**
  * Gives the enclosing `describe` a browser, and each test a page that must cause no errors, console
  * output or foreign requests. Returns the page of the current test. `home` is the prefix of the
@@ -34,9 +42,7 @@ export function silentPages(executablePath: string, home = () => 'file:'): () =>
   let noise: string[];
 
   beforeAll(async () => {
-    // The sandbox is not available to root, which most containers run as.
-    const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-    browser = await chromium.launch({ executablePath, args });
+    browser = await launch(executablePath);
   });
   beforeEach(async () => {
     noise = [];

@@ -1,10 +1,10 @@
 /**
  * The definition that the benchmark and the soak test of tables serve. BANK_VERSION=2 stores cents
- * and indexes the owners. With BANK_PAUSES, a member writes its longest pause into that file, in
- * ms.
+ * and indexes the owners. With BANK_PAUSES, a member adds its longest pause of each quarter of a
+ * second to that file, in ms.
  */
-import { writeFileSync } from 'node:fs';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { subscribe } from 'node:diagnostics_channel';
+import { appendFileSync } from 'node:fs';
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 
@@ -14,10 +14,25 @@ const version = Number(BANK_VERSION);
 const unit = version === 1 ? 1 : 100;
 
 if (BANK_PAUSES !== undefined) {
-  const delays = monitorEventLoopDelay({ resolution: 5 });
-  // Loading the modules is no pause of the member.
-  setTimeout(() => delays.enable(), 1000).unref();
-  setInterval(() => writeFileSync(BANK_PAUSES, String(Math.round(delays.max / 1e6))), 500).unref();
+  let isRecording = false;
+  // A member takes part in its cluster from its first connection on.
+  for (const side of ['client', 'server'])
+    subscribe(`net.${side}.socket`, () => {
+      if (!isRecording) recordPauses(BANK_PAUSES);
+      isRecording = true;
+    });
+}
+
+function recordPauses(file: string): void {
+  let [last, written, longest] = [performance.now(), 0, 0];
+  setInterval(() => {
+    const now = performance.now();
+    longest = Math.max(longest, now - last);
+    last = now;
+    if (now - written < 250) return;
+    appendFileSync(file, `${Math.round(longest)}\n`);
+    [written, longest] = [now, 0];
+  }, 10).unref();
 }
 
 export interface Account {
@@ -57,6 +72,7 @@ export default defineMachine({
     },
   },
   queries: {
+    balance: { input: z.int(), run: ({ accounts }, id) => accounts.get(id)?.balance },
     /** The number and the sum of the next accounts, in units of version 1. */
     page: {
       input: z.int(),

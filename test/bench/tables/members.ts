@@ -22,6 +22,9 @@ export class BankMember {
   process!: MemberProcess;
   readonly #http: string;
   readonly #nodeFlags: readonly string[];
+  readonly #pauses: string;
+  #takenPauses = 0;
+  #earlierCpuSeconds = 0;
 
   constructor(folder: string, port: number, nodeFlags: readonly string[] = []) {
     [this.peer, this.client, this.#http] = [0, 1, 2].map((n) => `127.0.0.1:${port + n}`) as [
@@ -31,6 +34,7 @@ export class BankMember {
     ];
     this.folder = folder;
     this.#nodeFlags = nodeFlags;
+    this.#pauses = path.join(folder, 'pauses');
   }
 
   get data(): string {
@@ -38,7 +42,7 @@ export class BankMember {
   }
 
   start(flags: readonly string[], version = 1): void {
-    const variables = [`BANK_VERSION=${version}`, `BANK_PAUSES=${path.join(this.folder, 'pause')}`];
+    const variables = [`BANK_VERSION=${version}`, `BANK_PAUSES=${this.#pauses}`];
     const listening = [
       '--peer-listen',
       this.peer,
@@ -53,9 +57,22 @@ export class BankMember {
     this.process.start();
   }
 
-  /** The longest pause since its last start, in ms. */
-  get longestPause(): number {
-    return Number(readFileSync(path.join(this.folder, 'pause'), 'utf8'));
+  /** The longest pause since the last call, in ms. */
+  takeLongestPause(): number {
+    const pauses = readFileSync(this.#pauses, 'utf8').split('\n').slice(this.#takenPauses, -1);
+    this.#takenPauses += pauses.length;
+    return Math.max(0, ...pauses.map(Number));
+  }
+
+  /** Of all its processes so far. */
+  cpuSeconds(): number {
+    return this.#earlierCpuSeconds + this.process.cpuSeconds();
+  }
+
+  async restart(version: number): Promise<void> {
+    this.#earlierCpuSeconds = this.cpuSeconds();
+    await this.process.end('SIGTERM');
+    this.start([], version);
   }
 
   async status(): Promise<MemberStatus | null> {

@@ -33,7 +33,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '97f6f7dcfd': 'An equal round is replaced by itself.',
   baa7119876: 'The function tests again whether the removal is committed.',
   '73b24d8640': 'The only caller has returned before if a snapshot is being taken.',
-  bbf1dfa11c: 'Only a tracer is told.',
   c76658bae4: 'A sentence for people has another beginning.',
   '72ea4bf83d': 'A deadline that is never reached lies behind all others.',
   '3d8c93ca2b': 'An estimate of memory differs for values of one length.',

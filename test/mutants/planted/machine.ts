@@ -35,7 +35,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M16',
     title: 'snapshots forget the session table',
-    file: 'packages/replica/src/state/state.ts',
+    file: 'packages/replica/src/state/pieces.ts',
     find: '  for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace:
       '  for (let from = 0; from < sessions.length && time < 0; from += SESSIONS_PER_PIECE) {',
@@ -56,7 +56,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M18',
     title: 'a retried command is answered without its result',
-    file: 'packages/replica/src/state/state.ts',
+    file: 'packages/replica/src/state/execution.ts',
     find: 'RESULT_LOST : decodeOrThrow(admission),',
     replace: 'RESULT_LOST : index < 0 ? decodeOrThrow(admission) : null,',
     expectedRule: 'S18',
@@ -88,19 +88,19 @@ export const machine: readonly Mutant[] = [
   {
     id: 'EXPIRY-OWN-CLOCK',
     title: "sessions expire by each member's own estimate of the time",
-    file: 'packages/replica/src/state/state.ts',
-    find: '    const time = this.time.now;',
-    replace: '    const time = this.time.stamp(at);',
+    file: 'packages/replica/src/state/execution.ts',
+    find: '    const time = this.#time.now;',
+    replace: '    const time = this.#time.stamp(at);',
     also: [
       {
         file: 'packages/replica/src/state/state.ts',
-        find: 'this.#expire(entry.index)',
-        replace: 'this.#expire(entry.index, at)',
+        find: 'this.#execution.expire(entry.index)',
+        replace: 'this.#execution.expire(entry.index, at)',
       },
       {
-        file: 'packages/replica/src/state/state.ts',
-        find: '  #expire(index: Index): boolean {',
-        replace: '  #expire(index: Index, at: number): boolean {',
+        file: 'packages/replica/src/state/execution.ts',
+        find: '  expire(index: Index): boolean {',
+        replace: '  expire(index: Index, at: number): boolean {',
       },
     ],
     expectedRule: 'S18',
@@ -182,7 +182,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'SESSIONS-CUT',
     title: 'a snapshot has only the first 64 sessions',
-    file: 'packages/replica/src/state/state.ts',
+    file: 'packages/replica/src/state/pieces.ts',
     find: 'for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace: 'for (let from = 0; from < Math.min(1, sessions.length); from += 1) {',
     expectedRule: 'S19',
@@ -192,7 +192,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'STATE-CUT',
     title: 'a state machine gets only the first parts of its snapshot',
-    file: 'packages/replica/src/state/state.ts',
+    file: 'packages/replica/src/state/pieces.ts',
     find: '  for (let piece = first; !piece.done; piece = rest.next()) {',
     replace:
       '  for (let piece = first, n = 1; !piece.done && n < 3; piece = rest.next(), n += 1) {',

@@ -3,6 +3,7 @@
  * running program catches each, and `seedraft fuzz members` finds most.
  */
 import type { ProgramMutant } from '../mutant.ts';
+import { APPLICATIONS } from './applications.ts';
 import { TABLES } from './tables.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
@@ -469,4 +470,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   ...TABLES,
+  ...APPLICATIONS,
 ];

@@ -15,7 +15,7 @@ export const TABLES: readonly ProgramMutant[] = [
   {
     id: 'NO-BASE-CHECK',
     title: 'an entry takes effect on another state than it was evaluated on',
-    file: 'packages/replica/src/state/state.ts',
+    file: 'packages/replica/src/state/execution.ts',
     find: '    return evaluated?.[0] !== index || evaluated[1] !== this.#evaluation!.head().index;',
     replace: '    return evaluated === null && index > 0;',
     test: { file, name: 'an entry that was evaluated on another state has no effect' },
@@ -100,9 +100,9 @@ export const TABLES: readonly ProgramMutant[] = [
   {
     id: 'OLD-ROW',
     title: 'the leader does not notice an old row from a damaged disk',
-    file: 'packages/machine/src/tables/rows/applied-rows.ts',
-    find: '    if (found?.[0] !== expected[0] || found[1] !== expected[1]) throw',
-    replace: '    if (found === undefined) throw',
+    file: 'packages/machine/src/tables/rows/tree.ts',
+    find: '    if (bytes === undefined || (crc32c(bytes) | 0) !== checksum) throw',
+    replace: '    if (bytes === undefined || checksum === 0.5) throw',
     test: { file, name: 'a leader stops at an old row from its disk' },
   },
   {

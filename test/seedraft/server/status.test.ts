@@ -14,6 +14,7 @@ import {
   levelLine,
   title,
 } from '../../../packages/seedraft/src/server/cluster-view.ts';
+import { reportRows } from '../../../packages/seedraft/src/server/tables-view.ts';
 
 function member(id: number, more: Partial<Member> = {}): Member {
   return {
@@ -204,4 +205,27 @@ test('a lone member reports what prevents it from voting, and stops reporting it
   expect(statusText(status(1, three))).toMatch(/^disk +sound$/m);
   const full = [{ code: 'DISK_FULL', subject: '', since: 0, sentence: 'no room' }];
   expect(statusText(status(1, three, { problems: full }))).toMatch(/^disk +full$/m);
+});
+
+test('with tables, calls are summed over the members, which may differ in version but not in name', () => {
+  const viewOf = (names: readonly string[]) =>
+    combineAnswers(
+      names.map((name, at) => {
+        const handler = {
+          kind: 'query',
+          name: 'size',
+          ok: 1,
+          rejected: at,
+          failed: 0,
+          milliseconds: 2,
+        };
+        const rows = { version: 1, dryRun: null, tables: [], handlers: [handler] };
+        const machine = { name, version: 1 + at };
+        return answers(status(1 + at, three, { machine, rows } as unknown as MemberStatus));
+      }),
+    );
+  const alike = viewOf(['shop', 'shop', 'shop']);
+  expect(reportRows(alike)!.handlers.rows).toEqual([['size', 'query', '6', '3', '0', '1.00 ms']]);
+  expect(advice(alike, nobody).join()).not.toContain('different machines');
+  expect(advice(viewOf(['shop', 'bank', 'shop']), nobody).join()).toContain('different machines');
 });

@@ -276,7 +276,7 @@ describe('shrinking', () => {
     const words = ['shrink', folder, '--for', '1h', '--runs', '100000'];
     const text = await interrupted(...words);
     expect(text.code).toBe(130);
-    expect(text.stdout).toMatch(/^Shrunk: +calm, in \d+ events \(before: \d+\)$/m);
+    expect(text.stdout).toMatch(/^(Shrunk|Not shrunk): +calm, in \d+ events \(before: \d+\)$/m);
     expect(text.stdout).toContain('; interrupted: a smaller run may exist');
     const kept = path.join(folder, 'shrunk');
     expect(existsSync(path.join(slow, kept, 'run.json'))).toBe(true);

@@ -71,7 +71,9 @@ function expectCaught(id, proof, own, changes = {}) {
 test('every rule and every check has a proof, and every proof a rule', () => {
   // Each violation of these names one of their checks.
   const rules = EVERYTHING.rules.filter((id) => !['S22', 'S23', 'S25'].includes(id));
-  const checks = CHECKS.filter(({ id, rule }) => rule !== 'MACHINE' && id !== 'S22.contract');
+  // These have theirs in test/machine, and in test/mutants/planted/applications.ts.
+  const others = ['MACHINE', 'S30', 'S31', 'S32'];
+  const checks = CHECKS.filter(({ id, rule }) => !others.includes(rule) && id !== 'S22.contract');
   const ids = [...rules, ...checks.map(({ id }) => id)];
   expect(Object.keys(RULE_PROOFS).sort()).toEqual(ids.sort());
 });

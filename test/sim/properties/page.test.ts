@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CHECKS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
-import { DRAWN_FAULTS } from '#simulator';
+import { DRAWN_FAULTS, TABLE_RULES } from '#simulator';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 
 const file = fileURLToPath(new URL('../../../docs/faults-and-rules.md', import.meta.url));
@@ -17,7 +17,12 @@ const words = (text: string): string => text.replace(/\s+/g, ' ').replace(/-{3,}
 const MARKED = /(?<=<!-- rules:.*-->\n)[\s\S]*(?=<!-- \/rules -->)/;
 
 it('the documentation lists every rule and every sub-id with its definition', () => {
-  const definitions = [...RULES.map((rule) => rule.definition), LINEARIZABILITY, ...LIVENESS_RULES];
+  const definitions = [
+    ...RULES.map((rule) => rule.definition),
+    ...TABLE_RULES,
+    LINEARIZABILITY,
+    ...LIVENESS_RULES,
+  ];
   const table = [
     '| id | name | definition |',
     '| --- | --- | --- |',

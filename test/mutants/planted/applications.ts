@@ -1,0 +1,169 @@
+/**
+ * Bugs in effects, idempotency keys and live queries. Each breaks the check of S30, S31 or S32 that
+ * its title ends with, in a run of test/machine/box-office.ts.
+ */
+import type { ProgramMutant } from '../mutant.ts';
+
+const file = 'test/machine/applications.sim.test.ts';
+const CHANGING = { file, name: 'effects, keys and live queries hold while leaders change' };
+const CUT_OFF = {
+  file,
+  name: 'live queries leave a member that is cut off, and paused effects wait',
+};
+
+const TABLES = 'packages/machine/src/tables';
+const RUNNER = `${TABLES}/effects/runner.ts`;
+const KEYS = `${TABLES}/built-in/idempotency-keys.ts`;
+const LIVE = `${TABLES}/live/live-queries.ts`;
+
+export const APPLICATIONS: readonly ProgramMutant[] = [
+  {
+    id: 'EFFECT-FROM-OVERLAY',
+    title: 'an effect starts from rows that are not committed (S30.commit)',
+    file: `${TABLES}/machine.ts`,
+    find: 'this.effects.start(this.#applied, date)',
+    replace: 'this.effects.start(this.#leader.uncommitted, date)',
+    also: [
+      {
+        file: `${TABLES}/evaluation/leader.ts`,
+        find: '  /** The oldest entry was applied. */',
+        replace: '  get uncommitted(): Overlay {\n    return this.#overlay;\n  }',
+      },
+    ],
+    test: CHANGING,
+  },
+  {
+    id: 'KEY-FOR-EACH-RUN',
+    title: 'each run of an effect gets a new key (S30.commit)',
+    file: RUNNER,
+    find: 'this.perform({ name, key, input',
+    replace: "this.perform({ name, key: key + '+'.repeat(row.failures), input",
+    test: CHANGING,
+  },
+  {
+    id: 'RUNS-UNCOUNTED',
+    title: 'the runs that go on do not count towards the concurrency (S30.concurrency)',
+    file: RUNNER,
+    find: 'if (started.name === name) free -= 1;',
+    replace: "if (started.name === '') free -= 1;",
+    test: CHANGING,
+  },
+  {
+    id: 'PAUSE-IGNORED',
+    title: 'effects run while they are paused (S30.paused)',
+    file: RUNNER,
+    find: 'if (arePaused(transaction)) return;',
+    replace: 'if (arePaused(transaction) && date < 0) return;',
+    test: CUT_OFF,
+  },
+  {
+    id: 'RESULT-TWICE',
+    title: 'the command of an effect takes the results of two runs (S30.result)',
+    file: `${TABLES}/evaluation/calls.ts`,
+    find: 'effect !== undefined && !effectsIn(transaction).has(effect)',
+    replace: "effect === '' && !effectsIn(transaction).has(effect)",
+    test: CHANGING,
+  },
+  {
+    id: 'FAILURE-ENDS-EFFECT',
+    title: 'an effect is given up after a failed run (S30.result)',
+    file: `${TABLES}/evaluation/bookkeeping.ts`,
+    find: 'if (failure === undefined) removeEffect(',
+    replace: 'if (failure === undefined || time > 0) removeEffect(',
+    test: CHANGING,
+  },
+  {
+    id: 'FAILED-STAYS-STARTED',
+    title: 'a leader never starts an effect again after its run has failed (S30.end)',
+    file: RUNNER,
+    find: 'if (delay === undefined) this.#started.delete(key);',
+    replace: "if (delay === undefined) void ('failure' in command || this.#started.delete(key));",
+    test: CHANGING,
+  },
+  {
+    id: 'REJECTION-NOT-KEPT',
+    title: 'an idempotency key is not kept for a rejection (S31.once)',
+    file: KEYS,
+    find: '  time: number,\n): void {\n  keysIn(',
+    replace: '  time: number,\n): void {\n  if (answer[1] !== undefined) return;\n  keysIn(',
+    test: CHANGING,
+  },
+  {
+    id: 'KEY-WITHOUT-SCOPE',
+    title: 'callers share their idempotency keys (S31.answer)',
+    file: KEYS,
+    find: 'keysIn(transaction).get(call.key);',
+    replace: "keysIn(transaction).get(['', call.key[1]]);",
+    also: [
+      {
+        file: KEYS,
+        find: 'keysIn(transaction).set(call.key, {',
+        replace: "keysIn(transaction).set(['', call.key[1]], {",
+      },
+    ],
+    test: CHANGING,
+  },
+  {
+    id: 'KEY-FOR-ANY-INPUT',
+    title: 'another input under a used key gets the first answer (S31.answer)',
+    file: KEYS,
+    find: 'row.hash === hashOf(call) ? row.answer',
+    replace: "row.hash !== '' ? row.answer",
+    test: CHANGING,
+  },
+  {
+    id: 'RANGE-MISSES-INSERT',
+    title: 'a live query misses a row that is inserted into its range (S32.latest)',
+    file: `${TABLES}/live/read-set.ts`,
+    find: '[found, before] : [from, `',
+    replace: '[found, before] : [found, `',
+    test: CHANGING,
+  },
+  {
+    id: 'RESULT-OF-OTHER-CALLER',
+    title: 'callers share a live query that reads its caller (S32.result)',
+    file: LIVE,
+    find: 'if (uses.caller) this.#keepOnly(query, first);',
+    replace: 'if (uses.caller && index < 0) this.#keepOnly(query, first);',
+    test: CHANGING,
+  },
+  {
+    id: 'OWN-COMMAND-MISSED',
+    title: 'a client takes a live result without a look at its last command (S32.order)',
+    file: 'packages/machine/src/live-query.ts',
+    find: 'if (this.#index >= this.#port.lastIndex()) {',
+    replace: 'if (this.#index >= -Infinity) {',
+    test: CHANGING,
+  },
+  {
+    id: 'RANGE-TOO-WIDE',
+    title: 'a write runs the live queries of all ranges near it (S32.work)',
+    file: `${TABLES}/live/readers.ts`,
+    find: 'if (from <= name && name < before) found.add(reader);',
+    replace: 'if (from < before) found.add(reader);',
+    test: CHANGING,
+  },
+  {
+    id: 'WATCH-STAYS-CUT-OFF',
+    title: 'a live query stays on a member that is cut off (S32.latest)',
+    file: 'packages/replica/src/evaluation/live-schedule.ts',
+    find: 'if (isCutOff || ',
+    replace: 'if ((isCutOff && now < 0) || ',
+    also: [
+      {
+        file: 'packages/client/src/engine/engine.ts',
+        find: "if (unit.kind === 'probe' && knowsNoLeader(",
+        replace: "if (unit.kind === 'probe' && at < 0 && knowsNoLeader(",
+      },
+    ],
+    test: CUT_OFF,
+  },
+  {
+    id: 'WATCH-STAYS-UNHEARD',
+    title: 'a live query stays on a follower whose messages are lost (S32.latest)',
+    file: 'packages/replica/src/evaluation/commit-probe.ts',
+    find: '    return hasFailed;',
+    replace: '    return hasFailed && now < 0;',
+    test: CHANGING,
+  },
+];

@@ -1,0 +1,314 @@
+/** Proves: an effect runs after its commit until a run succeeds, and its result is taken once. */
+import { defineMachine, reject, table } from 'seedraft';
+import { encode } from 'seedraft/codec';
+import { afterEach, expect, test, vi } from 'vitest';
+import { z } from 'zod';
+import { encodeAnswer, encodeRequest, layoutOf } from '#machine';
+import { Alone, anything, Disk, handlers, resultOf, START } from './alone.ts';
+
+afterEach(() => vi.useRealTimers());
+
+const definitionOf = (effect = {}, outside = {}) =>
+  defineMachine({
+    state: () => ({ results: table(), alarm: null }),
+    effects: {
+      call: {
+        input: z.union([z.int(), z.string()]),
+        run() {},
+        onResult: 'called',
+        concurrency: 2,
+        ...effect,
+      },
+    },
+    commands: {
+      ...handlers({
+        emit(_, inputs, { emit }) {
+          for (const input of inputs) emit.call(input);
+        },
+        refuse: (_, __, { emit }) => emit.call(0) ?? reject('NO'),
+        alarm(state, at) {
+          state.alarm = at;
+        },
+      }),
+      called: {
+        internal: true,
+        input: anything,
+        run({ results }, { input, result }) {
+          if (outside.isBroken) throw new Error('a bug');
+          results.set(results.size, [input, result]);
+          return result === 'unwanted' ? reject('NO') : undefined;
+        },
+      },
+    },
+    queries: { results: ({ results }) => [...results.values()] },
+    timers: {
+      ring: {
+        at: ({ alarm }) => alarm ?? undefined,
+        run(state, { emit }) {
+          state.alarm = null;
+          emit.call('alarm');
+        },
+      },
+    },
+  });
+
+class Leading extends Alone {
+  constructor(definition = definitionOf(), isReal = false) {
+    super(definition, new Disk());
+    this.isReal = isReal;
+  }
+
+  /** Returns the runs that begin now. */
+  begin() {
+    const { effects, evaluation } = this.machine;
+    const runs = [];
+    if (!this.isReal) effects.perform = (run, done) => runs.push({ ...run, done });
+    if (evaluation.effects.dueAt() <= this.date) evaluation.effects.start(this.date);
+    return runs;
+  }
+
+  /** Ends a run, and commits what the machine proposes. */
+  end(run, ending) {
+    run?.done(ending);
+    for (const { command, done } of this.proposed.splice(0))
+      done(encodeAnswer(this.send(command) ?? null));
+  }
+
+  get status() {
+    return this.machine.evaluation.effects.status();
+  }
+
+  get listed() {
+    return resultOf(this.machine.query({ effects: ['list', ''] }, { time: 0 }));
+  }
+}
+
+const inputsOf = (runs) => runs.map(({ input }) => input).sort();
+const DOWN = { thrown: new Error('down') };
+
+test('only a committed command or timer starts an effect, within its concurrency', () => {
+  const leader = new Leading();
+  expect(leader.command('refuse')).toMatchObject({ rejected: 'NO' });
+  expect(leader.command('emit', [1, {}]).details).toContain('emit.call got an invalid input');
+  leader.evaluate([['emit', [1, 2, 3]]]);
+  expect(leader.begin()).toEqual([]);
+  leader.apply();
+
+  const runs = leader.begin();
+  expect([runs.length, leader.begin().length, leader.status.waiting]).toEqual([2, 0, 3]);
+  leader.end(runs[0], { result: 'done' });
+  runs.push(...leader.begin());
+  expect(inputsOf(runs)).toEqual([1, 2, 3]);
+  expect(new Set(runs.map(({ key }) => key)).size).toBe(3);
+  for (const run of runs.slice(1)) leader.end(run, { result: 'unwanted' });
+  expect([leader.query('results'), leader.status.waiting]).toEqual([[[runs[0].input, 'done']], 0]);
+
+  leader.command('alarm', START + 5);
+  leader.tick(5);
+  expect(inputsOf(leader.begin())).toEqual(['alarm']);
+});
+
+test('a timer that only emits stays due, and so emits nothing', () => {
+  const leader = new Leading(
+    defineMachine({
+      state: () => ({ rows: table() }),
+      commands: { none() {} },
+      effects: { call: { run() {} } },
+      timers: { ring: { at: () => START, run: (_, { emit }) => emit.call() } },
+    }),
+  );
+  leader.tick();
+  expect([leader.failures, leader.status.waiting]).toEqual([
+    [expect.stringContaining('stays due')],
+    0,
+  ]);
+});
+
+test('a run that fails is repeated under its key, at growing intervals of up to five minutes', () => {
+  const leader = new Leading();
+  leader.command('emit', [1]);
+  const [first] = leader.begin();
+  const waits = [];
+  for (let run = first; waits.length < 12; [run] = leader.begin()) {
+    expect([run.key, leader.status.failing]).toEqual([first.key, Number(waits.length >= 3)]);
+    leader.end(run, DOWN);
+    expect(leader.begin()).toEqual([]);
+    waits.push(leader.machine.evaluation.effects.dueAt() - leader.date);
+    leader.date += waits.at(-1);
+  }
+  for (const [at, wait] of waits.entries()) {
+    const most = Math.min(1000 * 2 ** at, 300_000);
+    expect(wait > 0.75 * most && wait <= most, `${wait} after ${at}`).toBe(true);
+  }
+  expect(leader.listed).toMatchObject([
+    { key: first.key, name: 'call', input: 1, failures: 12, error: 'Error: down' },
+  ]);
+});
+
+test('of the runs of two leaders, one failure and one result count', () => {
+  const leader = new Leading();
+  leader.command('emit', [1]);
+  const runs = [1, 2, 3, 4].flatMap(() => {
+    leader.restart();
+    return leader.begin();
+  });
+  leader.end(runs[0], DOWN);
+  leader.end(runs[1], DOWN);
+  expect(leader.listed[0].failures).toBe(1);
+  leader.end(runs[2], { result: 'first' });
+  leader.end(runs[3], { result: 'second' });
+  expect(leader.query('results')).toEqual([[1, 'first']]);
+});
+
+test('a result is proposed again until it is committed, also in a full state', () => {
+  const leader = new Leading();
+  leader.command('emit', [1]);
+  leader.begin()[0].done({ result: 'kept' });
+  leader.proposed.pop().done(undefined);
+  leader.date += 100;
+  leader.isFull = true;
+  expect(leader.begin()).toEqual([]);
+  leader.end();
+  expect(leader.query('results')).toEqual([[1, 'kept']]);
+});
+
+test('an effect waits while its command throws, its result cannot be stored, or its version lacks it', () => {
+  const outside = { isBroken: true };
+  const leader = new Leading(definitionOf({}, outside));
+  leader.command('emit', [1]);
+  const errorAfter = (ending) => {
+    leader.date += 60_000;
+    leader.end(leader.begin()[0], ending);
+    return leader.listed[0]?.error;
+  };
+  expect(errorAfter({ result: 'lost' })).toBe('the command called failed: Error: a bug');
+  outside.isBroken = false;
+  expect(errorAfter({ result: new Response() })).toContain('input.result');
+  expect(errorAfter({ result: 'x'.repeat(1 << 20) })).toContain('more than 1 MiB');
+  expect([errorAfter({ result: 'taken' }), leader.status.failing]).toEqual([undefined, 0]);
+  expect(leader.query('results')).toEqual([[1, 'taken']]);
+});
+
+test('a result waits, and its effect does not run again, while the catalog cannot be recorded', () => {
+  const leader = new Leading();
+  leader.command('emit', [1]);
+  const effects = { call: { input: anything, run() {} } };
+  leader.restart(
+    defineMachine({ state: () => ({ alarm: table() }), commands: { none() {} }, effects }),
+  );
+  leader.begin()[0].done({ result: 'kept' });
+  const [{ command, done }] = leader.proposed.splice(0);
+  leader.evaluate([command]);
+  done(leader.pending[0].results[0]);
+  expect([leader.failures[0], leader.begin()]).toEqual([
+    expect.stringContaining('state.alarm'),
+    [],
+  ]);
+  leader.date += 1000;
+  expect([leader.begin(), leader.proposed]).toMatchObject([[], [{ command }]]);
+});
+
+test('an operator retries, drops and resumes', () => {
+  const leader = new Leading();
+  leader.command('emit', [1, 2]);
+  const [kept, dropped] = leader.begin();
+  leader.end(kept, DOWN);
+  expect(leader.send({ effects: ['drop', [dropped.key, 'other']] })).toEqual([dropped.key]);
+  leader.end(dropped, { result: 'late' });
+  expect([leader.begin(), leader.query('results')]).toEqual([[], []]);
+
+  leader.isRestored = true;
+  leader.send({ effects: ['retry', [kept.key]] });
+  leader.isRestored = false;
+  expect([leader.begin(), leader.status]).toEqual([[], { waiting: 1, failing: 0, isPaused: true }]);
+  leader.send({ effects: ['resume'] });
+  expect(leader.begin()).toMatchObject([{ key: kept.key }]);
+  expect(leader.send({ effects: 'drop' })).toMatchObject({ rejected: 'INVALID_INPUT' });
+});
+
+test('an input above 256 KiB, and an effect beyond 100,000, are refused', () => {
+  const leader = new Leading();
+  expect(leader.command('emit', ['x'.repeat(256 << 10)])).toMatchObject({
+    rejected: 'LIMIT_EXCEEDED',
+  });
+  leader.machine.evaluation.write([leader.date, layoutOf('$effects').count, encode(99_999)], 9);
+  expect([[1, 2], [1], [2]].map((inputs) => leader.command('emit', inputs)?.rejected)).toEqual([
+    'TOO_MANY_EFFECTS',
+    undefined,
+    'TOO_MANY_EFFECTS',
+  ]);
+});
+
+test('a command that meets too many effects leaves its idempotency key unused', () => {
+  const leader = new Leading();
+  leader.command('emit', [1]);
+  const keyed = { call: encodeRequest('emit', [2]), key: ['', 'k'] };
+  const answers = [100_000, 1].map((waiting) => {
+    leader.machine.evaluation.write([leader.date, layoutOf('$effects').count, encode(waiting)], 9);
+    return leader.send(keyed)?.rejected;
+  });
+  expect(answers).toEqual(['TOO_MANY_EFFECTS', undefined]);
+});
+
+test('a handler is aborted at its timeout, and when the member stops', async () => {
+  vi.useFakeTimers();
+  const signals = [];
+  const run = (_, { signal }) => new Promise(() => signals.push(signal));
+  const leader = new Leading(definitionOf({ run, timeout: 500 }), true);
+  leader.command('emit', [1]);
+  leader.begin();
+  await vi.advanceTimersByTimeAsync(499);
+  expect([signals[0].aborted, leader.proposed]).toEqual([false, []]);
+  await vi.advanceTimersByTimeAsync(1);
+  leader.end();
+  expect([signals[0].aborted, leader.listed[0].error]).toEqual([
+    true,
+    'TimeoutError: it has not ended within 500 ms',
+  ]);
+
+  leader.date += 1000;
+  leader.begin();
+  await vi.advanceTimersByTimeAsync(1);
+  leader.machine.evaluation.effects.stop();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect([signals[1].aborted, leader.proposed]).toEqual([true, []]);
+
+  leader.restart(defineMachine({ state: () => ({ results: table() }), commands: { none() {} } }));
+  leader.begin();
+  await vi.advanceTimersByTimeAsync(1);
+  leader.end();
+  expect(leader.listed[0].error).toContain('this version of the machine has no effect call');
+});
+
+test.each([
+  [
+    { effects: { call: { run() {}, onResult: 'other' } } },
+    'effects.call.onResult must be the name of a command',
+  ],
+  [
+    { effects: { call: { run() {}, onResult: 'open' } } },
+    'no client may call it: add internal: true',
+  ],
+  [
+    { effects: { call: { run() {}, timeout: 0 } } },
+    'effects.call.timeout must be an integer from 1',
+  ],
+  [{ queries: { hidden: { internal: true, run() {} } } }, 'queries.hidden cannot be internal'],
+  [{ caller: { fromToken() {} } }, 'caller.schema must be a Standard Schema'],
+  [{ state: () => ({ $keys: table() }) }, 'state.$keys is built in'],
+  [{ state: () => ({}), effects: { call: { run() {} } } }, 'effects need a definition with tables'],
+  [
+    { state: () => ({}), caller: { schema: anything, fromToken() {} } },
+    'callers need a definition with tables',
+  ],
+  [
+    { state: () => ({}), commands: { one: { internal: true, run() {} } } },
+    'internal commands need a definition with tables',
+  ],
+])('a wrong definition is refused: %#', (part, message) => {
+  const base = {
+    state: () => ({ rows: table() }),
+    commands: { open: { input: anything, run() {} } },
+  };
+  expect(() => defineMachine({ ...base, ...part })()).toThrow(message);
+});
