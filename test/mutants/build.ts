@@ -47,9 +47,10 @@ export async function buildWith(
     platform: 'node',
     target: 'node20',
     conditions: ['@seedraft/source'],
-    // CommonJS parts of dependencies (yaml, seedrandom) ask for `require`.
+    // CommonJS parts of dependencies (yaml, seedrandom) ask for `require`. The bundle may import
+    // `createRequire` under its own name.
     banner: {
-      js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
+      js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
     },
     plugins: [plantPlugin(patched)],
     logLevel: 'error',
