@@ -426,6 +426,27 @@ describe('a member that falls silent', () => {
     expect(s.hungUp.size).toBe(0);
   });
 
+  test('and answers a group too late does not make a retried command run twice', () => {
+    const s = new Script({ timeouts });
+    s.silent.add(s.withSession(1));
+    s.command('holds the only credit');
+    const retryAlone = (result) => result === 'alone';
+    const [, y] = ['x', 'y'].map((command) =>
+      s.ask({ type: 'command', command, apart: command, retryAlone }),
+    );
+    s.ok(s.next(), null);
+    const first = s.next();
+    expect(commandsOf(first)).toEqual(['x', 'y']);
+    s.wait(500);
+    s.welcome();
+    s.ok(s.next(), ['done', 'alone']);
+    expect(commandsOf(s.next())).toEqual(['y']);
+    s.ok(first, ['done', 'alone']);
+    s.wait(100);
+    expect(s.news()).toEqual([]);
+    expect(y.outcome).toBeNull();
+  });
+
   test('is awaited by a request that must not be sent twice', () => {
     const s = new Script({ timeouts });
     const silent = s.withSession();

@@ -349,6 +349,8 @@ export class Engine {
       unit.doubt = true;
       this.#outbox.fail(unit, 'BAD_REPLY', '');
     }
+    // A bypassed member may still answer, and must not send a retried command a second time.
+    unit.calls = [];
   }
 
   #onRefused(
