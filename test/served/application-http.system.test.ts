@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, get } from 'node:http';
 import { promisify } from 'node:util';
-import { defineMachine } from 'seedraft';
+import { defineMachine, reject } from 'seedraft';
 import { MemberGateway, openMachineApi } from 'seedraft/api';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test } from 'vitest';
@@ -133,6 +133,43 @@ test('a stream shows its own caller, and ends with the token; an internal comman
   expect((await ada.next()).done).toBe(true);
 });
 
+test('an outage of the identity provider logs nobody out, and holds up no other call', async () => {
+  const world = worldOf();
+  const {
+    nodes: [node],
+    client,
+  } = await startMembers(notesOf(world), 1, { apis });
+  const counts = [client, node].map(({ live }) => live.count(undefined, { token: ADA }));
+  for (const one of counts) expect((await one.next()).value).toBe(0);
+
+  let checks = 0;
+  const { tokens } = world;
+  world.tokens = {
+    get: (token) => (token === ADA && ++checks ? reject('TRY_AGAIN') : { id: 'bob' }),
+  };
+  // Both live queries find it out, and read again.
+  await expect.poll(() => checks).toBeGreaterThanOrEqual(3);
+  const ended = await Promise.allSettled(
+    [ADA, BOB].map((token) => client.commands.add(undefined, { token })),
+  );
+  expect(ended).toMatchObject([
+    { reason: { code: 'TOKEN_UNCHECKED', outcome: 'not applied' } },
+    { value: 1 },
+  ]);
+  expect(await post(node, '/commands/add', '', { token: ADA })).toEqual([503, 'TOKEN_UNCHECKED']);
+  const headers = { ...headersOf({ token: ADA }), accept: 'text/event-stream' };
+  const source = await fetch(`${urlOf(node)}/live/count`, { headers });
+  expect([source.status, await source.text()]).toEqual([
+    200,
+    expect.stringMatching(/^retry: 1000\n\nevent: error\ndata: .*TOKEN_UNCHECKED/),
+  ]);
+
+  world.tokens = tokens;
+  for (const one of counts) expect((await one.next()).value).toBe(1);
+  tokens.set(BOB, reject('BANNED'));
+  expect(await post(node, '/commands/add', '', { token: BOB })).toEqual([401, 'UNAUTHORIZED']);
+});
+
 test("an operator's token has keys of its own, and only open streams of valid tokens count", async () => {
   const {
     nodes: [member],
@@ -208,7 +245,7 @@ for line in stream:
 test('the client for browsers repeats a command whose answer was lost, and follows queries to another member', async () => {
   const { nodes } = await startMembers(notesOf(worldOf()), 3, { apis });
   let lost = 0;
-  const proxy = createServer(async (request, response) => {
+  const lose = async (request, response) => {
     const { 'idempotency-key': key, authorization } = request.headers;
     await fetch(urlOf(nodes[0]) + request.url, {
       method: 'POST',
@@ -217,7 +254,8 @@ test('the client for browsers repeats a command whose answer was lost, and follo
     lost += 1;
     if (lost % 2 === 1) response.destroy();
     else response.writeHead(502).end('Bad Gateway');
-  }).listen(0, '127.0.0.1');
+  };
+  const proxy = createServer((...both) => void lose(...both)).listen(0, '127.0.0.1');
   await once(proxy, 'listening');
   onTestFinished(() => proxy.close());
   const losing = `http://127.0.0.1:${proxy.address().port}`;

@@ -41,6 +41,8 @@ test('the document is valid, and leaves out internal commands', async () => {
     Object.values(path).map((one) => one.operationId),
   );
   expect(new Set(ids).size).toBe(8);
+  const [query, live] = ['queries', 'live'].map((group) => document.paths[`/${group}/page`].post);
+  expect(live.requestBody).toEqual(query.requestBody);
 });
 
 test('recursive schemas and JSON forms keep their meaning', () => {

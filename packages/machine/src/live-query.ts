@@ -107,8 +107,9 @@ export class LiveQuery {
     this.#begin((isCurrent) =>
       this.#port.read(this.#requestAfter(0), (outcome) => {
         if (!isCurrent()) return;
-        if ('error' in outcome) this.stop(outcome);
-        else this.#onResult(outcome.index, outcome.value as Answer, true);
+        if (!('error' in outcome)) this.#onResult(outcome.index, outcome.value as Answer, true);
+        else if (isUnchecked(outcome)) this.#readLater(LAST_BACKOFF);
+        else this.stop(outcome);
       }),
     );
   }
@@ -149,6 +150,10 @@ export class LiveQuery {
     if (this.#latest !== null) this.#onChange();
   }
 }
+
+/** The token may well be valid, so the query outlasts an outage of the identity provider. */
+const isUnchecked = ({ error }: LiveEnd): boolean =>
+  (error as { readonly code?: unknown } | null)?.code === 'TOKEN_UNCHECKED';
 
 const isSameAnswer = (one: Answer, other: Answer | null): boolean =>
   other !== null && one[1] === other[1] && Buffer.compare(one[0], other[0]) === 0;

@@ -88,7 +88,10 @@ export type Effects<Schemas, Command> = {
 export interface CallerOptions<Caller> {
   /** A caller is an object whose `id` never changes. The simulator draws callers from this. */
   readonly schema: Schema<unknown, Caller>;
-  /** May do I/O. For a token that is not valid, it throws or returns undefined. */
+  /**
+   * May do I/O. For a token that is not valid, it throws or returns undefined. If it cannot tell,
+   * it returns `reject('TRY_AGAIN')`.
+   */
   readonly fromToken: (token: string) => unknown;
   /** Callers for the simulator, in place of those that it draws. */
   readonly examples?: readonly NoInfer<Caller>[];

@@ -180,6 +180,7 @@ const CLIENT_REFUSALS: Readonly<Record<ClientOnly, true>> = {
   WATCH_LOST: true,
   UNAUTHORIZED: true,
   LEVEL_HELD_BACK: true,
+  TOKEN_UNCHECKED: true,
 };
 
 /**

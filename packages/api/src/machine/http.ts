@@ -18,7 +18,7 @@ import { type HttpAnswer, type HttpContext, HttpDialect, type HttpRequest, json 
 import type { Dialect } from '../listener.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
 import { ask, describeError, error, Failure, refused, resultBody } from './answers.ts';
-import { LiveStreams } from './live-streams.ts';
+import { errorStream, isFromEventSource, LiveStreams } from './live-streams.ts';
 import { openApiDocument } from './openapi-document.ts';
 import { assertOperation, idempotencyKeyOf, inputOf, modeOf } from './requests.ts';
 
@@ -67,7 +67,9 @@ export function machineHttp(machine: StateMachine, context: Context): Dialect {
     answer: (request) =>
       answer(request).catch((thrown) => {
         const { status, body } = describeError(thrown, hasTables);
-        return json(status, body);
+        return status === 503 && isFromEventSource(request)
+          ? errorStream(body)
+          : json(status, body);
       }),
     error,
     drainUpgraded: async () => streams?.endAll(),

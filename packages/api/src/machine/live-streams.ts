@@ -30,6 +30,8 @@ const FIRST_RESULT = 10_000;
 
 /** These errors end a whole stream: another token, or another member, may do better. */
 const STREAM_STATUSES = [401, 429, 503];
+const EVENT_STREAM = 'text/event-stream';
+const RETRY = 'retry: 1000\n\n';
 const HEADERS = { 'cache-control': 'no-store', 'x-accel-buffering': 'no' };
 
 interface Wanted {
@@ -88,7 +90,7 @@ export class LiveStreams {
     if (name !== null) await stream.firstResult();
     return {
       status: 200,
-      type: 'text/event-stream',
+      type: EVENT_STREAM,
       headers: HEADERS,
       body: '',
       stream: (response) => stream.begin(response),
@@ -119,6 +121,19 @@ export class LiveStreams {
     for (const stream of [...this.#open]) stream.end();
   }
 }
+
+export const isFromEventSource = ({ method, headers }: HttpRequest): boolean =>
+  method === 'GET' && headers.accept === EVENT_STREAM;
+
+/** EventSource gives up for good at any status but 200, and connects again when a stream ends. */
+export const errorStream = (body: object): HttpAnswer => ({
+  status: 200,
+  type: EVENT_STREAM,
+  headers: HEADERS,
+  body: RETRY + errorEvent(JSON.stringify(body)),
+});
+
+const errorEvent = (json: string): string => `event: error\ndata: ${json}\n\n`;
 
 function listIn(request: HttpRequest): readonly Wanted[] {
   const list = jsonOf(request);
@@ -225,7 +240,7 @@ class Stream {
     socket.setTimeout(STALL).once('end', () => this.end());
     this.#keepAlive = setInterval(() => this.#write(':\n\n'), KEEP_ALIVE).unref();
     this.#onChange = (): void => this.#flush();
-    response.write('retry: 1000\n\n');
+    response.write(RETRY);
     this.#flush();
   }
 
@@ -267,7 +282,7 @@ class Stream {
     const { status, body } = describeError(event.error, true);
     const json = JSON.stringify(body);
     const isOfStream = STREAM_STATUSES.includes(status);
-    this.#write(`event: error\ndata: ${isOfStream ? json : dataOf(json)}\n\n`);
+    this.#write(errorEvent(isOfStream ? json : dataOf(json)));
     this.#entries.delete(entry);
     entry.query?.stop();
     if (isOfStream || this.#entries.size === 0) this.end();
@@ -281,7 +296,7 @@ class Stream {
       return;
     }
     const { body } = describeError(refused('UNAUTHORIZED', roleNeeded('read')), true);
-    response.write(`event: error\ndata: ${JSON.stringify(body)}\n\n`);
+    response.write(errorEvent(JSON.stringify(body)));
     this.end();
   }
 

@@ -104,13 +104,9 @@ export function openApiDocument(spec: Spec, hasTables: boolean): Json {
       const segment = encodeURIComponent(name.replace(/\p{Cs}/gu, '?'));
       paths[`/${group}/${segment}`] = { post };
       if (group === 'commands' || !hasTables) continue;
-      const get = {
-        operationId: idOf(`${id}Live`),
-        tags: ['live'],
-        parameters: content ? [{ name: 'input', in: 'query', content }] : [],
-        responses: responses('Events'),
-      };
-      paths[`/live/${segment}`] = { get };
+      // Not GET: generated clients do not write a parameter as JSON.
+      const live = { operationId: idOf(`${id}Live`), tags: ['live'], parameters: [] };
+      paths[`/live/${segment}`] = { post: { ...post, ...live, responses: responses('Events') } };
     }
   }
 

@@ -48,6 +48,8 @@ const VERDICTS: Readonly<Record<ClientRefusalCode, Verdict>> = {
   WATCH_LOST: 'final',
   UNAUTHORIZED: 'final',
   LEVEL_HELD_BACK: 'final',
+  // To leave the member, or to pause, would hold up the calls of all other callers.
+  TOKEN_UNCHECKED: 'final',
 };
 
 export function verdictOn(code: ClientRefusalCode): Verdict {

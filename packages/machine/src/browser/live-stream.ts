@@ -10,6 +10,7 @@ import {
   badReply,
   bodyOf,
   errorOf,
+  hasType,
   isTransient,
   type Members,
   RequestError,
@@ -161,7 +162,7 @@ export class LiveStream {
         body,
         signal: controller.signal,
       });
-      if (response.headers.get('content-type') !== 'text/event-stream') {
+      if (!hasType(response, 'text/event-stream')) {
         this.#onRefusal(all, url, response.status, await bodyOf(response));
         return;
       }

@@ -94,6 +94,10 @@ export class Members {
   constructor(options: ConnectOptions) {
     if (!Array.isArray(options.urls) || options.urls.length === 0)
       throw new TypeError("urls: name at least one member, such as ['http://127.0.0.1:8080']");
+    // A relative one would resolve against the page, and `host:port` names a scheme.
+    const wrong = options.urls.findIndex((url) => !/^(https?:\/\/[^/]|\/|$)/i.test(url));
+    if (wrong >= 0)
+      throw new TypeError(`urls: ${options.urls[wrong]} must begin with http://, https:// or /`);
     this.#options = options;
     this.#current = Math.floor(Math.random() * options.urls.length);
   }
@@ -221,9 +225,12 @@ async function attempt(
   }
 }
 
+/** A proxy may add a charset. */
+export const hasType = ({ headers }: Response, type: string): boolean =>
+  headers.get('content-type')?.split(';')[0] === type;
+
 /** Empty if it is not that of a member, as the error of a proxy. */
 export async function bodyOf(response: Response): Promise<Body> {
-  const isJson = response.headers.get('content-type') === 'application/json';
-  const body = (isJson ? await response.json() : {}) as Body | null;
+  const body = (hasType(response, 'application/json') ? await response.json() : {}) as Body | null;
   return typeof body?.error?.message === 'string' ? body : { result: body?.result };
 }

@@ -1,5 +1,6 @@
 /** Turns tokens into callers, outside of any transaction. A token goes no further than this. */
 import type { Refusal, Supervisor } from 'seedraft/replica';
+import { Rejection } from '../rejection.ts';
 import { parseInput } from '../schema.ts';
 import type { CallerSpec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
@@ -26,8 +27,12 @@ const NO_CALLERS: Refusal = {
   reason: "This machine has no callers: send no caller's token.",
 };
 const TIMED_OUT: Refusal = {
-  code: 'NOT_READY',
+  code: 'TOKEN_UNCHECKED',
   reason: 'The token could not be checked within 3 s. Try again.',
+};
+const UNCHECKED: Refusal = {
+  code: 'TOKEN_UNCHECKED',
+  reason: 'The token cannot be checked at the moment. Try again.',
 };
 
 interface Check {
@@ -89,6 +94,7 @@ export class Callers {
     try {
       const returned = await fromToken(token);
       if (returned === undefined || returned === null) return INVALID;
+      if (returned instanceof Rejection) return returned.code === 'TRY_AGAIN' ? UNCHECKED : INVALID;
       const parsed = parseInput(schema, returned);
       if (parsed.ok) return callerOf(parsed.value);
       throw new TypeError(`what it returned does not fit caller.schema: ${parsed.message}`);

@@ -107,6 +107,7 @@ const MESSAGES = {
     'Changes were missed: a snapshot replaced the state, or the watcher was too slow. Read the watched data again, then start a new watch.',
   UNAUTHORIZED:
     'The token given is unknown here, or its role does not cover this request. Ask the operator for one that does.',
+  TOKEN_UNCHECKED: "The caller's token could not be checked. Try again.",
   LEVEL_HELD_BACK:
     'A member is not connected, or runs a version that supports no higher feature level. `npx seedraft status` names it: start or upgrade it, then try again.',
 } as const;
