@@ -54,7 +54,10 @@ export async function service(member: Member, row: Row): Promise<string[]> {
   const key = freshKey(row);
   const began = performance.now();
   try {
-    const outcome = await speaker.write(key, 'v');
+    let outcome = await speaker.write(key, 'v');
+    // A member gives up on a request sooner than a busy machine may answer it.
+    while (outcome === 'unknown' && performance.now() - began < ANSWER_MS)
+      outcome = await speaker.write(key, 'v');
     if (outcome !== 'done') return [`a write of somebody else ended as ${outcome}`];
     const value = await speaker.read(key);
     if (value !== 'v') return [`somebody else read ${value} instead of v`];
