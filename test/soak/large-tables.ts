@@ -48,9 +48,15 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
   const seconds = ((performance.now() - began) / 1000).toFixed(0);
   // The members record their last pauses.
   await sleep(500);
-  const pause = Math.max(...members.map((member) => member.takeLongestPause()));
+  const pauses = members.flatMap((member) => member.takePauses());
+  const [pause, own] = [0, 1].map((at) => Math.max(...pauses.map((one) => one[at]!))) as [
+    number,
+    number,
+  ];
   const used = (cpu() - cpuBefore).toFixed(0);
-  console.log(`${name}: ${seconds} s, ${used} s of the members' CPU, longest pause ${pause} ms`);
+  console.log(
+    `${name}: ${seconds} s, ${used} s of the members' CPU, longest pause ${pause} ms, ${own} ms without waiting for a core`,
+  );
   if (pause > MAX_PAUSE) failures.push(`${name}: a pause of ${pause} ms`);
   if (!mayElect && (await termOf()) !== term) failures.push(`${name}: an election`);
 }

@@ -1,10 +1,10 @@
 /**
  * The definition that the benchmark and the soak test of tables serve. BANK_VERSION=2 stores cents
  * and indexes the owners. With BANK_PAUSES, a member adds its longest pause of each quarter of a
- * second to that file, in ms.
+ * second to that file, in ms, and beside it the longest without the time that it waited for a core.
  */
 import { subscribe } from 'node:diagnostics_channel';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
 
@@ -24,14 +24,17 @@ if (BANK_PAUSES !== undefined) {
 }
 
 function recordPauses(file: string): void {
-  let [last, written, longest] = [performance.now(), 0, 0];
+  const queued = (): number =>
+    Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6;
+  let [last, lastQueued, written, longest, own] = [performance.now(), queued(), 0, 0, 0];
   setInterval(() => {
-    const now = performance.now();
+    const [now, nowQueued] = [performance.now(), queued()];
     longest = Math.max(longest, now - last);
-    last = now;
+    own = Math.max(own, now - last - (nowQueued - lastQueued));
+    [last, lastQueued] = [now, nowQueued];
     if (now - written < 250) return;
-    appendFileSync(file, `${Math.round(longest)}\n`);
-    [written, longest] = [now, 0];
+    appendFileSync(file, `${Math.round(longest)} ${Math.round(own)}\n`);
+    [written, longest, own] = [now, 0, 0];
   }, 10).unref();
 }
 

@@ -57,11 +57,11 @@ export class BankMember {
     this.process.start();
   }
 
-  /** The longest pause since the last call, in ms. */
-  takeLongestPause(): number {
+  /** The pauses since the last call, in ms: whole, and without the wait for a core. */
+  takePauses(): number[][] {
     const pauses = readFileSync(this.#pauses, 'utf8').split('\n').slice(this.#takenPauses, -1);
     this.#takenPauses += pauses.length;
-    return Math.max(0, ...pauses.map(Number));
+    return pauses.map((line) => line.split(' ').map(Number));
   }
 
   /** Of all its processes so far. */
