@@ -30,6 +30,8 @@ const ROWS = Number(values.rows);
 const HEAP = ['--max-old-space-size=160'];
 const MAX_PAUSE = 250;
 const MAX_COST_RATIO = 2;
+/** Of three members in a second, in seconds. */
+const IDLE_CPU = 0.15;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
@@ -63,6 +65,8 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
 
 /** The members' CPU time for one transfer, in µs. The first round fills the caches. */
 async function costOf(accounts: number): Promise<number> {
+  // LevelDB still compacts what was loaded, which is no cost of a transfer.
+  for (let last = 0; cpu() - last > IDLE_CPU; await sleep(1000)) last = cpu();
   let calls = 0;
   const transfer = () => {
     calls += 1;
@@ -136,6 +140,8 @@ async function restore(): Promise<void> {
     ({ rows, leader }) => leader !== 0 && rows?.tables[0]?.rows === ROWS && rows.version === 1,
   );
   const caller = await connectTo([restored]);
+  // It answers once it has built its tree from the backup.
+  await caller.queries.page(0, { timeout: 600_000 });
   await checkSum(caller);
   await caller.close();
 }
