@@ -38,8 +38,9 @@ test('a leader stops at an old row from its disk', () => {
   expect(JSON.stringify(result)).toContain('STATE_DAMAGED');
 });
 
-// In 69, sessions expire under a leader of the earlier version.
-test.each([1, 2, 69])('swarm seed %i passes', (seed) => {
+// In 69, sessions expire under a leader of the earlier version. In the last, a leader removes
+// itself, and leaves one voter, whose clock is a year ahead.
+test.each([1, 2, 69, '964398461/439'])('swarm seed %s passes', (seed) => {
   expect(simulate(upgraded, 'swarm', seed)).toMatchObject(PASS);
 });
 

@@ -85,10 +85,10 @@ export class Announcements {
   date(): number | null {
     const { id: self, now } = this.#member;
     const own = this.#wallClock();
-    const dates = this.#voterIds.map((id) =>
-      id === self ? own : now + (this.#heard.get(id)?.offset ?? -Infinity),
-    );
-    const reached = dates.sort((one, other) => (one > other ? -1 : 1))[dates.length >> 1] ?? own;
+    // A leader that is being removed counts too, or the one voter that is left would be a majority.
+    const others = this.#voterIds.filter((id) => id !== self);
+    const dates = [own, ...others.map((id) => now + (this.#heard.get(id)?.offset ?? -Infinity))];
+    const reached = dates.sort((one, other) => (one > other ? -1 : 1))[dates.length >> 1]!;
     if (reached === -Infinity) return null;
     return Math.floor(Math.min(Math.max(own, reached - MAX_SKEW), reached + MAX_SKEW));
   }
