@@ -5,7 +5,7 @@ import { readScenario, record, scenarioToPlan } from 'seedraft/sim';
 import { assertStruck } from '../tools/struck.ts';
 
 export async function recorderOf(file: string) {
-  const { system } = await loadConfig(path.join(import.meta.dirname, file));
+  const { system } = await loadConfig(path.resolve(import.meta.dirname, file));
   const planOf = (given: object, seed = 1) => {
     const read = readScenario({ name: 'test', ...given }, system.machines);
     if (!read.ok) throw new Error(JSON.stringify(read.problems));
@@ -16,5 +16,5 @@ export async function recorderOf(file: string) {
     assertStruck(recorded.result);
     return recorded;
   };
-  return { planOf, play };
+  return { planOf, play, system };
 }

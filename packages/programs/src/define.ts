@@ -21,7 +21,20 @@ export interface ProgramDefinition {
   /** The file of an earlier version. */
   readonly before?: string;
   readonly spared?: boolean;
+  readonly ready?: Readiness;
 }
+
+/** When a program is ready for clients: once all of these hold. With `false` nothing waits for it. */
+export type Readiness =
+  | false
+  | {
+      /** It listens on this port. */
+      readonly port?: number;
+      /** It answers `GET` of this path with a status of 200 to 399, on `port` (default 80). */
+      readonly path?: string;
+      /** It has printed a line with this text or pattern. */
+      readonly log?: string | RegExp;
+    };
 
 /** A cluster of seedraft's own members, as `seedraft serve` runs them. */
 export interface ClusterDefinition {
@@ -119,6 +132,8 @@ export interface ProgramOptions {
   readonly before?: string;
   /** If true, only the network fails for it: no fault strikes its machines unless it names them. */
   readonly spared?: boolean;
+  /** What clients and faults wait for. Default: that it listens on any port, for at most 30 s. */
+  readonly ready?: Readiness;
 }
 
 /**

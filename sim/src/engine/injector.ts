@@ -56,9 +56,11 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
 
   /** Schedules all planned faults. */
   schedule(): void {
-    for (const planned of this.plan.faults) {
-      this.#engine.defer(planned.at, EventKind.Inject, planned.id, () => this.inject(planned));
-    }
+    for (const planned of this.plan.faults) this.scheduleOne(planned, planned.at);
+  }
+
+  scheduleOne(planned: FaultPlan, delay: Micros): void {
+    this.#engine.defer(delay, EventKind.Inject, planned.id, () => this.inject(planned));
   }
 
   protected inject(planned: FaultPlan): void {

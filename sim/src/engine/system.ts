@@ -54,6 +54,11 @@ export interface System {
    * it is not over yet, so that the host can do other work.
    */
   advance(wait: Wait): boolean | null;
+  /**
+   * The safety phase, for a system that does more than let the plan's duration pass. Returns true
+   * if `isStopped` has ended it.
+   */
+  work?(isStopped: Wait['isMet']): Phase<boolean>;
   /** Ends all faults, and checks that the system recovers as it promises. */
   heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */

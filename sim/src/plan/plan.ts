@@ -109,6 +109,8 @@ export interface WorkloadPlan {
   /** Share of the clients of the key-value store that also watch its keys. */
   readonly watchers?: number;
   readonly sessionTimeout: number;
+  /** For programs: clients and faults slow down while a service is down, which extends the run. */
+  readonly backoff?: boolean;
 }
 
 /** A fault that begins at `at` and is healed after `duration`. A duration of 0 means no healing. */

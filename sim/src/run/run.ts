@@ -131,7 +131,10 @@ export class Run {
     const { stopAt, witnesses, earlyObservers = witnesses, observers } = this.#options;
     system.start(earlyObservers?.(world) ?? [], observers?.(world) ?? []);
     const isMet = stopAt === undefined ? null : () => world.choices.events >= stopAt;
-    if (yield { until: this.#plan.duration, isMet }) return PASS;
+    const isStopped = system.work
+      ? yield* system.work(isMet)
+      : yield { until: this.#plan.duration, isMet };
+    if (isStopped) return PASS;
     const healed = yield* system.heal();
     for (const observer of world.observers.end) observer.onEnd();
     const checked = system.checkHistory();

@@ -236,12 +236,14 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
     position < explicitCount ? fault : withoutCrashSite(fault),
   );
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
+  // Faults that the scenario has placed keep their times.
+  const { backoff = explicitCount === 0 && faults.length > 0 } = scenario.workload;
   return {
     ...plan,
     members,
     bytes: false,
     network: { ...network, drop },
-    workload: { ...workload, kind: 'programs', clients },
+    workload: { ...workload, kind: 'programs', clients, ...(backoff && { backoff }) },
     faults,
   };
 }

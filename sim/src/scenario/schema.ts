@@ -160,6 +160,8 @@ const workloadSchema = z.strictObject({
   sticky: ratio().optional(),
   watchers: ratio().optional(),
   readers: ratio().optional(),
+  /** For programs: clients and faults slow down while a service is down. */
+  backoff: z.boolean().optional(),
   sessionTimeout: duration().optional(),
   /** Duration of the safety phase, before the check of liveness. */
   for: duration().optional(),

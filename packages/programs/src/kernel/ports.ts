@@ -53,6 +53,13 @@ export class Ports<T extends Binding> {
     return this.#bound.get(port)?.find((one) => covers(one, address));
   }
 
+  /** Whether this port is bound, or else any. Unix sockets do not count. */
+  has(port?: number): boolean {
+    return port === undefined
+      ? this.#bound.size > Number(this.#bound.has(0))
+      : this.#bound.has(port);
+  }
+
   ephemeral(): number {
     for (let tries = 1; ; tries += 1) {
       const port = FIRST_EPHEMERAL + (this.#turn % EPHEMERAL_PORTS);

@@ -124,6 +124,10 @@ export class TcpStack {
     return this.#listeners.bind({ ...where, port, onConnection });
   }
 
+  listens(port?: number): boolean {
+    return this.#listeners.has(port);
+  }
+
   isFree(binding: Binding): boolean {
     return this.#listeners.isFree(binding);
   }

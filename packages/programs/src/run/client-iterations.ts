@@ -28,6 +28,8 @@ export class ClientIterations {
   readonly #clients: Client[] = [];
   /** The current request rate, in ppm of the planned rate. */
   #rate = 1_000_000;
+  /** Only one iteration in so many begins. */
+  #backoff = 1;
   #isStopped = false;
 
   constructor(world: ProgramWorld) {
@@ -61,6 +63,10 @@ export class ClientIterations {
     };
   }
 
+  backOff(factor: number): void {
+    this.#backoff = factor;
+  }
+
   /** Starts no further iteration. */
   end(): void {
     this.#isStopped = true;
@@ -91,7 +97,8 @@ export class ClientIterations {
   #iterate(client: Client): void {
     if (this.#isStopped) return;
     // A fault may lower the rate, which skips iterations at random.
-    if (this.#rate === 0 || (this.#rate < 1_000_000 && !client.pauses.chance(this.#rate))) {
+    const share = Math.ceil(Math.min(this.#rate, 1_000_000) / this.#backoff);
+    if (share === 0 || (share < 1_000_000 && !client.pauses.chance(share))) {
       this.#wait(client);
       return;
     }

@@ -19,6 +19,7 @@ import { ServerMachine, ServerProgram } from '../servers/machine.ts';
 import { EPOCH_MS } from '../shims/realm/date.ts';
 import type { InstalledFiles } from './installed-files.ts';
 import { ProgramThread } from './program-thread.ts';
+import type { Startup } from './startup.ts';
 import type { ProgramWorld } from './world.ts';
 
 export interface HostOptions {
@@ -35,6 +36,8 @@ export interface HostOptions {
   readonly ends?: boolean;
   /** Called with the exit code when the program exits by itself. */
   readonly ended?: (code: number) => void;
+  /** Follows its starts. An error before it has come up only makes it exit. */
+  readonly startup?: () => Pick<Startup, 'isStarting' | 'exits'>;
   /** Called with the exports of the program's file once it has loaded. */
   readonly loaded?: (host: Host, exports: unknown) => void;
   /** Returns additional names for a bundle's scope. `SEEDRAFT` has `operation` and `expose`. */

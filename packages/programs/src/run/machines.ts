@@ -1,10 +1,12 @@
 /** Validates a configuration of programs, and lists its machines. */
+import { types } from 'node:util';
 import { PROTOCOLS } from 'seedraft/api/protocols';
 import type {
   ClusterDefinition,
   Files,
   LoadBalancerDefinition,
   ProgramsConfig,
+  Readiness,
   ServerDefinition,
   ServiceRules,
 } from '../define.ts';
@@ -24,6 +26,8 @@ export interface Machine {
   readonly args?: readonly string[] | undefined;
   readonly cwd?: string | undefined;
   readonly isSpared?: boolean;
+  /** Set if the machine runs a program of the user, other than the client. */
+  readonly service?: { readonly ready: Readiness | undefined };
   /** Set if the machine runs a member of a cluster. */
   readonly member?: MemberOptions;
   /** Set if the machine is a load balancer, which has no file. */
@@ -54,7 +58,13 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
 
     const byKind =
       one.kind === 'program'
-        ? { file: one.file, env: one.env, args: one.args, cwd: one.cwd }
+        ? {
+            file: one.file,
+            env: one.env,
+            args: one.args,
+            cwd: one.cwd,
+            service: { ready: one.ready },
+          }
         : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
     const { before, files, spared } = one;
     return names.map((machine) => ({
@@ -151,6 +161,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
       return `programs.${name}: args must be a list of texts: args: ['--port', '80']`;
     }
     if (typeof cwd !== 'string') return `programs.${name}: cwd must name a folder: cwd: './server'`;
+    const error = validateReadiness(one.ready);
+    if (error !== null) return `programs.${name}: ${error}`;
     const nonString = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
     if (nonString !== undefined) {
       return `programs.${name}: env.${nonString[0]} must be text: '${String(nonString[1])}'`;
@@ -180,6 +192,28 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   return unknown === undefined
     ? null
     : `${unknown} is not a known key; use one of ${KNOWN_KEYS.join(', ')}`;
+}
+
+function validateReadiness(ready: Readiness | undefined): string | null {
+  if (ready === undefined || ready === false) return null;
+  const forms = "ready: { port: 3000, path: '/health' }, ready: { log: 'started' } or ready: false";
+  if (
+    typeof ready !== 'object' ||
+    ready === null ||
+    Object.values(ready).every((one) => one === undefined)
+  )
+    return `ready must say what to wait for: ${forms}`;
+
+  const { port, path, log, ...others } = ready;
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) return `ready.${unknown} is not known; use ${forms}`;
+  if (port !== undefined && !isPort(port))
+    return 'ready.port must be a port: ready: { port: 3000 }';
+  if (path !== undefined && !(typeof path === 'string' && /^\/[!-~]*$/.test(path)))
+    return "ready.path must be the path of a URL: ready: { path: '/health' }";
+  return log === undefined || typeof log === 'string' || types.isRegExp(log)
+    ? null
+    : "ready.log must be text or a regular expression: ready: { log: 'started' }";
 }
 
 function validateCluster({ members, api }: ClusterDefinition): string | null {

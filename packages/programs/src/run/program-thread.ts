@@ -28,6 +28,7 @@ export interface ProgramStart {
 const UNSETTLED = 13;
 /** After so many readings of the clock in one callback, each further one takes time. */
 const FREE_READINGS = 1_000;
+const NETWORK_MODULE = /^(node:)?(net|tls|http[s2]?|worker_threads)$/;
 const BUNDLE = /^data:text\/javascript;base64,(.*)$/;
 /** Node shows these ids in a promise while the simulator watches for real work. They vary. */
 const ASYNC_IDS = /,\s*\[?Symbol\((?:trigger_)?async_id_symbol\)\]?: \d+/g;
@@ -37,6 +38,10 @@ const bundles = new Map<string, Program>();
 
 export class ProgramThread implements ThreadHost, TimerScope {
   isAlive = true;
+  /** It runs until all top-level awaits have settled. */
+  topLevel: 'running' | 'finished' | 'threw' = 'running';
+  /** Whether it has loaded a module with which it could listen, or start a thread that does. */
+  usesNetwork = false;
   readonly name: string;
   readonly address: string;
   readonly threadId: number;
@@ -57,8 +62,6 @@ export class ProgramThread implements ThreadHost, TimerScope {
   /** Output without a final newline, by descriptor. */
   readonly #unfinished = { 1: '', 2: '' };
   #readings = 0;
-  /** True once all top-level awaits have settled. */
-  #isLoaded = false;
   /** An idle thread gets a `beforeExit` event, and exits if it is still idle afterwards. */
   #exitPhase: 'none' | 'emitting' | 'emitted' | 'exiting' = 'none';
 
@@ -95,11 +98,11 @@ export class ProgramThread implements ThreadHost, TimerScope {
 
   run(): void {
     const onLoaded = (exports: unknown): void => {
-      this.#isLoaded = true;
+      this.topLevel = 'finished';
       this.#host.loaded(this, { exports });
     };
     const onThrown = (thrown: unknown): void => {
-      this.#isLoaded = true;
+      this.topLevel = 'threw';
       this.#host.loaded(this, { thrown });
     };
     new Context('PROGRAM', this).run(() => void this.#load().then(onLoaded, onThrown));
@@ -198,7 +201,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
       if (this.#exitPhase !== phase) return;
       const { process } = this;
       if (phase === 'exiting')
-        process.exit(this.#isLoaded ? undefined : (process.exitCode ?? UNSETTLED));
+        process.exit(this.topLevel === 'running' ? (process.exitCode ?? UNSETTLED) : undefined);
       this.#exitPhase = 'emitted';
       process.emit('beforeExit', process.exitCode ?? 0);
     });
@@ -216,6 +219,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
   }
 
   builtin(name: string): unknown {
+    this.usesNetwork ||= NETWORK_MODULE.test(name);
     return this.#environment.builtin(name);
   }
 

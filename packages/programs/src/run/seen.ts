@@ -83,11 +83,19 @@ export class SeenRun implements Seen {
   }
 
   /** Returns the implementations of `operation` and `expose` (define.ts) for one machine. */
-  functionsFor(machine: string): Readonly<Record<string, unknown>> {
+  functionsFor(machine: string, onCall: () => void): Readonly<Record<string, unknown>> {
     return {
-      operation: (name: string, ...given: readonly unknown[]) =>
-        this.#operate(machine, name, given.length > 1 ? given[0] : null, given.at(-1) as Action),
+      operation: (name: string, ...given: readonly unknown[]) => {
+        onCall();
+        return this.#operate(
+          machine,
+          name,
+          given.length > 1 ? given[0] : null,
+          given.at(-1) as Action,
+        );
+      },
       expose: (name: string, value: unknown) => {
+        onCall();
         this.exposed[machine] = { ...this.exposed[machine], [name]: copyOf(name, value) };
         this.#isNew = true;
         this.earlyObserver?.onExpose(machine, name, this.exposed[machine][name]);

@@ -33,7 +33,9 @@ import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
 import { refuseIdleFaults } from './offered-faults.ts';
+import { ALIVE, awaitReadiness, awaitRecovery, readinessWarnings, runWorkload } from './phases.ts';
 import { RuleSet, SeenRun } from './seen.ts';
+import { Startup } from './startup.ts';
 import { ProgramWorld } from './world.ts';
 
 /** The maximum latency of links and disks after healing, in µs. */
@@ -52,13 +54,12 @@ const INTERRUPTED = 130;
 const BAD_ADDRESS = 64;
 const KILLED = 137;
 
-const ALIVE = 'ALIVE';
 const ANSWERED = 'ANSWERED';
 const SAME = 'SAME';
 
 /** The definitions of the built-in rules, beside LIN, which a config with a model gets. */
 export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
-  [ALIVE, 'A program never ends unless it is stopped.'],
+  [ALIVE, 'A program comes up, and then never ends unless it is stopped.'],
   [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
 ]);
@@ -101,6 +102,10 @@ export class ProgramsSystem implements System {
   /** The latest node of each member of a cluster, by machine. */
   readonly #nodes = new Map<string, RunningNode>();
   readonly #hidesMembers: boolean;
+  readonly #startups: readonly Startup[];
+  /** These boot once the programs are ready. */
+  readonly #clientHosts: readonly Host[];
+  #warnings: readonly string[] = [];
   #checkedOperations = 0;
 
   constructor(plan: Plan, loaded: LoadedPrograms, { record }: PlayOptions) {
@@ -123,6 +128,7 @@ export class ProgramsSystem implements System {
           ended: (code) => this.#memberEnded(machine.name, code),
           settings: (host) => settingsOf(machine.member!, this.#started(host)),
         }),
+        ...(machine.service && { startup: () => this.#startupOf(machine.name)! }),
         ...(machine.server && { ended: (code) => this.#serverEnded(machine.name, code) }),
         ...(machine.file === config.client && {
           // A bundle passes its exports to `began` instead.
@@ -130,7 +136,7 @@ export class ProgramsSystem implements System {
         }),
         extras: (host) => ({
           SEEDRAFT: {
-            ...this.seen.functionsFor(machine.name),
+            ...this.seen.functionsFor(machine.name, () => this.#startupOf(machine.name)?.worked()),
             began: (module: ClientModule) => this.#iterations.add(host, module),
           },
           MACHINE: {
@@ -151,8 +157,12 @@ export class ProgramsSystem implements System {
     this.#always = new RuleSet(config.always);
     this.#eventually = new RuleSet(config.eventually);
     this.#sometimes = new RuleSet(config.sometimes);
+    this.#startups = machines.flatMap(({ service }, at) =>
+      service ? new Startup(this.world, this.world.members[at]!, service.ready) : [],
+    );
+    this.#clientHosts = this.world.members.slice(machines.length);
     this.#nemesis = new ProgramNemesis(this.world, {
-      clients: this.world.members.slice(machines.length),
+      clients: this.#clientHosts,
       spared: this.world.members.filter((_, position) => machines[position]?.isSpared),
       databases: databasesOf(this.world, machines),
       tune: (rate) => this.#iterations.tune(rate),
@@ -166,6 +176,10 @@ export class ProgramsSystem implements System {
         seen.countInto(this.counts);
       },
     };
+  }
+
+  #startupOf(machine: string): Startup | undefined {
+    return this.#startups.find(({ host }) => host.name === machine);
   }
 
   #started({ id, name, boots, isBefore }: Host): MemberStart {
@@ -200,12 +214,41 @@ export class ProgramsSystem implements System {
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     refuseIdleFaults(this.world.plan.faults, machinesOf(this.#config));
-    this.world.start([...earlyObservers, ...observers]);
-    this.#nemesis.schedule();
+    const awaits = this.#awaited.length > 0;
+    const hosts = this.world.members.filter(
+      (host) => !(awaits && this.#clientHosts.includes(host)),
+    );
+    this.world.start([...earlyObservers, ...observers], hosts);
+  }
+
+  /** Without clients, nobody needs a program to listen. */
+  get #awaited(): readonly Startup[] {
+    const hasClients = this.#clientHosts.length > 0;
+    return this.#startups.filter(({ ready = hasClients }) => ready !== false);
+  }
+
+  /** The times of the plan count from the moment at which the programs are ready. */
+  *work(isStopped: Wait['isMet']): Phase<boolean> {
+    const { world } = this;
+    // Each phase has its own limit.
+    world.timeLimit = Infinity;
+    if (this.#awaited.length > 0) {
+      if (yield* awaitReadiness(world, this.#awaited, isStopped)) return true;
+      this.#warnings = readinessWarnings(this.#awaited);
+      if (world.now > 0) world.reportFault('ready', 'clients and faults begin');
+      world.bootAll(this.#clientHosts);
+    }
+    const parts = {
+      startups: this.#startups,
+      nemesis: this.#nemesis,
+      iterations: this.#iterations,
+    };
+    return yield* runWorkload({ world, ...parts }, isStopped);
   }
 
   advance(wait: Wait): boolean | null {
     // Promises have settled since the last event.
+    for (const startup of this.#startups) startup.update();
     if (this.seen.takeNew()) {
       this.#always.assertAll(this.seen);
       this.#sometimes.note(this.seen);
@@ -215,13 +258,18 @@ export class ProgramsSystem implements System {
 
   *heal(): Phase<RunOutcome> {
     const { world, seen } = this;
-    if (!world.plan.liveness) return PASS;
+    if (!world.plan.liveness) {
+      // No fault excuses a program that cannot start.
+      if (world.plan.faults.length === 0) yield* awaitRecovery(world, this.#startups);
+      return PASS;
+    }
 
     this.#iterations.end();
     this.#nemesis.healAll(HEALED_LATENCY);
     seen.healed = world.now / 1000;
     world.reportFault('healed', 'every fault is over; clients begin nothing new');
 
+    yield* awaitRecovery(world, this.#startups);
     if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =
@@ -337,6 +385,7 @@ export class ProgramsSystem implements System {
       messages: {},
       outcomes: this.seen.outcomes(),
       sometimes: this.#sometimes.counts,
+      ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
     };
   }
 }

@@ -113,9 +113,14 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     return group[turn % group.length] ?? null;
   }
 
-  start(observers: readonly Observer[]): void {
+  start(observers: readonly Observer[], hosts = this.members): void {
     this.attach(observers);
-    for (const host of this.members) this.#bootLater(host, 0);
+    this.bootAll(hosts);
+  }
+
+  /** Boots each host in an event of its own. */
+  bootAll(hosts: readonly Host[]): void {
+    for (const host of hosts) this.#bootLater(host, 0);
   }
 
   #bootLater(host: Host, delay: Micros): void {
@@ -130,7 +135,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       return;
     }
     this.executed(EventKind.Boot, host.id, 0, host.boots);
-    if (this.now > 0) this.reportFault('start', msg`${host} starts`);
+    if (host.boots > 0) this.reportFault('start', msg`${host} starts`);
     this.earlyObserver?.onStart(host);
     host.start();
   }
@@ -175,6 +180,11 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     if (!host.isAlive) return;
     const limit = limitIn(thrown);
     const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : inspect(thrown);
+    if (limit === null && host.options.startup?.().isStarting) {
+      this.print(host, withProjectPaths(what));
+      this.exited(host, 1);
+      return;
+    }
     this.fail(
       limit === null
         ? new Violation('ALIVE', msg`${host} ended by itself: ${withProjectPaths(what)}`)
@@ -209,6 +219,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   exited(host: Host, code: number): void {
     this.reportFault('exit', msg`${host} ends with code ${code}`);
+    host.options.startup?.().exits(code);
     host.kill();
     host.options.ended?.(code);
     if (!host.isSupervised) return;

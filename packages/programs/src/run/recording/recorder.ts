@@ -123,7 +123,7 @@ export class ProgramRecorder {
       onStart: (host) => {
         const line = `${host.name} starts`;
         notes.did({ type: 'start', member: host.name, line });
-        if (world.now > 0) journal.add('start', host.name, line);
+        if (host.boots > 0) journal.add('start', host.name, line);
         this.#faults.onBoot(host);
         this.#states.note(host.name, { status: 'up' });
       },

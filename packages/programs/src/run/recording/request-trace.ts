@@ -196,7 +196,7 @@ export class RequestTrace {
 }
 
 /** Reported like faults. Starts have entries of their own. */
-const NO_FAULTS: ReadonlySet<string> = new Set(['start', 'healed']);
+const NO_FAULTS: ReadonlySet<string> = new Set(['start', 'ready', 'healed']);
 
 /** The requests that a host made for an operation. */
 function requestsOf(dialed: readonly LoggedConnection[], span: Span): Message[] {

@@ -1,0 +1,134 @@
+/**
+ * The phases of a run that depend on how programs start: the wait until they are ready, the
+ * workload with its faults, and the wait until they have come up again.
+ */
+import { type Micros, Violation } from 'seedraft/sim';
+import { msg, type Phase, type Wait } from '#simulator';
+import type { ClientIterations } from './client-iterations.ts';
+import type { ProgramNemesis } from './nemesis.ts';
+import { LISTENS_WITHIN, type Startup } from './startup.ts';
+import type { ProgramWorld } from './world.ts';
+
+export const ALIVE = 'ALIVE';
+
+/** The time that a program has to meet its option `ready`. */
+const READY_WITHIN: Micros = 300_000_000;
+/** A program is broken if it fails so often without a fault, although all others are ready. */
+const MAX_FAILED_STARTS = 3;
+/** The time that a program has to come up after the faults, besides that of one start. */
+const UP_WITHIN: Micros = 60_000_000;
+/** How much longer than its first start a later one is waited for. */
+const START_MARGIN: Micros = 5_000_000;
+/** How often conditions are checked that the passing of time alone can meet. */
+const STEP: Micros = 50_000;
+
+/** With `workload.backoff`: the part of an outage that clients and faults meet at full rate. */
+const FULL_RATE: Micros = 200_000;
+/** After that, they slow down by this factor, or by more, so that a start counts as `FULL_RATE`. */
+const BACKOFF = 10;
+
+/** Returns true if `isStopped` has ended the wait. */
+export function* awaitReadiness(
+  world: ProgramWorld,
+  startups: readonly Startup[],
+  isStopped: Wait['isMet'],
+): Phase<boolean> {
+  const isMet = (): boolean => isStopped?.() || !startups.some(({ isAwaited }) => isAwaited);
+  const failuresOf = (all: readonly Startup[]): number =>
+    Math.min(...all.map(({ failures }) => failures));
+  // A program may fail as long as it needs another that is still starting.
+  let excused = 0;
+  while (!(yield { until: world.now + STEP, isMet })) {
+    const awaited = startups.filter(({ isAwaited }) => isAwaited);
+    const failing = awaited.filter(({ failure }) => failure !== null);
+    const isLate = world.now >= READY_WITHIN;
+    if (failing.length < awaited.length)
+      excused = Math.max(0, ...failing.map((one) => one.failures));
+    if (failing.length > 0 && (isLate || failuresOf(failing) >= excused + MAX_FAILED_STARTS)) {
+      const { host, failure } = failing[0]!;
+      throw new Violation(ALIVE, msg`${host} fails at every start: ${failure!}`);
+    }
+    if (isLate) {
+      throw new Violation(
+        ALIVE,
+        msg`${awaited[0]!.host} is not ready after ${READY_WITHIN / 1e6} s. Check its option ready`,
+      );
+    }
+  }
+  return isStopped?.() === true;
+}
+
+/** Tells how to avoid the wait for programs that have not listened. */
+export function readinessWarnings(startups: readonly Startup[]): readonly string[] {
+  const names = startups
+    .filter(({ wasAwaitedInVain }) => wasAwaitedInVain)
+    .map(({ host }) => programOf(host.name));
+  return [...new Set(names)].map(
+    (name) =>
+      `${name} did not listen within ${LISTENS_WITHIN / 1e6} s, for which clients and faults waited. Give program() the option ready: false if it never listens, or ready: { port: 80 } if it needs longer.`,
+  );
+}
+
+const programOf = (machine: string): string => machine.replace(/-\d+$/, '');
+
+interface Workload {
+  readonly world: ProgramWorld;
+  readonly startups: readonly Startup[];
+  readonly nemesis: ProgramNemesis;
+  readonly iterations: ClientIterations;
+}
+
+/** Runs clients and faults for the plan's duration. Returns true if `isStopped` has ended that. */
+export function* runWorkload(
+  { world, startups, nemesis, iterations }: Workload,
+  isStopped: Wait['isMet'],
+): Phase<boolean> {
+  const { duration, faults, workload } = world.plan;
+  if (workload.backoff !== true || startups.length === 0) {
+    nemesis.schedule();
+    return yield { until: world.now + duration, isMet: isStopped };
+  }
+
+  let workedAt = world.now;
+  for (let from = 0; from < duration; ) {
+    const slowest = slowestOutage(startups);
+    if (slowest === null) workedAt = world.now;
+    const factor =
+      world.now - workedAt > FULL_RATE ? Math.max(BACKOFF, Math.ceil(slowest! / FULL_RATE)) : 1;
+    const to = Math.min(duration, from + Math.ceil(STEP / factor));
+
+    iterations.backOff(factor);
+    for (const planned of faults)
+      if (planned.at >= from && planned.at < to)
+        nemesis.scheduleOne(planned, (planned.at - from) * factor);
+    if (yield { until: world.now + (to - from) * factor, isMet: isStopped }) return true;
+    from = to;
+  }
+  return false;
+}
+
+/** The longest start among the services that have no ready instance. Null if there is none. */
+function slowestOutage(startups: readonly Startup[]): Micros | null {
+  const isServed = ({ host }: Startup): boolean =>
+    startups.some((one) => one.isReady && programOf(one.host.name) === programOf(host.name));
+  const down = startups.filter((one) => one.serves && !one.isReady && !isServed(one));
+  return down.length === 0 ? null : Math.max(...down.map(({ took }) => took!));
+}
+
+/** Waits for the services that are starting, and for all programs whose latest start has failed. */
+export function* awaitRecovery(world: ProgramWorld, startups: readonly Startup[]): Phase<void> {
+  const healedAt = world.now;
+  const limit = UP_WITHIN + Math.max(0, ...startups.map(({ took }) => took ?? 0));
+  // An instance need not listen again, as when only a leader does.
+  const isStarting = ({ took, isReady }: Startup): boolean =>
+    took !== null && !isReady && world.now < healedAt + took + START_MARGIN;
+  const isMet = (): boolean => startups.every((one) => one.failure === null && !isStarting(one));
+  while (!isMet() && world.now < healedAt + limit) yield { until: world.now + STEP, isMet };
+
+  const failing = startups.find(({ failure }) => failure !== null);
+  if (failing === undefined) return;
+  throw new Violation(
+    ALIVE,
+    msg`${failing.host} still fails at every start, ${Math.round(limit / 1e6)} s after every fault was over: ${failing.failure!}`,
+  );
+}
