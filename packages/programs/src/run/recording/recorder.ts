@@ -26,6 +26,7 @@ import type { Segment } from '../../kernel/tcp.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
 import { preview, RequestTrace } from './request-trace.ts';
+import { shortSql } from './sql-text.ts';
 import { Transactions } from './transactions.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -218,7 +219,10 @@ export class ProgramRecorder {
   #messages(transactions: Transactions): RecordedMessage[] {
     const counts = new Map<string, number>();
     return this.#journal.messages.map((message, id) => {
-      const { connection, from, to, type, detail, sent, read } = message;
+      const { connection, from, to, type, detail, sent, read, statement } = message;
+      const text = statement
+        ? shortSql(statement.text).replace(/^\w*/, '').trimStart()
+        : preview(detail);
       const ordinal = counts.get(`${from} ${to} ${type}`) ?? 0;
       counts.set(`${from} ${to} ${type}`, ordinal + 1);
       return {
@@ -228,7 +232,7 @@ export class ProgramRecorder {
         type,
         ordinal,
         isCopy: false,
-        detail: `${preview(detail)} (connection ${connection.number})`.trimStart(),
+        detail: `${text} (connection ${connection.number})`.trimStart(),
         facts: factsOf(message, transactions),
         sentBy: sent.event,
         sentAt: sent.time,

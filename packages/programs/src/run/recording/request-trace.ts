@@ -7,6 +7,7 @@ import type { Diagnosis, FaultBar } from 'seedraft/sim';
 import { mentions, seconds } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
 import type { Entry, Instant, Journal, LoggedConnection, Message } from './journal.ts';
+import { shortSql } from './sql-text.ts';
 import type { Step, Transaction, Transactions } from './transactions.ts';
 
 /** A time in which a host works on an operation. */
@@ -30,7 +31,8 @@ const AT_ONCE = 1_000;
 const LATE = 200_000;
 
 export const preview = (text: string): string => shortened(text, PREVIEW);
-const contentOf = ({ type, detail }: Message): string => preview(`${type} ${detail}`.trimEnd());
+const contentOf = ({ type, detail, statement }: Message): string =>
+  statement ? shortSql(statement.text, PREVIEW) : preview(`${type} ${detail}`.trimEnd());
 const isRequest = ({ from, connection }: Message): boolean => from === connection.client;
 const isDuring = ({ order }: Instant, { from, to }: Span): boolean =>
   order > from.order && order < (to?.order ?? Infinity);
@@ -45,6 +47,8 @@ export class RequestTrace {
 
   readonly #transactions: Transactions;
   readonly #followed = new Set<Transaction>();
+  /** For each time in which a host worked on an operation: all its statements. */
+  readonly #sequences: (readonly Message[])[] = [];
 
   constructor(journal: Journal, transactions: Transactions) {
     this.#journal = journal;
@@ -98,7 +102,13 @@ export class RequestTrace {
     if (depth === MAX_DEPTH) return;
 
     const dialed = this.#journal.connections.filter(({ client }) => client === host);
-    const requests = requestsOf(dialed, span);
+    const sent = dialed
+      .flatMap(({ messages }) => messages)
+      .filter((message) => isRequest(message) && isDuring(message.sent, span))
+      .sort((one, other) => one.sent.order - other.sent.order);
+    const requests = requestsOf(sent, span);
+    const certain = depth === 0 ? sent : chainOf(sent, span, 0, requests);
+    this.#sequences.push(certain.filter(({ statement }) => statement !== undefined));
     for (const request of requests) this.#followRequest(request, span);
 
     const unused = dialed.filter(
@@ -162,11 +172,10 @@ export class RequestTrace {
     this.#add(losses.flatMap((loss) => (loss.cause === undefined ? [loss] : [loss.cause, loss])));
     this.#add(own.filter(({ kind }) => kind === 'start').slice(-MAX_ENTRIES));
 
-    const transactions = this.#transactions.withRelated(this.#followed);
     const steps = [
       ...this.#entries,
       ...[...this.#messages].map(stepOf),
-      ...transactions.flatMap((one) => this.#transactions.stepsOf(one)),
+      ...this.#transactions.stepsOf(this.#followed, this.#sequences),
     ];
     const bars = this.#faultsOf(faults, Math.min(...steps.map(({ time }) => time)));
     const sorted = [...bars.map(stepOfFault), ...steps]
@@ -198,27 +207,36 @@ export class RequestTrace {
 /** Reported like faults. Starts have entries of their own. */
 const NO_FAULTS: ReadonlySet<string> = new Set(['start', 'ready', 'healed']);
 
-/** The requests that a host made for an operation. */
-function requestsOf(dialed: readonly LoggedConnection[], span: Span): Message[] {
-  const all = dialed
-    .flatMap(({ messages }) => messages)
-    .filter((message) => isRequest(message) && isDuring(message.sent, span))
-    .sort((one, other) => one.sent.order - other.sent.order);
+/** Of all requests of a host in that time, the first or last that it made for an operation. */
+function requestsOf(all: readonly Message[], span: Span): readonly Message[] {
   const matching = all.filter(({ detail }) => span.values.some((one) => mentions(detail, one)));
   if (matching.length > 0) return matching.slice(0, MAX_REQUESTS);
   if (span.depth === 0) return all.slice(-MAX_REQUESTS);
+  const chain = chainOf(all, span, AT_ONCE, []);
+  return chain.length > 0 ? chain.slice(0, MAX_REQUESTS) : all.slice(0, 1);
+}
 
-  // A server works for many at once, so only what follows directly from the request counts.
+/**
+ * A server works for many at once, so only what follows `within` µs of the request, or of the
+ * answer to one in the chain, counts. The `known` requests belong to it in any case.
+ */
+function chainOf(
+  all: readonly Message[],
+  span: Span,
+  within: number,
+  known: readonly Message[],
+): readonly Message[] {
   const times = [span.from.time];
   const chain: Message[] = [];
   for (const request of all) {
     const { messages, entries } = request.connection;
     const { time } = messages[0] === request ? entries[0]! : request.sent;
-    if (!times.some((one) => time >= one && time - one <= AT_ONCE)) continue;
+    if (!known.includes(request) && !times.some((one) => time >= one && time - one <= within))
+      continue;
     chain.push(request);
     times.push(answerTo(request)?.read?.time ?? Infinity);
   }
-  return chain.length > 0 ? chain.slice(0, MAX_REQUESTS) : all.slice(0, 1);
+  return chain;
 }
 
 function answerTo({ connection, read, statement, answer }: Message): Message | undefined {

@@ -1,7 +1,9 @@
 /** What databases did: which transaction read what, waited for whom, and committed when. */
 import { wordsOf } from '#simulator';
 import { shortened } from '../../servers/sessions/session.ts';
+import { readSql } from '../../servers/sessions/sql.ts';
 import type { Instant, LoggedConnection, Message } from './journal.ts';
+import { shortSql } from './sql-text.ts';
 
 /** A transaction block, or a statement outside of one. */
 export interface Transaction {
@@ -13,17 +15,16 @@ export interface Transaction {
 
 export type Step = Instant & { readonly line: string };
 
-const MAX_STATEMENT = 120;
 const MAX_RESULT = 100;
-/** Of a long transaction, so many statements at each end are shown. */
-const ENDS = 4;
+/** A transaction of up to so many statements is shown in full. */
+const SHORT = 8;
 const MAX_RELATED = 2;
 
 /** Words that two statements share without being about the same data. */
 const KEYWORDS =
   /^(select|insert|update|delete|into|values|from|where|set|and|or|not|null|true|false|as|on|by|order|limit|for|returning|\d{1,2})$/;
 
-const statementText = ({ statement }: Message): string => shortened(statement!.text, MAX_STATEMENT);
+const statementText = ({ statement }: Message): string => shortSql(statement!.text);
 const isCommit = ({ statement, answer }: Message): boolean =>
   statement!.commits && answer !== undefined && !answer.isError && answer.detail !== 'ROLLBACK';
 const endOf = ({ statements }: Transaction): number =>
@@ -32,6 +33,33 @@ const endOf = ({ statements }: Transaction): number =>
 function namesIn({ statements }: Transaction): readonly string[] {
   const words = statements.flatMap(({ detail }) => wordsOf(detail.toLowerCase()));
   return words.filter((word) => !KEYWORDS.test(word));
+}
+
+/** In the `words` of a statement. The name may follow that of a schema. */
+const TABLE =
+  /\b(from|join|into|(?<!for |key |do )update|truncate(?: table)?) (?:only )?(?:\S+ \. )?("[^"]*"|[\p{L}_]\S*)((?: (?:as )?\S+)? , .*?(?= where | join | order | group |$))?/gu;
+
+interface Access {
+  readonly isWrite: boolean;
+  /** The tables that it names, and some other words. */
+  readonly tables: readonly string[];
+  readonly written: readonly string[];
+}
+
+function accessOf({ statement }: Message): Access {
+  const { statements } = readSql(statement!.text);
+  const tables: string[] = [];
+  const written: string[] = [];
+  for (const { words, effect } of statements) {
+    for (const { 1: keyword, 2: quoted, 3: more = '', index } of words.matchAll(TABLE)) {
+      const name = quoted!.replaceAll('"', '');
+      tables.push(name, ...more.replaceAll('"', '').split(' '));
+      const isRead =
+        keyword === 'join' || (keyword === 'from' && !words.endsWith('delete ', index));
+      if (effect === 'write' && !isRead) written.push(name);
+    }
+  }
+  return { isWrite: statement!.commits || written.length > 0, tables, written };
 }
 
 export class Transactions {
@@ -63,7 +91,7 @@ export class Transactions {
   }
 
   /** Adds those that the given ones waited for, and the writers of what a lone reader saw. */
-  withRelated(given: ReadonlySet<Transaction>): readonly Transaction[] {
+  #withRelated(given: ReadonlySet<Transaction>): readonly Transaction[] {
     const blockers = [...given].flatMap(({ statements }) =>
       statements.flatMap((one) => this.#blockerOf(one) ?? []),
     );
@@ -107,11 +135,51 @@ export class Transactions {
       : undefined;
   }
 
-  stepsOf(transaction: Transaction): readonly Step[] {
-    const { statements } = transaction;
-    const isShown = (one: Message, index: number): boolean =>
-      index < ENDS || index >= statements.length - ENDS || one.waitedFor !== undefined;
-    return statements.filter(isShown).flatMap((one) => this.#stepsOfStatement(one, transaction));
+  /**
+   * Tells the followed transactions. `sequences` has all statements of each operation. Of these,
+   * and of long transactions, it tells the writes and the reads of written tables.
+   */
+  stepsOf(
+    followed: ReadonlySet<Transaction>,
+    sequences: readonly (readonly Message[])[],
+  ): readonly Step[] {
+    const others = sequences.flat();
+    const writers = others.filter((one) => accessOf(one).isWrite).map((one) => this.of(one)!);
+    const shown = new Set(this.#withRelated(new Set([...followed, ...writers])));
+    const written = new Set(
+      [...shown].flatMap(({ statements }) => statements.flatMap((one) => accessOf(one).written)),
+    );
+    const isOfWritten = (one: Message): boolean =>
+      accessOf(one).tables.some((name) => written.has(name));
+    for (const one of others) if (isOfWritten(one)) shown.add(this.of(one)!);
+
+    // A SELECT without a table calls a function, which may write or lock.
+    const matters = (one: Message): boolean =>
+      one.type !== 'SELECT' ||
+      accessOf(one).tables.length === 0 ||
+      isOfWritten(one) ||
+      one.waitedFor !== undefined ||
+      one.answer?.isError !== false ||
+      LOCKS.test(one.detail);
+    const steps = [...shown].flatMap((transaction) => {
+      const { statements } = transaction;
+      const isShown = (one: Message): boolean =>
+        statements.length <= SHORT ||
+        matters(one) ||
+        (written.size === 0 && statements.indexOf(one) >= statements.length - SHORT);
+      return [
+        ...statements.filter(isShown).flatMap((one) => this.#stepsOfStatement(one, transaction)),
+        ...gapsIn(statements, isShown, () => transactionName(transaction)),
+      ];
+    });
+    const gaps = sequences.flatMap((sequence) =>
+      gapsIn(
+        sequence,
+        (one) => shown.has(this.of(one)!),
+        ({ from }) => `for ${from}`,
+      ),
+    );
+    return [...steps, ...new Map(gaps.map((gap) => [gap.order, gap])).values()];
   }
 
   #stepsOfStatement(statement: Message, transaction: Transaction): readonly Step[] {
@@ -151,6 +219,30 @@ export class Transactions {
 
 /** The types of statements that leave a transaction read-only. */
 const READS = /^(BEGIN|START|SELECT|COMMIT|END)$/;
+
+const LOCKS = /\bfor (no key |key )?(update|share)\b/i;
+
+/** One step for each run of statements that are not shown. */
+function gapsIn(
+  statements: readonly Message[],
+  isShown: (one: Message) => boolean,
+  nameOf: (first: Message) => string,
+): readonly Step[] {
+  const runs: Message[][] = [[]];
+  for (const one of statements) {
+    if (isShown(one)) runs.push([]);
+    else runs.at(-1)!.push(one);
+  }
+  return runs
+    .filter(({ length }) => length > 0)
+    .map(({ 0: first, length }) => {
+      const count = length === 1 ? '1 other read is' : `${length} other reads are`;
+      return {
+        ...(first!.answer?.sent ?? first!.sent),
+        line: `${first!.to}, ${nameOf(first!)}: … ${count} left out`,
+      };
+    });
+}
 
 function hasWaited({ read, answer }: Message): boolean {
   return read !== null && answer !== undefined && answer.sent.time > read.time;

@@ -12,7 +12,8 @@ import { readSql, type Sql, type SqlStatement } from './sql.ts';
 
 /** Instead of a version, a first packet may ask for TLS or GSSAPI. One byte answers it. */
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
-const MAX_STATEMENT = 400;
+/** An ORM lists thousands of characters of columns before it names a table. */
+const MAX_STATEMENT = 100_000;
 const SHOWN_ROWS = 3;
 const SHOWN_COLUMNS = 6;
 const NO_SQL = readSql('');
@@ -68,7 +69,7 @@ function nextMessage(unread: Unread): { readonly type: string; readonly fields: 
 
 function literalOf(value: string | null): string {
   if (value === null) return 'NULL';
-  return /^-?\d+(\.\d+)?$/.test(value) ? value : `'${value}'`;
+  return /^-?\d+(\.\d+)?$/.test(value) ? value : `'${value.replaceAll("'", "''")}'`;
 }
 
 export class PostgresSession implements Session {

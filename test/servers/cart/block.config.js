@@ -1,0 +1,3 @@
+import { configWith } from './configs.js';
+
+export default configWith({ BLOCK: '1' });
