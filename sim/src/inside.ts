@@ -29,6 +29,8 @@ export type {
   OpenConnection,
   ProgramFaultWorld,
   ResetSide,
+  StruckMessage,
+  TrafficCut,
 } from './faults/programs/world.ts';
 export { isNamed } from './faults/target.ts';
 export type {

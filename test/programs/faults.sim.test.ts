@@ -6,7 +6,7 @@ import { defineScenario, planToScenario, readScenario, run, scenarioToPlan } fro
 import { describe, expect, test } from 'vitest';
 import { recorderOf } from './recorded.ts';
 
-const { planOf, play } = await recorderOf('probes/seedraft.config.ts');
+const { planOf, play, system } = await recorderOf('probes/seedraft.config.ts');
 
 /** Runs the first `clients` probes of probes/client.js for two seconds. */
 function probe(clients: number, ...faults: object[]) {
@@ -160,7 +160,20 @@ describe('plans', () => {
     expect(faultsOf(['clock'])).toBe('clock-drift clock-freeze clock-step wall-clock-step');
     expect(faultsOf(['process'])).toBe('crash crash-all crash-in-write hang own pause slow');
     expect(faultsOf(['network', 'partition'])).toBe(
-      'clog connection-drop connection-reset dns-failure dns-slow hold network partition swizzle',
+      'clog connection-drop connection-reset dns-failure dns-slow hold network partition swizzle traffic-cut',
+    );
+  });
+
+  test('say when a cut strikes', () => {
+    const programs = { ...system, without: [] };
+    const scenario = defineScenario({ name: 'cuts', swarm: ['network'] });
+    const cuts = Array.from({ length: 20 }, (_, seed) =>
+      scenarioToPlan(scenario, `${seed}`, { programs }),
+    )
+      .flatMap(({ faults }) => faults)
+      .filter(({ fault }) => fault === 'commit-cut' || fault === 'traffic-cut');
+    expect(new Set(cuts.map(({ fault, parameters }) => `${fault} ${parameters.when}`)).size).toBe(
+      5,
     );
   });
 

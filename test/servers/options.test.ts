@@ -26,7 +26,7 @@ test.each([
 });
 
 test.each([
-  [program('./shop.js'), ['commit-cut', 'failover']],
+  [program('./shop.js'), ['commit-cut', 'failover', 'traffic-cut:statement', 'traffic-cut:result']],
   [redis(), ['failover']],
   [postgres({ replica: true }), []],
 ])('the swarm draws only possible faults for %j', (db, impossible) => {

@@ -112,6 +112,14 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
       false,
       'x',
     ]);
+    const cuts = [
+      [{ message: 'statement', nth: 3, when: 'before' }, null],
+      [{ message: 'statement', matching: 'COMMIT', when: 'within' }, null],
+      [{ message: 'statement', matching: 'COMMIT', when: 'after' }, 'x'],
+      [{ message: 'result', nth: 3, when: 'before' }, 'x'],
+    ];
+    for (const [cut, stored] of cuts)
+      expect(play([{ 'traffic-cut': cut }]).found).toEqual(['ECONNRESET', false, stored]);
     expect(play([{ at: '100ms', 'disk-stall': 'db-1', stall: '1s' }]).found).toEqual([
       null,
       true,

@@ -44,7 +44,14 @@ import {
 import { drawMachineScenario, withRestarts } from './machine.ts';
 import { type Scenario, SWARM_GROUPS } from './schema.ts';
 import { withSituations } from './situations.ts';
-import { drawFaults, drawIntensity, drawSwitches, drawUserFaults, touchesDisk } from './swarm.ts';
+import {
+  drawFaults,
+  drawIntensity,
+  drawSwitches,
+  drawTrafficCuts,
+  drawUserFaults,
+  touchesDisk,
+} from './swarm.ts';
 import { forTables } from './tables.ts';
 import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
@@ -218,7 +225,10 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   const { machines, spared = [], without = [] } = programs;
   const peers = peersOf(programs, scenario.swarm.includes('process'));
   const possible = PROGRAM_FAULTS.filter(({ name }) => !without.includes(name));
-  const classes = new Set([...classesFor(peers), ...possible.flatMap(classesOf)]);
+  const classes = new Set([
+    ...classesFor(peers),
+    ...possible.flatMap(classesOf).filter((name) => !without.includes(name)),
+  ]);
   const plan = planProtocol(scenario, seed, peers, classes, PROGRAM_LOAD_DIVISOR);
   const { network, workload } = plan;
 
@@ -265,6 +275,7 @@ function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario 
 
 /** Removes the `when` of a crash, since the simulator cannot tell when a program is writing. */
 function withoutCrashSite(planned: FaultPlan): FaultPlan {
+  if (planned.fault !== 'crash') return planned;
   const { when: _, ...parameters } = planned.parameters;
   return { ...planned, parameters };
 }
@@ -301,10 +312,11 @@ function planProtocol(
       : adaptToProtocol(planned, replacements, protocol, randomness),
   );
   if (scenario.swarm.length > 0) {
-    const firstFree = faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
+    const firstFree = (): number => faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
     faults.push(
-      ...drawUserFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree),
+      ...drawUserFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree()),
     );
+    faults.push(...drawTrafficCuts(randomness, switches, duration, firstFree()));
   }
 
   return {

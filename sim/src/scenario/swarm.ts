@@ -17,6 +17,7 @@ import {
   KNOB_GROUPS,
 } from '../faults/index.ts';
 import { own } from '../faults/own.ts';
+import { trafficCut } from '../faults/programs/traffic-cut.ts';
 import type { FaultPlan } from '../plan/plan.ts';
 import type { Draw, Randomness } from '../time/random.ts';
 import type { Scenario } from './schema.ts';
@@ -76,6 +77,7 @@ interface FaultClass {
 function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
   const classes: FaultClass[] = [];
   for (const fault of DRAWN_FAULTS) {
+    if (fault.name === trafficCut.name) continue;
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
       if (switches.has(name)) classes.push({ fault, variant, order: draw.uint32(`order.${name}`) });
@@ -144,6 +146,34 @@ export function drawUserFaults(
       const start = draw.between(`start.${name}`, WARM_UP, Math.max(WARM_UP, duration - 1));
       const planned = planFault(randomness, faultClass, id, start, { end: duration, duration });
       faults.push({ ...planned, parameters: { ...planned.parameters, name } });
+    }
+  }
+  return faults;
+}
+
+/**
+ * Draws up to three cuts of each enabled kind of message. They are outside the episodes, where they
+ * would be rare among all other faults, and meet little traffic.
+ */
+export function drawTrafficCuts(
+  randomness: Randomness,
+  switches: ReadonlySet<string>,
+  duration: number,
+  firstId: number,
+): FaultPlan[] {
+  const draw = randomness.draw('plan.traffic', 0);
+  const faults: FaultPlan[] = [];
+  for (const variant of trafficCut.variants!) {
+    if (!switches.has(`${trafficCut.name}:${variant}`)) continue;
+    const faultClass: FaultClass = { fault: trafficCut, variant, order: 0 };
+    for (let left = draw.between(`times.${variant}`, 1, 3); left > 0; left -= 1) {
+      const start = draw.between(`start.${variant}`, 0, duration - 1);
+      faults.push(
+        planFault(randomness, faultClass, firstId + faults.length, start, {
+          end: duration,
+          duration,
+        }),
+      );
     }
   }
   return faults;

@@ -47,6 +47,11 @@ const PROOFS = {
     (seen) => works(seen.connect) && !works([...seen.ping, ...seen.ahead]),
     true,
   ],
+  'traffic-cut': [
+    { target: 'db-1', message: 'response' },
+    (seen) => Object.values(seen).some((samples) => fails(samples, /ECONNRESET/)),
+    true,
+  ],
   'dns-slow': [{ delay: '300ms' }, ({ ping, connect }) => works(ping) && slowest(connect) >= 300],
   'dns-failure': [{}, ({ ping, connect }) => works(ping) && fails(connect, /EAI_AGAIN/)],
   crash: [{ target: 'db-1', disk: 'kept' }, ({ connect }) => fails(connect, /ECONNREFUSED/)],

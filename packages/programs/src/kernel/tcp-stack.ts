@@ -24,6 +24,12 @@ export interface TcpHost {
   report(connection: Connection, activity: TcpActivity): void;
 }
 
+/**
+ * Sees each segment of a connection by the offsets of its bytes. Returns the offset at which it has
+ * cut the connection, or null.
+ */
+type Interceptor = (connection: Connection, from: number, to: number) => number | null;
+
 interface Listener extends Binding {
   readonly onConnection: (connection: Connection) => void;
 }
@@ -36,6 +42,7 @@ export class TcpStack {
   readonly #listeners: Ports<Listener>;
   readonly #ended = new Map<number, number>();
   readonly #forgotten = new Map<number, Cut>();
+  readonly #interceptors = new Map<number, Interceptor[]>();
   #dialed: number;
 
   constructor(host: TcpHost, boots: number, cuts: Stream) {
@@ -75,9 +82,28 @@ export class TcpStack {
     return this.#connections.get(id)?.isInUse === true && !this.#forgotten.has(id);
   }
 
+  isCutOff(id: number): boolean {
+    return this.#forgotten.has(id);
+  }
+
+  intercept(id: number, interceptor: Interceptor): void {
+    this.#interceptors.set(id, [...(this.#interceptors.get(id) ?? []), interceptor]);
+  }
+
+  /** Returns the part of the bytes at `offset` that gets through. */
+  passing(connection: Connection, offset: number, bytes: Uint8Array): Uint8Array {
+    for (const interceptor of this.#interceptors.get(connection.id) ?? []) {
+      const end = interceptor(connection, offset, offset + bytes.length);
+      if (end !== null) return bytes.subarray(0, Math.max(0, end - offset));
+    }
+    return bytes;
+  }
+
   /** Cuts this end of a connection off. With `isReset` it is told so, in an event of its own. */
   cutOff(id: number, cut: Cut, isReset: boolean): void {
-    const connection = this.#connections.get(id)!;
+    const connection = this.#connections.get(id);
+    // Its last bytes may arrive after it has ended.
+    if (connection === undefined) return;
     this.#forgotten.set(id, cut);
     this.report(connection, { type: 'cut' });
     if (isReset) this.timers.setImmediate(() => connection.receive(resetOf(id, 0)));
@@ -95,6 +121,7 @@ export class TcpStack {
    */
   forget(id: number, expected: number | null): void {
     this.#connections.delete(id);
+    this.#interceptors.delete(id);
     if (expected === null) return;
     this.#ended.set(id, expected);
     this.timers.set(() => this.#ended.delete(id), TIME_WAIT_MS);

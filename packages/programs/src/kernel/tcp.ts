@@ -136,6 +136,7 @@ export class Connection {
   readonly #outOfOrder = new Map<number, Segment>();
   #unread: Uint8Array[] = [];
   #unreadBytes = 0;
+  #receivedBytes = 0;
   #isPaused = false;
   /** A delivery waits for the program. */
   #isHeld = false;
@@ -396,6 +397,12 @@ export class Connection {
     } else this.#deliver();
   }
 
+  /** A proxy has closed the connection in the name of the other side. */
+  receiveEnd(): void {
+    this.#hasReceivedEnd = true;
+    this.#deliverLater();
+  }
+
   #onAcknowledgement({ kind, expected, window }: Segment): void {
     const isUpdate = window > this.#window;
     // The window of an overtaken segment counts from an earlier byte.
@@ -460,11 +467,15 @@ export class Connection {
   }
 
   #accept({ kind, bytes }: Segment): void {
+    // A fault may have struck within the segment before this one.
+    if (this.#stack.isCutOff(this.id)) return;
     if (kind === 'data') {
       if (bytes === null || bytes.length === 0 || bytes.length > this.#receiveWindow) return;
-      this.#expected += bytes.length;
-      this.#unread.push(bytes);
-      this.#unreadBytes += bytes.length;
+      const passed = this.#stack.passing(this, this.#receivedBytes, bytes);
+      this.#expected += passed.length;
+      this.#receivedBytes += passed.length;
+      if (passed.length > 0) this.#unread.push(passed);
+      this.#unreadBytes += passed.length;
       return;
     }
     this.#expected += 1;

@@ -90,7 +90,8 @@ function countOf(definition: ProgramsConfig['programs'][string]): number {
 
 /** The faults of databases that these machines cannot suffer. */
 export function impossibleFaults(machines: readonly Machine[]): readonly string[] {
-  if (!machines.some(({ server }) => server !== undefined)) return ['commit-cut', 'failover'];
+  if (!machines.some(({ server }) => server !== undefined))
+    return ['commit-cut', 'failover', 'traffic-cut:statement', 'traffic-cut:result'];
   return machines.some(({ server }) => server?.definition.replica) ? [] : ['failover'];
 }
 

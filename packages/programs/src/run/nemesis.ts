@@ -20,11 +20,14 @@ import {
   type OpenConnection,
   type ProgramFaultWorld,
   type ResetSide,
+  type StruckMessage,
+  type TrafficCut,
   UserMistake,
 } from '#simulator';
 import { otherEnd } from '../kernel/tcp.ts';
 import type { CommitCut } from '../servers/machine.ts';
 import type { Host } from './host.ts';
+import { Traffic } from './traffic.ts';
 import type { ProgramWorld } from './world.ts';
 
 /** The endpoint of clients in partitions. */
@@ -57,6 +60,8 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
   #members: readonly Host[];
   /** Ends the faults of kernels, which `healEverything` does not know. */
   readonly #undos: (() => void)[] = [];
+  /** Null unless a fault needs it, since it reads all that programs send. */
+  readonly #traffic: Traffic | null;
 
   constructor(world: ProgramWorld, options: NemesisOptions) {
     super(world, faultNamed);
@@ -64,6 +69,8 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     this.#options = options;
     this.#servers = world.members.filter((host) => !options.clients.includes(host));
     this.#members = this.#servers;
+    const isAimed = world.plan.faults.some(({ fault }) => fault === 'traffic-cut');
+    this.#traffic = isAimed ? new Traffic(world) : null;
   }
 
   protected override inject(planned: FaultPlan): void {
@@ -148,6 +155,35 @@ export class ProgramNemesis extends Injector<Host> implements ProgramFaultWorld 
     return this.#undoable(() => {
       cut.isOver = true;
     });
+  }
+
+  cutTraffic(
+    servers: readonly MemberView[],
+    cut: TrafficCut,
+    position: number,
+    onCut: (struck: StruckMessage) => void,
+  ): () => void {
+    let undo = this.#traffic!.await({
+      ...cut,
+      servers,
+      position,
+      strike: (receiver, connection, message) => {
+        const { id, peer, port } = connection;
+        const sender = this.#world.member(peer);
+        const isClient = id % 2 === 0;
+        const [client, server] = isClient ? [receiver, sender] : [sender, receiver];
+        onCut({ ...message, client, server, port });
+        const sides = {
+          reset: 'both',
+          close: isClient ? 'server' : 'client',
+          drop: 'none',
+        } as const;
+        undo = this.#cut(client, server, id - (id % 2), sides[cut.how]);
+        if (cut.how === 'close') connection.receiveEnd();
+        if (cut.how !== 'drop') undo();
+      },
+    });
+    return this.#undoable(() => undo());
   }
 
   databases(): readonly Database[] {

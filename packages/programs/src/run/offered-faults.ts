@@ -15,6 +15,7 @@ const OFFERED: readonly string[] = [
   'partition',
   'connection-reset',
   'connection-drop',
+  'traffic-cut',
   'dns-slow',
   'dns-failure',
   'crash',

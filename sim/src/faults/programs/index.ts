@@ -6,6 +6,7 @@ import { crashInWrite } from './crash-in-write.ts';
 import { dnsFailure, dnsSlow } from './dns.ts';
 import { failover } from './failover.ts';
 import { hang } from './hang.ts';
+import { trafficCut } from './traffic-cut.ts';
 import { wallClockStep } from './wall-clock-step.ts';
 import { onlyForPrograms } from './world.ts';
 
@@ -15,6 +16,7 @@ export const PROGRAM_FAULTS: readonly Fault[] = [
   wallClockStep,
   connectionReset,
   connectionDrop,
+  trafficCut,
   dnsSlow,
   dnsFailure,
   commitCut,

@@ -20,6 +20,23 @@ export interface OpenConnection {
   cut(reset: ResetSide): () => void;
 }
 
+/** Which message a connection breaks at, and how. */
+export interface TrafficCut {
+  readonly message: 'request' | 'response' | 'statement' | 'result';
+  readonly nth: number;
+  readonly matching?: string | undefined;
+  readonly when: 'before' | 'within' | 'after';
+  readonly how: 'reset' | 'close' | 'drop';
+}
+
+export interface StruckMessage extends Omit<OpenConnection, 'cut'> {
+  /** The request line or statement. Empty if the protocol is unknown. */
+  readonly asked: string;
+  /** In bytes. The length of a stream is what has been sent so far. */
+  readonly arrived: number;
+  readonly length: number;
+}
+
 /** What happens to lookups of a name. */
 export interface DnsFault {
   readonly delay?: Micros;
@@ -45,6 +62,16 @@ export interface ProgramFaultWorld extends FaultWorld {
   wallClockStep(id: MemberId, by: Micros): void;
   /** The working connections between this machine and others. */
   connectionsOf(id: MemberId): readonly OpenConnection[];
+  /**
+   * Cuts a connection to one of `servers` at a message. `position` is the share of it that arrives
+   * if it is cut within. Returns a function that cancels that, or ends the silence.
+   */
+  cutTraffic(
+    servers: readonly MemberView[],
+    cut: TrafficCut,
+    position: number,
+    onCut: (struck: StruckMessage) => void,
+  ): () => void;
   disturbDns(id: MemberId, fault: DnsFault): () => void;
   databases(): readonly Database[];
   /** Resets the connection with the next commit. Returns a function that cancels that. */
