@@ -3,10 +3,10 @@
  * is accepted.
  */
 import { fc, test as property } from '@fast-check/vitest';
-import { encodePeer, readPeerFrame } from 'seedraft/wire';
-import { describe, expect } from 'vitest';
+import { encodePeer, FrameDecoder, readPeerFrame } from 'seedraft/wire';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
-import { roundTrip } from '../../sim/src/engine/frames.ts';
+import { framed, fromStream, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
 import { isSame } from '../../sim/src/properties/equality.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
@@ -33,3 +33,15 @@ property.prop([clientFrame], { numRuns: 2_000 })(
     expect(isSame(throughCodec(frame), frame)).toBe(true);
   },
 );
+
+test('every frame is cut, also far from its start', () => {
+  const push = vi.spyOn(FrameDecoder.prototype, 'push');
+  onTestFinished(() => push.mockRestore());
+  const cuts = Array.from({ length: 40 }, (_, at) => {
+    push.mockClear();
+    const frame = framed(1, [at, new Uint8Array(2000)]);
+    expect(fromStream(frame).ok).toBe(true);
+    return push.mock.calls[0][0].length / frame.length;
+  });
+  expect(Math.max(...cuts)).toSatisfy((share) => share > 0.5 && share < 1);
+});

@@ -12,9 +12,9 @@ import { msg } from '../violations/text.ts';
 import type { Violation } from '../violations/violation.ts';
 import { violated } from '../violations/violation.ts';
 
-/** One frame in this many arrives in pieces. */
-const CUT_ONE_IN = 8;
-/** Frames up to this size are then sent twice. Checksums of larger ones take too long. */
+/** Every frame arrives in pieces, and one in this many then also as a whole. */
+const WHOLE_ONE_IN = 8;
+/** Frames up to this size are sent in pieces twice. Checksums of larger ones take too long. */
 const SMALL = 256;
 const CHECKSUM_AT = 8;
 /** Added to a frame kind, this gives a kind that does not exist. */
@@ -24,6 +24,7 @@ const UNKNOWN = 64;
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
   const pieces = piecesOf(bytes);
+  const copies = pieces.length - 1;
   let count = 0;
   let last: Frame | undefined;
   for (let n = 0; n < pieces.length; n += 1) {
@@ -33,21 +34,22 @@ export function fromStream(bytes: Uint8Array): Frame | FrameError {
     if (frames.length > 0) last = frames[frames.length - 1];
   }
 
-  if (last !== undefined && count === (pieces.length === 3 ? 2 : 1)) return last;
+  if (last !== undefined && count === copies) return last;
   return { ok: false, code: 'TRUNCATED', reason: `${count} frames came` };
 }
 
 /**
- * Cuts some frames at a random point. A small one is then sent twice, so that one piece has the end
- * of the first and the start of the second.
+ * Cuts a frame at a random point. A small one is then sent twice, so that one piece has the end
+ * of the first and the start of the second. Each piece but the first completes one copy.
  */
 function piecesOf(frame: Uint8Array): readonly Uint8Array[] {
   const word = randomWordOf(frame);
-  if (frame.length === 0 || (word >>> 16) % CUT_ONE_IN !== 0) return [frame];
-  const cut = (word >>> 24) % frame.length;
+  const cut = (word >>> 3) % Math.max(1, frame.length);
   const beginning = copyBytes(frame, 0, cut);
   const end = copyBytes(frame, cut);
-  return frame.length > SMALL ? [beginning, end] : [beginning, joined(end, beginning), end];
+  const pieces = frame.length > SMALL ? [beginning, end] : [beginning, joined(end, beginning), end];
+  if (word % WHOLE_ONE_IN === 1) pieces.push(frame);
+  return pieces;
 }
 
 /** A frame's checksum, which serves as a random number here. */
