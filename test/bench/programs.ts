@@ -23,7 +23,7 @@ export async function benchPrograms(rate: number, rounds: number): Promise<Progr
   const settings = { 'log-format': 'text' };
   const config = defineConfig({
     programs: { store: { ...store, settings } },
-    client: members.client,
+    client: members.client!,
   });
   const play = await membersWith(null);
   const workload = { clients: 3, rate, for: rate > 1 ? '60s' : '600s' } as const;

@@ -38,7 +38,7 @@ export async function membersWith(bug: Planted | null): Promise<RunMembers> {
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {
     [MEMBER]: await bundleMember({ plugins }, path.join(ROOT, 'packages/seedraft/src/main.ts')),
-    [members.client]: await bundleProgram(client, {
+    [members.client!]: await bundleProgram(client, {
       plugins,
       stdin,
       entryPoints: [],

@@ -183,7 +183,7 @@ describe('a config of programs', () => {
     ],
     [
       "client: './client.ts',",
-      '',
+      'client: 1,',
       'client must name a file whose default export runs one iteration',
     ],
     ["'./bank.ts')", "'./bank.ts', { spared: 1 })", 'spared must be true or false'],

@@ -132,3 +132,37 @@ describe('a start that fails', () => {
     );
   });
 });
+
+describe('without a client', () => {
+  const rule = "always: { 'few ticks': ({ log }) => log.length < 15 }";
+
+  test('a program works by itself, under faults that begin at once', async () => {
+    const { play, planOf } = await configOf(`app: ${app('ticking')}`, rule);
+    expect(play({ workload }).result.rule).toBe('few ticks');
+    const { result } = play({ workload, faults: [{ at: '1s', crash: 'app-1' }] });
+    expect([result.verdict, result.warnings]).toEqual(['pass', undefined]);
+
+    expect(play({ faults: [{ 'client-storm': 2 }] }).result.reason).toContain('needs a client');
+    const drawn = Array.from({ length: 40 }, (_, seed) => planOf({ swarm: 'all' }, seed).faults);
+    expect(drawn.flat().filter(({ fault }) => fault.startsWith('client'))).toEqual([]);
+  });
+
+  test('rules that saw nothing give no pass', async () => {
+    const { play } = await configOf(`app: ${app('quick')}`, rule);
+    expect(play({ workload }).result).toMatchObject({
+      verdict: 'inconclusive',
+      reason: expect.stringContaining('the rules had nothing to check'),
+    });
+  });
+
+  test('a pass says how little was checked', async () => {
+    const { play } = await configOf(`app: ${app('quick')}`, '');
+    expect(play({ workload }).result).toMatchObject({
+      verdict: 'pass',
+      warnings: [
+        expect.stringContaining('no client and no rule'),
+        expect.stringContaining('app listens, but nothing connected'),
+      ],
+    });
+  });
+});

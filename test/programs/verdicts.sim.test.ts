@@ -4,7 +4,10 @@
  */
 import { relevantPast } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import { caveatLines } from '../../packages/seedraft/src/testbed/reporters/outcomes.ts';
+import {
+  caveatLines,
+  outcomeLines,
+} from '../../packages/seedraft/src/testbed/reporters/outcomes.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';
 
@@ -25,6 +28,15 @@ test('a campaign says that nothing works without faults, stops, and names the er
     { operation: 'load', ok: 0 },
     { operation: 'save', ok: 0, errors: [{ message: 'HTTP 500' }] },
   ]);
+});
+
+test('the summary lists each kind of error, and all of them with --verbose', () => {
+  const errors = [...'abcdefgh'].map((message, at) => ({ message, count: 8 - at }));
+  const outcomes = [{ operation: 'pay', ok: 1, failed: 36, open: 0, errors }];
+  expect(outcomeLines(outcomes, false).join('|')).toBe(
+    '  pay: 1 ok, 36 failed|    8x a|    7x b|    6x c|    5x d|    4x e|    and 3 other errors (--verbose)',
+  );
+  expect(outcomeLines(outcomes, true).at(-1)).toBe('    1x h');
 });
 
 test('a lost file is explained by its requests, its writes, and what was not synced', async () => {

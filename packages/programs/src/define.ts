@@ -287,9 +287,9 @@ export interface ProgramsConfig {
   >;
   /**
    * A file whose default export is one iteration of a client: an asynchronous function that each
-   * client calls in a loop.
+   * client calls in a loop. Programs that only work by themselves need none.
    */
-  readonly client: string;
+  readonly client?: string;
   /** Checked whenever an operation ends or a program exposes something. */
   readonly always?: ServiceRules;
   /** Must hold at some moment after every fault is over and no client begins anything new. */

@@ -12,6 +12,8 @@ export interface SimulatedPrograms {
   readonly spared?: readonly string[];
   /** Faults, or classes of them, that these programs cannot suffer, such as a failover without a replica. */
   readonly without?: readonly string[];
+  /** Default: true. */
+  readonly hasClient?: boolean;
   /** The rules that must hold, and the points that should be seen, by name. */
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];

@@ -68,9 +68,13 @@ export type Peers = Pick<
  * Programs have no messages and no leader that faults could know, and crash at any moment. With
  * `areRestarted`, operators stop them and start them again.
  */
-export function peersOf({ machines }: SimulatedPrograms, areRestarted: boolean): Peers {
+export function peersOf(
+  { machines, hasClient = true }: SimulatedPrograms,
+  areRestarted: boolean,
+): Peers {
   const faults = areRestarted ? ['SIGTERM'] : [];
-  return { members: machines.length, messages: [], without: ['crash:persist-pending'], faults };
+  const without = ['crash:persist-pending', ...(hasClient ? [] : OF_CLIENTS)];
+  return { members: machines.length, messages: [], without, faults };
 }
 
 export function hasClients(peers: Peers): boolean {

@@ -222,7 +222,7 @@ const PROGRAM_LOAD_DIVISOR = 4;
 
 function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
-  const { machines, spared = [], without = [] } = programs;
+  const { machines, spared = [], without = [], hasClient = true } = programs;
   const peers = peersOf(programs, scenario.swarm.includes('process'));
   const possible = PROGRAM_FAULTS.filter(({ name }) => !without.includes(name));
   const classes = new Set([
@@ -234,7 +234,8 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
 
   // A single client would race with nobody.
   const several = scenario.swarm.includes('clients') ? workload.clients + 1 : CALM_WORKLOAD.clients;
-  const clients = scenario.workload.kind === 'none' ? 0 : (scenario.workload.clients ?? several);
+  const clients =
+    scenario.workload.kind === 'none' || !hasClient ? 0 : (scenario.workload.clients ?? several);
   const members = plan.members.map((member, position) =>
     spared.includes(machines[position]!) && scenario.clocks[member.name] === undefined
       ? { ...member, clock: { offset: 0, drift: 0 } }

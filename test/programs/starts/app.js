@@ -26,6 +26,7 @@ const starts = {
     listen(81);
     console.log('the cache is warm');
   },
+  ticking: () => setInterval(() => console.log('tick'), 100),
   worker: () => setInterval(() => {}, 1000),
   'connects first': () => connect().then(() => listen()),
   'connects in the background': () => void starts['connects first'](),

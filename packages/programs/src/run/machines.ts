@@ -96,6 +96,7 @@ export function impossibleFaults(machines: readonly Machine[]): readonly string[
 }
 
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
+  if (client === undefined) return [];
   return Array.from({ length: count }, (_, index) => ({
     name: `client-${index + 1}`,
     file: client,
@@ -170,12 +171,12 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     }
   }
 
-  const { length } = machinesOf({ programs, client: '' });
+  const { length } = machinesOf({ programs });
   if (length > MAX_MACHINES) {
     return `programs need ${length} machines, and a run has ${MAX_MACHINES} at most: lower instances`;
   }
 
-  if (typeof client !== 'string') {
+  if (client !== undefined && typeof client !== 'string') {
     return "client must name a file whose default export runs one iteration of a client: client: './client.ts'";
   }
   for (const kind of ['always', 'eventually', 'sometimes'] as const) {

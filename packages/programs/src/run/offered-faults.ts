@@ -1,10 +1,12 @@
 /** Which faults can strike programs. A scenario with another one is refused before it runs. */
 import type { FaultPlan } from 'seedraft/sim';
 import { UserMistake } from '#simulator';
-import { impossibleFaults, type Machine } from './machines.ts';
+import type { ProgramsConfig } from '../define.ts';
+import { impossibleFaults, type Machine, machinesOf } from './machines.ts';
 
 /** A real server's files are real. Only the time of its flushes is simulated. */
 const OF_FILES = ['crash-in-write', 'disk-full', 'disk-error', 'fsync-failure'];
+const OF_CLIENTS = ['clients-cut', 'client-storm'];
 
 const OFFERED: readonly string[] = [
   'network',
@@ -31,8 +33,7 @@ const OFFERED: readonly string[] = [
   'disk-stall',
   'disk-slow',
   ...OF_FILES,
-  'clients-cut',
-  'client-storm',
+  ...OF_CLIENTS,
   'commit-cut',
   'failover',
 ];
@@ -46,9 +47,13 @@ const NEEDS: Readonly<Record<string, string>> = {
 };
 
 /** Throws UserMistake for a fault that would do nothing. No seed draws such a fault. */
-export function refuseIdleFaults(faults: readonly FaultPlan[], machines: readonly Machine[]): void {
+export function refuseIdleFaults(faults: readonly FaultPlan[], config: ProgramsConfig): void {
+  const machines = machinesOf(config);
   for (const planned of faults) {
-    const reason = whyIdle(planned, machines);
+    const lacksClient = config.client === undefined && OF_CLIENTS.includes(planned.fault);
+    const reason = lacksClient
+      ? "needs a client; add client: './client.ts' to the config, or remove the fault"
+      : whyIdle(planned, machines);
     if (reason !== null) throw new UserMistake(`the fault ${planned.fault} ${reason}`);
   }
 }

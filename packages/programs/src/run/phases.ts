@@ -69,6 +69,18 @@ export function readinessWarnings(startups: readonly Startup[]): readonly string
   );
 }
 
+/** For a config without a client: names the services that nobody has used. */
+export function idleWarnings(startups: readonly Startup[]): readonly string[] {
+  const names = (all: readonly Startup[]): string[] => all.map(({ host }) => programOf(host.name));
+  const used = names(startups.filter(({ hasAccepted }) => hasAccepted));
+  return [...new Set(names(startups.filter(({ serves }) => serves)))]
+    .filter((name) => !used.includes(name))
+    .map(
+      (name) =>
+        `${name} listens, but nothing connected to it. To test its requests, add client: './client.ts' to the config.`,
+    );
+}
+
 const programOf = (machine: string): string => machine.replace(/-\d+$/, '');
 
 interface Workload {

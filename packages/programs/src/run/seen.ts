@@ -71,6 +71,15 @@ export class SeenRun implements Seen {
     }));
   }
 
+  /** Lines of real servers do not count. */
+  get isEmpty(): boolean {
+    const world = this.#world;
+    return (
+      this.operations.length + Object.keys(this.exposed).length === 0 &&
+      world.printed.every(({ host }) => world.hostNamed(host)!.server !== null)
+    );
+  }
+
   get open(): readonly SeenOperation[] {
     return this.operations.filter(({ outcome }) => outcome === 'open');
   }

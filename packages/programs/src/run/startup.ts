@@ -25,6 +25,8 @@ export class Startup {
   failure: string | null = null;
   /** The number of starts that have failed. */
   failures = 0;
+  /** Whether another machine has ever connected to it. */
+  hasAccepted = false;
   readonly #world: ProgramWorld;
   #start = { boot: 0, at: 0, lines: 0, isReady: false, isHealthy: false };
   #answeredAt: Micros | null = null;
@@ -39,6 +41,7 @@ export class Startup {
     world.tcpObservers.push((at, { id, peer }, { type }) => {
       if (at !== host || peer === host.id) return;
       this.#follow();
+      this.hasAccepted ||= type === 'accepted';
       this.#hasDialed ||= type === 'dialed';
       if (type === 'read' && id % 2 === 0) this.#answeredAt ??= world.now;
     });

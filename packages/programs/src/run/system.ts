@@ -33,7 +33,14 @@ import { clientMachines, type Machine, machinesOf } from './machines.ts';
 import { raftOf, settingsOf } from './member.ts';
 import { ProgramNemesis } from './nemesis.ts';
 import { refuseIdleFaults } from './offered-faults.ts';
-import { ALIVE, awaitReadiness, awaitRecovery, readinessWarnings, runWorkload } from './phases.ts';
+import {
+  ALIVE,
+  awaitReadiness,
+  awaitRecovery,
+  idleWarnings,
+  readinessWarnings,
+  runWorkload,
+} from './phases.ts';
 import { RuleSet, SeenRun } from './seen.ts';
 import { Startup } from './startup.ts';
 import { ProgramWorld } from './world.ts';
@@ -65,6 +72,11 @@ export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
 ]);
 
 const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
+
+const NOTHING_SEEN =
+  "the rules had nothing to check: there is no client, and no program called operation or expose, or printed a line. Call one of them, or add client: './client.ts' to the config";
+const NO_RULES =
+  'the config has no client and no rule, so only the built-in rules were checked, such as that no program crashes.';
 
 const LOAD_BALANCER = new Program('MACHINE.balance(require);', ['MACHINE']);
 
@@ -105,12 +117,13 @@ export class ProgramsSystem implements System {
   readonly #startups: readonly Startup[];
   /** These boot once the programs are ready. */
   readonly #clientHosts: readonly Host[];
-  #warnings: readonly string[] = [];
+  readonly #warnings: string[] = [];
   #checkedOperations = 0;
 
   constructor(plan: Plan, loaded: LoadedPrograms, { record }: PlayOptions) {
     const { config, copies = {} } = loaded;
     this.#config = config;
+    if (config.client === undefined && !hasRules(config)) this.#warnings.push(NO_RULES);
     this.#hidesMembers = loaded.hidesMembers === true;
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
@@ -213,7 +226,7 @@ export class ProgramsSystem implements System {
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
-    refuseIdleFaults(this.world.plan.faults, machinesOf(this.#config));
+    refuseIdleFaults(this.world.plan.faults, this.#config);
     const awaits = this.#awaited.length > 0;
     const hosts = this.world.members.filter(
       (host) => !(awaits && this.#clientHosts.includes(host)),
@@ -234,7 +247,7 @@ export class ProgramsSystem implements System {
     world.timeLimit = Infinity;
     if (this.#awaited.length > 0) {
       if (yield* awaitReadiness(world, this.#awaited, isStopped)) return true;
-      this.#warnings = readinessWarnings(this.#awaited);
+      this.#warnings.push(...readinessWarnings(this.#awaited));
       if (world.now > 0) world.reportFault('ready', 'clients and faults begin');
       world.bootAll(this.#clientHosts);
     }
@@ -243,7 +256,9 @@ export class ProgramsSystem implements System {
       nemesis: this.#nemesis,
       iterations: this.#iterations,
     };
-    return yield* runWorkload({ world, ...parts }, isStopped);
+    if (yield* runWorkload({ world, ...parts }, isStopped)) return true;
+    if (this.#config.client === undefined) this.#warnings.push(...idleWarnings(this.#startups));
+    return false;
   }
 
   advance(wait: Wait): boolean | null {
@@ -336,6 +351,8 @@ export class ProgramsSystem implements System {
     const outcomes = this.seen.outcomes();
     if (outcomes.length > 0 && outcomes.every(({ ok }) => ok === 0))
       return inconclusive(NO_SUCCESS);
+    if (this.#config.client === undefined && hasRules(this.#config) && this.seen.isEmpty)
+      return inconclusive(NOTHING_SEEN);
 
     const { model } = this.#config;
     if (model === undefined) return PASS;
@@ -388,6 +405,10 @@ export class ProgramsSystem implements System {
       ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
     };
   }
+}
+
+function hasRules({ always, eventually, model }: ProgramsConfig): boolean {
+  return model !== undefined || Object.keys({ ...always, ...eventually }).length > 0;
 }
 
 /** The program of a machine that runs no file. */

@@ -58,8 +58,8 @@ export class Traffic {
   readonly #world: ProgramWorld;
   /** By the number of the client's end. */
   readonly #conversations = new Map<number, Conversation>();
-  /** With the number of messages that each has counted. */
-  readonly #waiting = new Map<WaitingCut, number>();
+  /** A cut takes the next message if its own is lost to another fault. */
+  readonly #waiting = new Map<WaitingCut, { counted: number; isAimed: () => boolean }>();
 
   constructor(world: ProgramWorld) {
     this.#world = world;
@@ -72,7 +72,7 @@ export class Traffic {
 
   /** Returns a function that cancels the cut, unless it has struck. */
   await(cut: WaitingCut): () => void {
-    this.#waiting.set(cut, 0);
+    this.#waiting.set(cut, { counted: 0, isAimed: () => false });
     return () => void this.#waiting.delete(cut);
   }
 
@@ -100,12 +100,14 @@ export class Traffic {
     const server = side === 0 ? receiver : host;
 
     for (const asked of isCounted ? [conversation.asked] : statements) {
-      for (const [cut, counted] of this.#waiting) {
+      for (const [cut, progress] of this.#waiting) {
         const { message, servers, matching = '', nth } = cut;
         if (message !== kinds[side] || !servers.includes(server) || !asked.includes(matching))
           continue;
-        this.#waiting.set(cut, counted + 1);
-        if (counted + 1 === nth) this.#aim(cut, receiver, otherEnd(id), direction.latest!, asked);
+        progress.counted += 1;
+        if (progress.counted < nth || progress.isAimed()) continue;
+        progress.isAimed = () => host.tcp.isWorking(id);
+        this.#aim(cut, receiver, otherEnd(id), direction.latest!, asked);
       }
     }
   }

@@ -189,7 +189,7 @@ export class RequestTrace {
     };
   }
 
-  /** Prefers the faults that last into the trace, and then the latest. */
+  /** Prefers the faults that struck a traced connection, then those that last into the trace. */
   #faultsOf(faults: readonly FaultBar[], since: number): FaultBar[] {
     const touching = faults.filter(({ name, members, isPending }) => {
       if (isPending || NO_FAULTS.has(name)) return false;
@@ -197,10 +197,14 @@ export class RequestTrace {
       const isGeneral = members.length === 0 || name.startsWith('dns-');
       return isGeneral || members.some((member) => this.#hosts.has(member));
     });
-    const isOver = ({ to }: FaultBar): boolean => to !== null && to < since;
-    return [...touching.filter(isOver), ...touching.filter((bar) => !isOver(bar))].slice(
-      -MAX_FAULTS,
+    const struck = new Set(
+      [...this.#entries].filter(({ kind }) => kind === 'close').map(({ event }) => event),
     );
+    const rankOf = ({ name, event, to }: FaultBar): number => {
+      if (struck.has(event)) return 2;
+      return name === 'traffic-cut' || (to !== null && to < since) ? 0 : 1;
+    };
+    return touching.sort((one, other) => rankOf(one) - rankOf(other)).slice(-MAX_FAULTS);
   }
 }
 

@@ -53,7 +53,7 @@ export function layoutOf(
       `${name}, named in ${configFile}, does not exist. Paths are relative to the config.`,
     );
 
-  const names = [config.client];
+  const names = config.client === undefined ? [] : [config.client];
   for (const { file, before, member, balancing, server, cwd = '.' } of machinesOf(config)) {
     if ((member ?? balancing ?? server) === undefined) names.push(file, before ?? file);
     const isFolder = statSync(path.resolve(base, cwd), { throwIfNoEntry: false })?.isDirectory();

@@ -10,7 +10,7 @@ import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { ruleDefinition } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
 import { number, plural } from './layout.ts';
-import { outcomeText } from './outcomes.ts';
+import { linesOfOutcome } from './outcomes.ts';
 
 /** GitHub shows at most ten annotations per step. */
 const MAX_ANNOTATIONS = 10;
@@ -61,7 +61,14 @@ export function stepSummary(report: CampaignReport): string {
   ];
   const outcomes = tally.outcomes.slice(0, MAX_TABLE_ROWS);
   if (outcomes.length > 0)
-    lines.push('', ...outcomes.map((one) => `- ${escapeCell(outcomeText(one))}`));
+    lines.push(
+      '',
+      ...outcomes.flatMap((one) =>
+        linesOfOutcome(one).map(
+          (line, at) => `${at === 0 ? '' : '  '}- ${escapeCell(line.trimStart())}`,
+        ),
+      ),
+    );
   if (failures.length > 0) lines.push('', ...failureTable(failures));
   if (vacuity.isEnforced && vacuity.gaps.length > 0) {
     lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));

@@ -7,7 +7,7 @@ import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { Diagnosis, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { lastEvent } from '../reporters/last-event.ts';
-import { outcomeText } from '../reporters/outcomes.ts';
+import { linesOfOutcome } from '../reporters/outcomes.ts';
 import { brokenRule } from '../rules.ts';
 
 /** Thrown by the `assert` functions. The message describes the failure and how to reproduce it. */
@@ -52,7 +52,11 @@ export function describeRun(result: RunResult, details: FailureDetails = {}): st
   }
 
   if (verdict === 'inconclusive') {
-    lines.push(...(result.outcomes ?? []).map((one) => `  ${outcomeText(one)}`));
+    lines.push(
+      ...(result.outcomes ?? [])
+        .flatMap((one) => linesOfOutcome(one, true))
+        .map((line) => `  ${line}`),
+    );
   }
   const definition = brokenRule(result);
   if (definition !== undefined) {
