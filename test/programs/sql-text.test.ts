@@ -1,4 +1,6 @@
-/** Proves that a shortened statement keeps its tables and conditions, and never exceeds its length. */
+/**
+ * Proves that a shortened statement keeps its tables and conditions, and never exceeds its length.
+ */
 import { expect, test } from 'vitest';
 import { shortSql } from '../../packages/programs/src/run/recording/sql-text.ts';
 

@@ -24,7 +24,9 @@ export interface ProgramDefinition {
   readonly ready?: Readiness;
 }
 
-/** When a program is ready for clients: once all of these hold. With `false` nothing waits for it. */
+/**
+ * When a program is ready for clients: once all of these hold. With `false` nothing waits for it.
+ */
 export type Readiness =
   | false
   | {

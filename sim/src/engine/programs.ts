@@ -10,7 +10,10 @@ export interface SimulatedPrograms {
   readonly machines: readonly string[];
   /** Those of them that suffer from the network only, unless a scenario names them. */
   readonly spared?: readonly string[];
-  /** Faults, or classes of them, that these programs cannot suffer, such as a failover without a replica. */
+  /**
+   * Faults, or classes of them, that these programs cannot suffer, such as a failover without a
+   * replica.
+   */
   readonly without?: readonly string[];
   /** Default: true. */
   readonly hasClient?: boolean;

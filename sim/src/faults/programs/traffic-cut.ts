@@ -65,7 +65,7 @@ export const trafficCut = defineFault({
       const text = msg`a connection from ${client} to ${server}:${port} ${ENDINGS[how]} ${when} ${what}${size}`;
       world.report('traffic-cut', text, [`traffic-cut:${message}`]);
     });
-    const heal = world.cutTraffic(servers, cut, draw.uint32('position') / 2 ** 32, onCut);
+    const heal = world.cutTraffic(servers, cut, draw.uint32('position') / 0x1_0000_0000, onCut);
     const which = `the ${ordinalOf(nth)} ${message}${matching === undefined ? '' : ` with ${matching}`}`;
     return {
       ...described(msg`a connection will be cut ${when} ${which}`),
