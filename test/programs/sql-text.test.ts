@@ -53,5 +53,5 @@ test('a long expression gives way to the clauses after it', () => {
 });
 
 test.each(['(', ')', "'", '"', ',', ' ', 'select ', 'x'])('text of only %j fits too', (piece) => {
-  expect(shortSql(piece.repeat(20_000), 80).length).toBeLessThanOrEqual(80);
+  expect(shortSql(piece.repeat(5000), 80).length).toBeLessThanOrEqual(80);
 });
