@@ -292,6 +292,18 @@ export interface ProgramsConfig {
    * client calls in a loop. Programs that only work by themselves need none.
    */
   readonly client?: string;
+  /**
+   * What all programs load in place of a package or a module of Node, whoever imports it: another
+   * package, a file relative to the config, or with `false` nothing.
+   *
+   * @example `{ bcrypt: 'bcryptjs', canvas: './test/canvas.js', 'isolated-vm': false }`
+   */
+  readonly replace?: Readonly<Record<string, string | false>>;
+  /**
+   * More packages whose native addons may run. They must only compute: the files, network, clock
+   * and randomness that an addon uses itself are the real ones.
+   */
+  readonly addons?: readonly string[];
   /** Checked whenever an operation ends or a program exposes something. */
   readonly always?: ServiceRules;
   /** Must hold at some moment after every fault is over and no client begins anything new. */

@@ -6,7 +6,6 @@ import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assertType, codedError, invalidValue } from '../kernel/errors.ts';
 import type { Compiled } from './compiler.ts';
-import { notSimulated } from './refusal.ts';
 
 export interface CommonModule {
   id: string;
@@ -47,7 +46,11 @@ export interface CommonHost {
   /** Whether the simulator provides this module. */
   isProvided(specifier: string): boolean;
   provided(specifier: string): unknown;
+  /** Returns the file or provided module that the config puts in place of a package, or null. */
+  replaced(specifier: string, importer: string, kind: 'require'): string | null;
   resolve(specifier: string, folder: string): string | null;
+  /** Returns the exports of a native addon. `loaders` are the files that led to it, last first. */
+  addon(file: string, loaders: readonly string[]): unknown;
   modulePaths(folder: string): string[];
   text(file: string): string;
   compile(file: string, source: string): Compiled;
@@ -56,7 +59,7 @@ export interface CommonHost {
   /** Returns the function behind `import()`. */
   importer(file: string): unknown;
   /** Runs the top level of a module. */
-  loading<T>(run: () => T): T;
+  loading<T>(run: () => T, file: string): T;
 }
 
 export function moduleClassOf(host: CommonHost): ModuleClass {
@@ -81,7 +84,7 @@ export function moduleClassOf(host: CommonHost): ModuleClass {
       this.filename = file;
       this.paths = host.modulePaths(posix.dirname(file));
       const { [posix.extname(file)]: own, '.js': asScript } = Module._extensions;
-      host.loading(() => (own ?? asScript!)(this, file));
+      host.loading(() => (own ?? asScript!)(this, file), file);
       this.loaded = true;
     },
 
@@ -144,13 +147,16 @@ function extensionsOf(host: CommonHost): ModuleClass['_extensions'] {
         throw new SyntaxError(`${file}: ${(error as Error).message}`);
       }
     },
-    '.node': (_: CommonModule, file: string) => {
-      throw notSimulated(
-        `loads the native addon ${file.replace(/^.*\/node_modules\//, '')}`,
-        'Use a library in JavaScript or WebAssembly if process.env.SEEDRAFT_SIMULATION is set.',
-      );
+    '.node': (module: CommonModule, file: string) => {
+      module.exports = host.addon(file, requireStackOf(module.parent));
     },
   });
+}
+
+function requireStackOf(module: CommonModule | null | undefined): string[] {
+  const files: string[] = [];
+  for (let at = module; at; at = at.parent) files.push(at.filename ?? at.id);
+  return files;
 }
 
 function load(
@@ -196,6 +202,8 @@ function resolveFilename(
   parent: CommonModule | null | undefined,
   options?: ResolveOptions,
 ): string {
+  const replacement = host.replaced(specifier, parent?.filename ?? host.cwd(), 'require');
+  if (replacement !== null) return replacement;
   if (host.isProvided(specifier)) return specifier;
   const own = parent?.filename ? posix.dirname(parent.filename) : host.cwd();
   for (const folder of options?.paths?.map((one) => posix.resolve(host.cwd(), one)) ?? [own]) {
@@ -208,8 +216,7 @@ function resolveFilename(
   const file = specifier.startsWith('.') ? null : firstIn(host, specifier, added);
   if (file !== null) return file;
 
-  const requireStack: string[] = [];
-  for (let at = parent; at; at = at.parent) requireStack.push(at.filename ?? at.id);
+  const requireStack = requireStackOf(parent);
   const stack = requireStack.length === 0 ? '' : `\nRequire stack:\n- ${requireStack.join('\n- ')}`;
   const error = new Error(`Cannot find module '${specifier}'${stack}`);
   throw Object.assign(error, { code: 'MODULE_NOT_FOUND', requireStack });

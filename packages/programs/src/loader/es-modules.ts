@@ -69,6 +69,8 @@ export interface ModuleHost {
   readonly file: string;
   /** Returns the record of a static import. */
   find(specifier: string): ModuleRecord;
+  /** Runs the module's top level. */
+  loading(run: () => void): void;
   /** Returns the function behind `import()`, with `meta`. */
   importer(): object;
 }
@@ -212,7 +214,7 @@ export class EsRecord implements ModuleRecord {
         this.#pending = this.#finishLater(waiting);
         return this.#pending;
       }
-      void this.#generator!.next();
+      this.#host.loading(() => void this.#generator!.next());
       this.#evaluated();
       return undefined;
     });

@@ -13,7 +13,9 @@ import {
 } from './commonjs.ts';
 import { type Compiled, CompileError, urlOf } from './compiler.ts';
 import { EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
+import { LEFT_OUT, Packages, standInFor } from './packages.ts';
 import { notSimulated } from './refusal.ts';
+import type { ImportKind } from './resolver.ts';
 import { isOwnModule, loadOwnModule, OWN_FOLDER } from './shared.ts';
 import type { Sources } from './sources.ts';
 
@@ -43,6 +45,7 @@ export class Loader implements CommonHost {
   readonly #host: LoaderHost;
   /** Null for a bundled program, which contains its modules. */
   readonly #sources: Sources | null;
+  readonly #packages: Packages | null;
   /** By URL, or by the name of a provided module. */
   readonly #records = new Map<string, ModuleRecord>();
   readonly #own = new Map<string, unknown>();
@@ -52,6 +55,7 @@ export class Loader implements CommonHost {
   constructor(host: LoaderHost, sources: Sources | null) {
     this.#host = host;
     this.#sources = sources;
+    this.#packages = sources && new Packages(sources.project);
     this.Module = moduleClassOf(this);
   }
 
@@ -99,7 +103,8 @@ export class Loader implements CommonHost {
     return NOT_CODE.test(file) ? 'commonjs' : this.#sources!.compile(file).format;
   }
 
-  #recordOf(specifier: string, parent: string): ModuleRecord {
+  #recordOf(given: string, parent: string): ModuleRecord {
+    const specifier = this.replaced(given, parent, 'import') ?? given;
     const isProvided = this.isProvided(specifier);
     // A query makes another instance of a module.
     const [, name = '', query = ''] = /^(.[^?#]*)(.*)$/s.exec(specifier) ?? [];
@@ -115,6 +120,7 @@ export class Loader implements CommonHost {
             {
               file,
               find: (wanted) => this.#recordOf(wanted, file),
+              loading: (run) => this.loading(run, file),
               importer: () => Object.assign(this.importer(file), { meta: this.#metaOf(file, key) }),
             },
             code,
@@ -165,11 +171,15 @@ export class Loader implements CommonHost {
   }
 
   isProvided(specifier: string): boolean {
-    return isBuiltin(specifier) || REPLACED.has(specifier) || isOwnModule(specifier);
+    const isOwn = isOwnModule(specifier) || specifier.startsWith(LEFT_OUT);
+    return isOwn || isBuiltin(specifier) || REPLACED.has(specifier);
   }
 
   provided(specifier: string): unknown {
     if (isBuiltin(specifier) || REPLACED.has(specifier)) return this.#host.builtin(specifier);
+    if (specifier.startsWith(LEFT_OUT)) {
+      return standInFor(specifier.slice(LEFT_OUT.length), () => this.isLoading);
+    }
     if (!this.#own.has(specifier)) {
       const require = (name: string): unknown =>
         this.#host.builtin(name) ?? this.Module._load(name, null);
@@ -180,6 +190,24 @@ export class Loader implements CommonHost {
       );
     }
     return this.#own.get(specifier);
+  }
+
+  replaced(specifier: string, importer: string, kind: ImportKind): string | null {
+    const target = this.#packages?.replacementOf(specifier, importer) ?? null;
+    if (target === null || this.isProvided(target)) return target;
+    const { configFolder } = this.#sources!.project.packages;
+    const file =
+      kind === 'require'
+        ? this.resolve(target, configFolder)
+        : this.#sources!.resolve(target, configFolder, kind);
+    if (file !== null) return file;
+    const message = `Cannot find '${target}', which replaces '${specifier}' in ${importer}`;
+    throw codedError(Error, 'ERR_MODULE_NOT_FOUND', message);
+  }
+
+  addon(file: string, loaders: readonly string[]): unknown {
+    if (this.#packages === null) throw notSimulated(`loads ${file} in a bundled program`);
+    return this.#packages.addon(file, loaders);
   }
 
   resolve(specifier: string, folder: string): string | null {
@@ -225,10 +253,12 @@ export class Loader implements CommonHost {
     return (specifier) => this.import(specifier, file);
   }
 
-  loading<T>(run: () => T): T {
+  loading<T>(run: () => T, file?: string): T {
     this.#depth += 1;
     try {
       return run();
+    } catch (thrown) {
+      throw file === undefined ? thrown : (this.#packages?.causeOf(file, thrown) ?? thrown);
     } finally {
       this.#depth -= 1;
     }

@@ -103,6 +103,10 @@ export class Project implements Image {
     }
   }
 
+  realPath(path: string): string | null {
+    return realPathOf(this.#root, path);
+  }
+
   /** Loads a package of the project into the simulator itself. Returns null if it is missing. */
   tool(from: string, name: string): object | null {
     try {

@@ -13,7 +13,12 @@ export class NotSimulated extends Error {
  * the program, such as `calls fs.watch`.
  */
 export function notSimulated(action: string, remedy = SKIP): NotSimulated {
-  const message = `${action}${callerLocation()}, which is not simulated. ${remedy}`;
+  return refusal(`${action}${callerLocation()}`, remedy);
+}
+
+/** The same, for an action that says where it happens. */
+export function refusal(action: string, remedy: string): NotSimulated {
+  const message = `${action}, which is not simulated. ${remedy}`;
   running.scope?.limit(message);
   return new NotSimulated(`the program ${message}`);
 }

@@ -6,11 +6,12 @@ import { posix } from 'node:path';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import type { Image } from '../kernel/image.ts';
 import { type Compiled, compile } from './compiler.ts';
-import { isOutside } from './paths.ts';
+import type { PackageSettings } from './packages.ts';
+import { isOutside, PROJECT } from './paths.ts';
 import type { Project } from './project.ts';
 import { type ImportKind, Resolver, textOf } from './resolver.ts';
 
-type Files = Image & Partial<Pick<Project, 'tool'>>;
+type Files = Image & Partial<Pick<Project, 'tool' | 'realPath'>>;
 
 /** A project's files, with what all machines and runs share. */
 export class ProjectCode {
@@ -18,13 +19,24 @@ export class ProjectCode {
   readonly resolver: Resolver;
   /** The real files of modules that seedraft does not export, such as `seedraft` for programs. */
   readonly ownModules: Readonly<Record<string, string>>;
+  readonly packages: PackageSettings;
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
   readonly #texts = new Map<string, string>();
 
-  constructor(image: Files, ownModules: ProjectCode['ownModules'] = {}) {
+  constructor(image: Files, ownModules: ProjectCode['ownModules'] = {}, packages: PackageSettings = { configFolder: PROJECT }) {
     this.image = image;
     this.resolver = new Resolver(image);
     this.ownModules = ownModules;
+    this.packages = packages;
+  }
+
+  /** Returns the same code, to be read anew through `image`. */
+  on(image: Image): ProjectCode {
+    const tools: Omit<Files, keyof Image> = {
+      tool: (from, name) => this.image.tool?.(from, name) ?? null,
+      realPath: (path) => this.image.realPath?.(path) ?? null,
+    };
+    return new ProjectCode({ ...tools, ...image }, this.ownModules, this.packages);
   }
 
   text(file: string): string {

@@ -118,6 +118,8 @@ const KNOWN_KEYS = Object.keys({
   settles: true,
   model: true,
   scenarios: true,
+  replace: true,
+  addons: true,
 } satisfies Record<keyof ProgramsConfig, true>);
 
 /** Returns a message with a remedy if the configuration is malformed, and null otherwise. */
@@ -192,7 +194,7 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
 
   const unknown = Object.keys(config).find((key) => !KNOWN_KEYS.includes(key));
   return unknown === undefined
-    ? null
+    ? validatePackages(config)
     : `${unknown} is not a known key; use one of ${KNOWN_KEYS.join(', ')}`;
 }
 
@@ -216,6 +218,21 @@ function validateReadiness(ready: Readiness | undefined): string | null {
   return log === undefined || typeof log === 'string' || types.isRegExp(log)
     ? null
     : "ready.log must be text or a regular expression: ready: { log: 'started' }";
+}
+
+function validatePackages({ replace = {}, addons = [] }: Partial<ProgramsConfig>): string | null {
+  const example = "replace: { bcrypt: 'bcryptjs', canvas: './canvas.js', sharp: false }";
+  if (typeof replace !== 'object' || replace === null || Array.isArray(replace)) {
+    return `replace must hold replacements by package: ${example}`;
+  }
+  for (const [name, target] of Object.entries(replace)) {
+    if (!/^[^./]/.test(name)) return `replace: '${name}' must be the name of a package: ${example}`;
+    if (target !== false && !(typeof target === 'string' && /^[^/]/.test(target))) {
+      return `replace: '${name}' must have a package, a file relative to the config, or false: ${example}`;
+    }
+  }
+  const isList = Array.isArray(addons) && addons.every((name) => typeof name === 'string');
+  return isList ? null : "addons must be a list of packages: addons: ['re2']";
 }
 
 function validateCluster({ members, api }: ClusterDefinition): string | null {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { ProgramDefinition, ProgramsConfig } from '../define.ts';
 import type { Image } from '../kernel/image.ts';
 import { resolvePath } from '../loader/paths.ts';
-import { ProjectCode } from '../loader/sources.ts';
+import type { ProjectCode } from '../loader/sources.ts';
 import { ServerError, type ServerLink } from '../servers/frames.ts';
 import { KINDS } from '../servers/kinds/index.ts';
 import { ServerProgram } from '../servers/machine.ts';
@@ -59,6 +59,7 @@ export class RealServers {
         const server = { definition, installation, native: native! };
         const template = await templateOf(server, {
           image: this.#project.code.image,
+          packages: this.#project.code.packages,
           configFolder: this.#project.configFolder,
           run: (program, image, link) => this.#runSetup(named!, program, image, link),
         });
@@ -81,7 +82,7 @@ export class RealServers {
   ): Promise<void> {
     const { configFolder, code } = this.#project;
     // A new resolver reads everything again, so that the image learns of it.
-    const project = new ProjectCode(image, code.ownModules);
+    const project = code.on(image);
     const file = project.resolver.resolve(resolvePath(configFolder, step.file), '/', 'import');
     if (file === null) {
       throw new ServerError(

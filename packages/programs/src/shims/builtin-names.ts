@@ -117,7 +117,7 @@ export const MODULES: Readonly<Record<string, Names>> = {
   process: {
     pure: 'allowedNodeEnvironmentFlags config features release versions',
     refused: `_debugEnd _debugProcess _fatalException _kill _linkedBinding _startProfilerIdleNotifier
-      _stopProfilerIdleNotifier _tickCallback assert dlopen execve finalization initgroups setegid
+      _stopProfilerIdleNotifier _tickCallback assert execve finalization initgroups setegid
       seteuid setgid setgroups setuid`,
   },
   punycode: { pure: 'decode encode toASCII toUnicode ucs2' },

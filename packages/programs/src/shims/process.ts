@@ -329,6 +329,9 @@ export function processOf(host: ThreadHost): object {
       assertType('id', name, 'string');
       return isBuiltin(name) ? host.builtin(name) : undefined;
     },
+    dlopen: (module: { exports: unknown }, file: string): void => {
+      module.exports = host.loader.addon(posix.resolve(host.state.cwd, file), []);
+    },
     binding: (name: string): unknown => {
       if (name === 'constants')
         return { os: constants, fs: (host.builtin('fs') as { constants: object }).constants };

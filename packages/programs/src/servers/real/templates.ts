@@ -8,6 +8,7 @@ import path from 'node:path';
 import type { ProgramDefinition, ServerDefinition } from '../../define.ts';
 import type { Image } from '../../kernel/image.ts';
 import { keyOf } from '../../loader/cache-folder.ts';
+import type { PackageSettings } from '../../loader/packages.ts';
 import { resolvePath } from '../../loader/paths.ts';
 import { frame, ServerError, type ServerLink } from '../frames.ts';
 import { KINDS } from '../kinds/index.ts';
@@ -27,6 +28,7 @@ export interface InstalledServer {
 export interface SetupProject {
   readonly image: Image;
   readonly configFolder: string;
+  readonly packages: PackageSettings;
   /** Runs a program from `image` against the server, and then stops the server. */
   run(program: ProgramDefinition, image: Image, server: ServerLink): Promise<void>;
 }
@@ -139,9 +141,9 @@ async function afterProgram(
   server: InstalledServer,
   template: string,
   program: ProgramDefinition,
-  { image, configFolder, run }: SetupProject,
+  { image, packages, run }: SetupProject,
 ): Promise<string> {
-  const key = keyOf(path.basename(template), program, configFolder);
+  const key = keyOf(path.basename(template), program, packages);
   const nameFor = (reads: Reads): string =>
     nameOf(
       key,

@@ -1,5 +1,6 @@
 /** Locates the project whose files programs see, and stores what they read in run folders. */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { ProgramsConfig } from 'seedraft/programs';
@@ -39,7 +40,18 @@ export function locationOf(configFolder: string, isRunFolder: boolean): Location
   return { root, runFolder: isRunFolder ? folder : null };
 }
 
-/** Throws UsageError if a program or its working directory is missing. */
+function isFound(resolver: ProjectCode['resolver'], specifier: string, folder: string): boolean {
+  return (['import', 'require'] as const).some((kind) => {
+    try {
+      return resolver.resolve(specifier, folder, kind) !== null;
+    } catch {
+      // The package does not export it in this form.
+      return false;
+    }
+  });
+}
+
+/** Throws UsageError if a program, its working directory or a replacement is missing. */
 export function layoutOf(
   config: ProgramsConfig,
   root: string,
@@ -66,7 +78,16 @@ export function layoutOf(
     if (file === null) throw missing(name);
     files[name] = file;
   }
-  return { configFolder: machinePathOf(root, base), files };
+
+  const configFolder = machinePathOf(root, base);
+  for (const target of Object.values(config.replace ?? {})) {
+    if (target === false || isBuiltin(target) || isFound(resolver, target, configFolder)) continue;
+    if (target.startsWith('.')) throw missing(target);
+    throw new UsageError(
+      `The package ${target}, named in ${configFile}, is not installed. Install it, or begin the name of a file with ./`,
+    );
+  }
+  return { configFolder, files };
 }
 
 export function encodeSaved(saved: SavedProject): Uint8Array {

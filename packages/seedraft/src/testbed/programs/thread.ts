@@ -64,7 +64,9 @@ async function load() {
     return { loaded: { config, programs, copies, hidesMembers }, files: null, servers: null };
 
   const files = projectOf(added.seedraftLocation, layout);
-  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES) };
+  const { replace = {}, addons = [] } = config;
+  const packages = { replace, addons, configFolder: layout.configFolder };
+  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES, packages) };
   const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
   const servers = new RealServers(config, { ...project, realFolder });
   return { loaded: { config, programs, copies, hidesMembers, project }, files, servers };

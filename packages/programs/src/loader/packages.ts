@@ -1,0 +1,129 @@
+/** Applies the config's `replace` and `addons` to the packages that one thread loads. */
+import { posix } from 'node:path';
+import type { ProgramsConfig } from '../define.ts';
+import { isKnownAddon, openAddon } from '../shims/addons/addons.ts';
+import { runningThread } from '../shims/thread-host.ts';
+import { NotSimulated, notSimulated, refusal } from './refusal.ts';
+import type { ProjectCode } from './sources.ts';
+import { withProjectPaths } from './stack-traces.ts';
+
+export interface PackageSettings extends Pick<ProgramsConfig, 'replace' | 'addons'> {
+  /** The folder from which replacements are resolved. */
+  readonly configFolder: string;
+}
+
+/** Begins the name of the module that stands in for a package that is left out. */
+export const LEFT_OUT = 'left-out:';
+
+const PACKAGE_NAME = /^(?:node:)?((?:@[^/]+\/)?[^./][^/]*)(.*)$/s;
+const INSTALLED = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//;
+/** Such a package only holds the binary of another. */
+const OF_PLATFORM = /\blinux(musl)?-x64\b/;
+
+export class Packages {
+  /** The addons that were refused, by package. */
+  readonly #refusals = new Map<string, NotSimulated>();
+  /** The first file that has imported each package. */
+  readonly #importers = new Map<string, string>();
+  readonly #project: ProjectCode;
+
+  constructor(project: ProjectCode) {
+    this.#project = project;
+  }
+
+  /** Notes an import. Returns the specifier to load from the config's folder instead, or null. */
+  replacementOf(specifier: string, importer: string): string | null {
+    const [, name, subpath = ''] = PACKAGE_NAME.exec(specifier) ?? [];
+    if (name === undefined) return null;
+    if (!this.#importers.has(name)) this.#importers.set(name, importer);
+
+    const { replace = {}, configFolder } = this.#project.packages;
+    const key = [name + subpath, name]
+      .flatMap((one) => [one, `node:${one}`])
+      .find((one) => Object.hasOwn(replace, one));
+    if (key === undefined) return null;
+    const target = replace[key]!;
+    if (target === false) return LEFT_OUT + key;
+    if (!target.startsWith('.')) return key.endsWith(subpath) ? target : target + subpath;
+    // A replacement may wrap the original.
+    const file = this.#project.resolver.resolve(target, configFolder, 'import');
+    return file === importer ? null : target;
+  }
+
+  #nameOf(file: string): string | undefined {
+    const { resolver } = this.#project;
+    return INSTALLED.exec(file)?.[1] ?? resolver.packageOf(posix.dirname(file))?.manifest.name;
+  }
+
+  /** The package that programs import to get this addon. `loaders` are the files that load it. */
+  #ownerOf(file: string, loaders: readonly string[]): string | undefined {
+    const name = this.#nameOf(file);
+    if (name === undefined || !OF_PLATFORM.test(name)) return name;
+    const others = loaders.map((loader) => this.#nameOf(loader) ?? name);
+    return others.find((other) => other !== name && !other.startsWith('node-gyp-build')) ?? name;
+  }
+
+  /** Returns the exports of a native addon. */
+  addon(file: string, loaders: readonly string[]): unknown {
+    const name = this.#ownerOf(file, loaders) ?? '';
+    const { image, packages } = this.#project;
+    if (!isKnownAddon(name) && !packages.addons?.includes(name)) {
+      throw this.#refuse(name, file, `Or, if it only computes, add addons: ['${name}'].`);
+    }
+
+    const real = runningThread()!.files.isChanged(file) ? null : image.realPath?.(file);
+    if (!real) throw this.#refuse(name, file, 'It cannot run, as it is no file of the project.');
+    // The run depends on it, so a run folder and the cache of a setup have to know.
+    image.read(file);
+    try {
+      return openAddon(name, real);
+    } catch (error) {
+      const reason = (error as Error).message.replaceAll(real, posix.basename(file));
+      throw this.#refuse(name, file, `It does not load on this computer: ${reason}.`);
+    }
+  }
+
+  #refuse(name: string, file: string, more: string): NotSimulated {
+    const importer = this.#importers.get(name);
+    const own = name === '' ? undefined : `Skip it if process.env.SEEDRAFT_SIMULATION is set. ${more}`;
+    const error =
+      importer === undefined
+        ? notSimulated(`loads the native addon ${withProjectPaths(file)}`, own)
+        : refusal(
+            `loads the native addon of ${name}, imported by ${withProjectPaths(importer)}`,
+            `In the config, add replace: { '${name}': false } to leave it out, or name a file or package in place of false. ${more}`,
+          );
+    this.#refusals.set(name, error);
+    return error;
+  }
+
+  /** A package that catches the refusal of its addon fails with an error that hides the cause. */
+  causeOf(file: string, thrown: unknown): unknown {
+    if (this.#refusals.size === 0 || thrown instanceof NotSimulated) return thrown;
+    return this.#refusals.get(this.#nameOf(file) ?? '') ?? thrown;
+  }
+}
+
+/**
+ * Returns a module that has every export. Modules may set it up while they load, to no effect; a
+ * later call is refused.
+ */
+export function standInFor(name: string, isLoading: () => boolean): unknown {
+  const use = (): object => {
+    if (isLoading()) return standIn();
+    throw notSimulated(
+      `uses ${name}, which the config leaves out,`,
+      `Write a file that stands in for it, and name it in the config: replace: { '${name}': './stand-in.js' }.`,
+    );
+  };
+  const has = (key: string | symbol): boolean =>
+    typeof key === 'string' && key !== 'then' && key !== '__esModule';
+  const standIn = (): object =>
+    new Proxy(function leftOut() {}, {
+      apply: use,
+      construct: use,
+      has: (target, key) => key in target || has(key),
+      get: (target, key) => (key in target || !has(key) ? Reflect.get(target, key) : standIn()),
+    });
+  return standIn();
+}
