@@ -11,6 +11,7 @@ import { PROJECT } from './paths.ts';
 const scripts = new Map<string, string | SourceMap | null>();
 let bundles = 0;
 
+const { captureStackTrace } = Error;
 const IN_BUNDLE = /(program:\d+):(\d+):(\d+)/g;
 /** Before a bundle's code, the parameters of its function take two lines. */
 const HEADER_LINES = 2;
@@ -134,14 +135,38 @@ export function installStackTraces(): void {
 
 /** Returns all frames of the caller. */
 export function callSites(): readonly NodeJS.CallSite[] {
+  return sitesOf(traceHere(50));
+}
+
+/** A stack that is cheap to take, since it is formatted only when it is read. */
+export interface Trace {
+  readonly stack?: unknown;
+}
+
+export function traceHere(frames = 24): Trace {
+  const trace = {};
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', frames);
+  captureStackTrace(trace);
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  return trace;
+}
+
+function sitesOf(trace: Trace): readonly NodeJS.CallSite[] {
   return outside(() => {
-    const { stackTraceLimit, prepareStackTrace } = Error;
-    Error.stackTraceLimit = 50;
+    const { prepareStackTrace } = Error;
     Error.prepareStackTrace = (_, sites) => sites;
-    const { stack } = new Error();
-    Object.assign(Error, { stackTraceLimit, prepareStackTrace });
-    return stack as unknown as readonly NodeJS.CallSite[];
+    const { stack } = trace;
+    Error.prepareStackTrace = prepareStackTrace;
+    return Array.isArray(stack) ? (stack as NodeJS.CallSite[]) : [];
   });
+}
+
+/** Returns the first frames in the user's own files, or else in their dependencies. */
+export function usersFramesIn(trace: Trace): string[] {
+  const all = sitesOf(trace).filter(isOfProgram);
+  const own = all.filter((site) => !scriptOf(site).includes('/node_modules/'));
+  return (own.length > 0 ? own : all).slice(0, 3).map((site) => frameOf(site, false)!);
 }
 
 /** Returns the caller's frames in its program, like `util.getCallSites`. */

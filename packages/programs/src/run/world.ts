@@ -23,6 +23,7 @@ import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { isLoadError } from '../loader/loader.ts';
 import { NotSimulated } from '../loader/refusal.ts';
 import { withProjectPaths, withSourceLines } from '../loader/stack-traces.ts';
+import { emissionOf } from '../shims/realm/emitters.ts';
 import type { SharedChanges } from '../shims/realm/shared-objects.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { ProgramThread } from './program-thread.ts';
@@ -187,7 +188,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
     this.fail(
       limit === null
-        ? new Violation('ALIVE', msg`${host} ended by itself: ${withProjectPaths(what)}`)
+        ? new Violation('ALIVE', msg`${host} ended by itself: ${withProjectPaths(what + emissionOf(thrown))}`)
         : new LimitReached(limit.message.replace('the program', host.name)),
     );
     host.kill();

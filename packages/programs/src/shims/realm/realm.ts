@@ -12,6 +12,7 @@ import { installHttpDate } from '../net/http-date.ts';
 import { dropIdleParsers } from '../net/http-server.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { installDate, SimulatedDate } from './date.ts';
+import { installEmitterTraces } from './emitters.ts';
 import { forgetAddedGlobals, redirectGlobal } from './global-object.ts';
 import { SimulatedFunction } from './language.ts';
 import { installLocale } from './locale.ts';
@@ -105,6 +106,7 @@ function install(): void {
   installWebApis();
   Object.defineProperty(Function.prototype, 'constructor', { value: SimulatedFunction });
   installStackTraces();
+  installEmitterTraces();
 
   const real = globalThis as unknown as Record<string, unknown>;
   for (const name of namesIn(GLOBALS.pure)) watchShared(name, real[name]);

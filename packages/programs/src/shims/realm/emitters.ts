@@ -1,0 +1,54 @@
+/** Says where an `'error'` event without a listener came from. */
+import { EventEmitter } from 'node:events';
+import { type Trace, traceHere, usersFramesIn } from '../../loader/stack-traces.ts';
+import { runningThread } from '../thread-host.ts';
+import { wrapMethod } from './methods.ts';
+
+const created = new WeakMap<object, Trace>();
+const unheard = new WeakMap<object, { readonly emitter: object; readonly emitted: Trace }>();
+
+export function installEmitterTraces(): void {
+  wrapMethod(
+    EventEmitter,
+    'init',
+    (init) =>
+      function (...args) {
+        if (runningThread() !== null) created.set(this as object, traceHere());
+        return Reflect.apply(init, this, args);
+      },
+  );
+  wrapMethod(
+    EventEmitter.prototype,
+    'emit',
+    (emit) =>
+      function (...args) {
+        const { _events: listeners } = this as { _events?: { error?: unknown } };
+        if (args[0] !== 'error' || listeners?.error !== undefined) {
+          return Reflect.apply(emit, this, args);
+        }
+        try {
+          return Reflect.apply(emit, this, args);
+        } catch (thrown) {
+          unheard.set(Object(thrown) as object, { emitter: this as object, emitted: traceHere() });
+          throw thrown;
+        }
+      },
+  );
+}
+
+/** Returns lines to add to the stack of an error, or '' if it is not from such an event. */
+export function emissionOf(thrown: unknown): string {
+  const found = unheard.get(Object(thrown) as object);
+  if (found === undefined) return '';
+  const { emitter, emitted } = found;
+  const section = (heading: string, trace: Trace | undefined): string => {
+    const frames = trace === undefined ? [] : usersFramesIn(trace);
+    return frames.length === 0 ? '' : [`\n${heading}`, ...frames].join('\n    at ');
+  };
+  const name = emitter.constructor?.name || 'EventEmitter';
+  return [
+    `\nEmitted as an 'error' event on ${name}, which has no listener for it. Add one with .on('error', ...).`,
+    section('It was emitted', emitted),
+    section(`The ${name} was created`, created.get(emitter)),
+  ].join('');
+}
