@@ -124,6 +124,8 @@ export class Timers {
   /** Whether the event loop is in the phase of timers, which comes before that of immediates. */
   #isTimersPhase = true;
   #busyTurns = 0;
+  /** No timer fires before this time, in ms. */
+  #pausedUntil = 0;
   readonly #numbered = new Map<number, Timer>();
   #numbers = 0;
   /** The number of waiting timers that keep the program running, immediates included. */
@@ -140,6 +142,10 @@ export class Timers {
    * When the next timer is due, in whole milliseconds of the host's clock. Infinity if none is set.
    */
   get deadline(): number {
+    return Math.max(this.#firstDue, this.#pausedUntil);
+  }
+
+  get #firstDue(): number {
     if (this.#immediates.length + this.#checking.length > 0) return Math.floor(this.#now() / 1000);
     const queue = this.#queue;
     while (queue.size > 0 && (queue.nextItem as Timer).generation !== queue.nextA) queue.pop();
@@ -162,8 +168,14 @@ export class Timers {
 
   start(timer: Timer): void {
     timer.wait(true).generation += 1;
-    const due = Math.ceil(this.#now() / 1000) + timer.delay;
+    const due = Math.max(Math.ceil(this.#now() / 1000), this.#pausedUntil) + timer.delay;
     this.#queue.push(due, 0, timer.generation, 0, timer);
+  }
+
+  /** Holds back all timers, and keeps the thread alive, until the clock shows `micros`. */
+  pause(micros: number): void {
+    this.#pausedUntil = Math.ceil(micros / 1000);
+    this.setImmediate(() => {});
   }
 
   /** Programs clear a timer by the object, or by its number. */
@@ -190,6 +202,7 @@ export class Timers {
 
   /** Returns the next timer that is due, or null if there is none. */
   takeDue(): Timer | null {
+    if (this.#pausedUntil > 0 && this.#now() < this.#pausedUntil * 1000) return null;
     for (;;) {
       const immediate = this.#checking.pop();
       if (immediate !== undefined) {

@@ -91,7 +91,7 @@ export class Packages {
         ? notSimulated(`loads the native addon ${withProjectPaths(file)}`, own)
         : refusal(
             `loads the native addon of ${name}, imported by ${withProjectPaths(importer)}`,
-            `In the config, add replace: { '${name}': false } to leave it out, or name a file or package in place of false. ${more}`,
+            `If that stops the program, add replace: { '${name}': false } to the config to leave it out, or name a file or package in place of false. ${more}`,
           );
     this.#refusals.set(name, error);
     return error;

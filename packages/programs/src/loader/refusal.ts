@@ -16,9 +16,13 @@ export function notSimulated(action: string, remedy = SKIP): NotSimulated {
   return refusal(`${action}${callerLocation()}`, remedy);
 }
 
-/** The same, for an action that says where it happens. */
+export function describeLimit(action: string, remedy: string): string {
+  return `${action}, which is not simulated. ${remedy}`;
+}
+
+/** Like `notSimulated`, for an action that says where it happens. */
 export function refusal(action: string, remedy: string): NotSimulated {
-  const message = `${action}, which is not simulated. ${remedy}`;
+  const message = describeLimit(action, remedy);
   running.scope?.limit(message);
   return new NotSimulated(`the program ${message}`);
 }

@@ -319,9 +319,9 @@ export class Host extends Process implements MemberView {
   }
 
   /** Returns a timer of the program that is due. */
-  takeTimer(except: ProgramThread | null = null): Timer | null {
+  takeTimer(except?: ReadonlySet<object>): Timer | null {
     for (const thread of this.#threads) {
-      const due = thread === except ? null : thread.timers.takeDue();
+      const due = except?.has(thread) ? null : thread.timers.takeDue();
       if (due !== null) return due;
     }
     return null;
@@ -452,6 +452,11 @@ export class Host extends Process implements MemberView {
     const isStarting = !this.#wasConnected && this.tcp.connections === 0;
     const isProbe = isLoading || (this.options.ends === true && isStarting);
     this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
+  }
+
+  /** A limit that is never taken for a probe. */
+  depart(message: string): void {
+    this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, false);
   }
 
   refuse(action: string): Error {

@@ -1,12 +1,15 @@
 /** One thread of one start of a program: its globals, modules and timers. */
 import { Context, Exit, running, switchTo } from '../kernel/context.ts';
 import { EXEC_PATH, type SimulatedFileSystem } from '../kernel/file-system.ts';
+import { Lead } from '../kernel/lead.ts';
 import { type TimerScope, Timers } from '../kernel/timers.ts';
 import { Loader } from '../loader/loader.ts';
 import { preloadsIn } from '../loader/node-options.ts';
 import { Program, type ProjectProgram } from '../loader/program.ts';
+import { describeLimit } from '../loader/refusal.ts';
 import { sharedModules } from '../loader/shared.ts';
 import { Sources } from '../loader/sources.ts';
+import { callerLocation } from '../loader/stack-traces.ts';
 import { Environment } from '../shims/environment.ts';
 import { CATCH, type SimulatedProcess } from '../shims/process.ts';
 import { Settings } from '../shims/realm/realm.ts';
@@ -49,7 +52,8 @@ export class ProgramThread implements ThreadHost, TimerScope {
   readonly env: Record<string, string>;
   readonly argv: string[];
   readonly state: ProcessState;
-  readonly timers: Timers = new Timers(() => this.micros(), this);
+  readonly timers: Timers = new Timers(() => this.#host.micros(), this);
+  readonly lead: Lead = new Lead(() => this.#host.micros(), this.timers, () => this.#host.timers);
   readonly handles = new Set<object>();
   readonly loader: Loader;
   readonly globals: Record<PropertyKey, unknown>;
@@ -144,14 +148,16 @@ export class ProgramThread implements ThreadHost, TimerScope {
 
   exit(code: number, error?: { readonly thrown: unknown }): void {
     if (!this.isAlive) return;
-    if (this.worker === null) {
+    if (running.scope !== this) this.lead.cancel();
+    const { worker } = this;
+    if (worker === null) {
       this.#flush();
       this.#host.exit(code);
       return;
     }
     this.end();
     this.#host.removeThread(this);
-    this.worker.onEnd(code, error);
+    this.lead.defer(() => worker.onEnd(code, error));
   }
 
   crash(thrown: unknown): void {
@@ -227,19 +233,37 @@ export class ProgramThread implements ThreadHost, TimerScope {
     this.#host.limit(message, this.loader.isLoading);
   }
 
+  depart(action: string, remedy: string): void {
+    this.#host.depart(describeLimit(action, remedy));
+  }
+
+  giveUp(refusal: Error): never {
+    this.#host.died(refusal);
+    throw new Exit('the program has ended');
+  }
+
   // --- the machine
 
-  #assertAlive(): void {
+  get hasSockets(): boolean {
+    const isSocket = (handle: object): boolean => 'address' in handle;
+    const handles = [...this.handles, ...this.#host.main!.handles];
+    return this.#host.tcp.connections > 0 || handles.some(isSocket);
+  }
+
+  #assertUsable(): void {
     if (!this.isAlive) throw new Exit('the program has ended');
+    if (this.lead.micros === 0) return;
+    // It would take effect before the sleep has ended.
+    this.depart(`does I/O after Atomics.wait${callerLocation()}`, 'Sleep with setTimeout instead.');
   }
 
   get files(): SimulatedFileSystem {
-    this.#assertAlive();
+    this.#assertUsable();
     return this.#host.files;
   }
 
   get tcp(): ThreadHost['tcp'] {
-    this.#assertAlive();
+    this.#assertUsable();
     return this.#tcp;
   }
 
@@ -272,17 +296,17 @@ export class ProgramThread implements ThreadHost, TimerScope {
   }
 
   micros(): number {
-    return this.#host.micros();
+    return this.#host.micros() + this.lead.micros;
   }
 
   wallMillis(): number {
-    return Math.floor(this.#host.wallMicros() / 1000);
+    return Math.floor((this.#host.wallMicros() + this.lead.micros) / 1000);
   }
 
   readClock(): number {
     this.#readings += 1;
     if (this.#readings > FREE_READINGS) this.spend(this.#readings > 100 * FREE_READINGS ? 20 : 1);
-    return this.#host.micros();
+    return this.micros();
   }
 
   spend(micros: number): void {
@@ -299,9 +323,9 @@ export class ProgramThread implements ThreadHost, TimerScope {
     else this.timers.set(done, ms);
   }
 
-  runOtherThread(): boolean {
+  runOtherThread(blocked: ReadonlySet<ThreadHost>): boolean {
     const { scope } = running;
-    const timer = this.#host.takeTimer(this);
+    const timer = this.#host.takeTimer(blocked);
     try {
       timer?.fire();
     } catch (thrown) {
@@ -323,7 +347,11 @@ export class ProgramThread implements ThreadHost, TimerScope {
 
   /** The run keeps output by the write, up to its last newline. */
   write(fd: 1 | 2, text: string): void {
-    if (!this.isAlive || this.worker?.output?.(fd, text) === true) return;
+    if (this.isAlive) this.lead.defer(() => this.#write(fd, text));
+  }
+
+  #write(fd: 1 | 2, text: string): void {
+    if (this.worker?.output?.(fd, text) === true) return;
     const end = text.lastIndexOf('\n');
     if (end === -1) {
       this.#unfinished[fd] += text;

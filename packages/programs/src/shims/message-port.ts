@@ -1,5 +1,6 @@
 /** `MessageChannel`, within a thread and between the threads of one program. */
 import { EventEmitter } from 'node:events';
+import { types } from 'node:util';
 import { notSimulated } from '../loader/refusal.ts';
 import { FileHandle } from './fs/file-handle.ts';
 import { runningThread, type ThreadHost } from './thread-host.ts';
@@ -10,8 +11,37 @@ export type Transfer = readonly unknown[] | { readonly transfer?: readonly unkno
 /** Marks the place of a transferred port while a message is copied. */
 const PORT = '\0port';
 
+const sharedBuffers = new WeakSet<object>();
+
+/** Whether a SharedArrayBuffer has been in a message, so that another thread may have it. */
+export function isShared(buffer: object): boolean {
+  return sharedBuffers.has(buffer);
+}
+
+function noteShared(value: unknown, seen = new Set<unknown>()): void {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return;
+  if (value instanceof MessagePort) return;
+  seen.add(value);
+  const hasBuffer = ArrayBuffer.isView(value) || Reflect.get(value, Symbol.toStringTag) === 'WebAssembly.Memory';
+  const buffer = hasBuffer ? (value as ArrayBufferView).buffer : value;
+  if (types.isSharedArrayBuffer(buffer)) sharedBuffers.add(buffer);
+  if (hasBuffer) return;
+  const isCollection = types.isMap(value) || types.isSet(value);
+  for (const one of isCollection ? value : Object.values(value)) noteShared(one, seen);
+}
+
 /** Copies a message. Ports in `transfer` are moved to `receiver`. */
 export function copyMessage(
+  message: unknown,
+  transfer: Transfer | null | undefined,
+  receiver: ThreadHost,
+): unknown {
+  const copy = copyWithPorts(message, transfer, receiver);
+  noteShared([message, copy]);
+  return copy;
+}
+
+function copyWithPorts(
   message: unknown,
   transfer: Transfer | null | undefined,
   receiver: ThreadHost,
@@ -89,8 +119,10 @@ export class MessagePort extends EventEmitter {
     const other = this.#other;
     const copy = copyMessage(message, transfer, (other ?? this).#host);
     if (other === null || !this.#host.isAlive) return;
-    other.#waiting.push(copy);
-    other.#wake();
+    this.#host.lead.defer(() => {
+      other.#waiting.push(copy);
+      other.#wake();
+    });
   }
 
   start(): void {
@@ -120,7 +152,7 @@ export class MessagePort extends EventEmitter {
       this.unref();
       this.emit('close');
     });
-    other?.close();
+    if (other !== null) this.#host.lead.defer(() => other.close());
   }
 
   ref(): void {

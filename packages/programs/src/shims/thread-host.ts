@@ -1,6 +1,7 @@
 /** What the shims need of the thread in which a program runs, and of its machine. */
 import { running, type Scope } from '../kernel/context.ts';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
+import type { Lead } from '../kernel/lead.ts';
 import type { ResolverHost } from '../kernel/resolver.ts';
 import type { TcpStack } from '../kernel/tcp-stack.ts';
 import type { Loader } from '../loader/loader.ts';
@@ -47,6 +48,9 @@ export interface ThreadHost extends ResolverHost, Scope {
   readonly address: string;
   /** Sockets, servers and threads that keep the program running. */
   readonly handles: Set<object>;
+  /** Whether any thread of the program listens or has a connection. */
+  readonly hasSockets: boolean;
+  readonly lead: Lead;
   /** Microseconds on the machine's monotonic clock. */
   micros(): number;
   /** Milliseconds since 1970 on the machine's wall clock. */
@@ -66,8 +70,12 @@ export interface ThreadHost extends ResolverHost, Scope {
   crash(thrown: unknown): void;
   signal(name: NodeJS.Signals): void;
   startWorker(start: WorkerStart): ThreadHost;
-  /** Runs a callback of another thread that is due, for a thread that blocks. False if none is. */
-  runOtherThread(): boolean;
+  /** Runs a callback that is due in a thread that is not blocked. False if none is. */
+  runOtherThread(blocked: ReadonlySet<ThreadHost>): boolean;
+  /** Notes that the run departs from Node from here on, so that a violation proves nothing. */
+  depart(action: string, remedy: string): void;
+  /** Ends the run as inconclusive, whatever the program would make of the refusal. */
+  giveUp(refusal: Error): never;
   /** Registers a function that releases real resources when the thread or the run ends. */
   onEnd(release: () => void): void;
 }

@@ -24,6 +24,8 @@ interface WorkerOptions {
 }
 
 const SHARE_ENV = Symbol.for('nodejs.worker_threads.SHARE_ENV');
+/** Their idle workers block in `Atomics.wait`, unless a variable makes them wait for messages. */
+const BLOCKING_POOLS = /\/node_modules\/(piscina|tinypool)\//;
 
 function fileOf(host: ThreadHost, given: unknown): string {
   if (given instanceof URL) {
@@ -72,10 +74,13 @@ export function threadsOf(host: ThreadHost): object {
       }
 
       let exports: Readonly<Record<string, unknown>> = {};
+      const path = isText ? String(file) : fileOf(host, file);
+      const env = envOf(host, options.env);
+      if (!isText && BLOCKING_POOLS.test(path)) env.PISCINA_DISABLE_ATOMICS = '1';
       this.#thread = host.startWorker({
         isText,
-        file: isText ? String(file) : fileOf(host, file),
-        env: envOf(host, options.env),
+        file: path,
+        env,
         args: options.argv?.map(String) ?? [],
         flags: options.execArgv ?? [],
         exports: () => exports,
@@ -92,7 +97,7 @@ export function threadsOf(host: ThreadHost): object {
         exports = {
           workerData: copyMessage(options.workerData, options.transferList, this.#thread),
           parentPort: new MessagePort(this.#thread, this.#port),
-          environmentData: structuredClone(data),
+          environmentData: copyMessage(data, null, this.#thread),
         };
       } catch (error) {
         this.#thread.exit(1);
