@@ -2,6 +2,7 @@ export { bundleProgram } from './loader/bundle.ts';
 export { machinePathOf, realPathOf } from './loader/paths.ts';
 export { Program, type ProjectProgram } from './loader/program.ts';
 export { Project, type SavedProject } from './loader/project.ts';
+export { repeatable } from './loader/repeatable.ts';
 export { ProjectCode } from './loader/sources.ts';
 export { withProjectPaths } from './loader/stack-traces.ts';
 export { drive } from './run/drive.ts';

@@ -14,6 +14,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define NOBODY 65534
@@ -80,6 +81,9 @@ static void handle(const struct frame *frame, char *bytes) {
   case RESET:
     kill_server();
     restore_template();
+    break;
+  case FOLDER:
+    if (mkdir(bytes, 0700) < 0) die(bytes);
     break;
   case FILE_CONTENTS:
     write_data_file(bytes, frame->length);

@@ -7,7 +7,7 @@
 const LETTERS = {
   /** Kills the server, and restores its files from the template. */
   reset: 'R',
-  /** A path with a terminating zero. Only in templates. */
+  /** A path with a terminating zero. */
   folder: 'M',
   /** A path with a terminating zero, and the file's contents. */
   file: 'W',
@@ -115,6 +115,10 @@ export function startFrame(seed: number, address: Address, words: readonly strin
 
 export function fileFrame(path: string, contents: Uint8Array = NOTHING): Buffer {
   return frame('file', 0, Buffer.concat([encodeWords([path]), contents]));
+}
+
+export function folderFrame(path: string): Buffer {
+  return frame('folder', 0, encodeWords([path]));
 }
 
 export function creditFrame(connection: number, bytes: number): Buffer {

@@ -18,7 +18,7 @@ export async function importDefault(
 }
 
 /** In a module compiled to CommonJS, the default export is a property of the exports. */
-function defaultOf({ default: given }: { readonly default?: unknown }): unknown {
+export function defaultOf({ default: given }: { readonly default?: unknown }): unknown {
   const isCompiled = typeof given === 'object' && given !== null && '__esModule' in given;
   return isCompiled ? (given as { readonly default?: unknown }).default : given;
 }

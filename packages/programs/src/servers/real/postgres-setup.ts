@@ -1,6 +1,8 @@
 /** Creates and fills a PostgreSQL database with the server's own tools, initdb and psql. */
+import { posix } from 'node:path';
 import type { ServerDefinition } from '../../define.ts';
-import { fileFrame, frame, framesOf, ServerError } from '../frames.ts';
+import { realPathOf } from '../../loader/paths.ts';
+import { fileFrame, folderFrame, frame, framesOf, ServerError } from '../frames.ts';
 import { POSTGRES, SUPERUSER } from '../kinds/postgres.ts';
 import { Driver, outputOf } from './driver.ts';
 import { type Installation, toolOf } from './installation.ts';
@@ -10,8 +12,16 @@ import type { SetupSession } from './setup-session.ts';
 export interface SqlFile {
   /** As the user knows it. */
   readonly name: string;
-  readonly contents: Uint8Array;
+  /** Paths on the machines. */
+  readonly path: string;
+  readonly cwd: string;
+  /** Its contents, and those of the files that it reads. */
+  readonly inputs: ReadonlyMap<string, Uint8Array>;
 }
+
+/** The project in psql's folder, with room for the folders above it. */
+const PROJECT_COPY = '/_'.repeat(16);
+const copyOf = (path: string): string => realPathOf(PROJECT_COPY, path)!.slice(1);
 
 /** Small WAL segments make a reset fast. */
 const INITDB = [
@@ -81,22 +91,31 @@ export class Psql {
     }
   }
 
-  runFile({ name, contents }: SqlFile): void {
+  runFile({ name, path, cwd, inputs }: SqlFile): void {
+    const folders = new Set<string>();
+    for (const start of [copyOf(cwd), ...[...inputs.keys()].map((one) => posix.dirname(copyOf(one)))]) {
+      for (let at = start; at !== '.'; at = posix.dirname(at)) folders.add(at);
+    }
+    const frames = [
+      ...[...folders].sort().map(folderFrame),
+      ...[...inputs].map(([one, contents]) => fileFrame(copyOf(one), contents)),
+    ];
     // psql names the file and the line in its errors.
-    const copy = name.slice(name.lastIndexOf('/') + 1);
+    const file = posix.relative(`/${copyOf(cwd)}`, `/${copyOf(path)}`);
     const problem = this.#run(
       this.#user,
       this.#database,
-      [fileFrame(copy, contents)],
-      `--file=${copy}`,
+      frames,
+      `--command=\\cd '${copyOf(cwd).replaceAll("'", "''")}'`,
+      `--file=${file}`,
     );
     if (problem !== null) throw new ServerError(`the setup ${name} failed:\n${problem}`);
   }
 
-  #run(user: string, database: string, files: readonly Buffer[], action: string): string | null {
+  #run(user: string, database: string, files: readonly Buffer[], ...actions: string[]): string | null {
     const value = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
     const target = `hostaddr=127.0.0.1 port=${POSTGRES.port} user=${value(user)} dbname=${value(database)} sslmode=disable gssencmode=disable client_encoding=UTF8`;
-    return this.#session.runClient(this.#driver, files, [`--dbname=${target}`, action]);
+    return this.#session.runClient(this.#driver, files, [`--dbname=${target}`, ...actions]);
   }
 
   close(): void {

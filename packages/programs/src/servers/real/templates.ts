@@ -18,6 +18,7 @@ import type { Installation } from './installation.ts';
 import type { Native } from './native.ts';
 import { initdb, Psql, type SqlFile } from './postgres-setup.ts';
 import { SetupSession } from './setup-session.ts';
+import { withIncludes } from './sql-includes.ts';
 
 export interface InstalledServer {
   readonly definition: ServerDefinition;
@@ -77,7 +78,7 @@ export async function templateOf(
     template = afterSession(
       server,
       template,
-      files.map(({ contents }) => sha256(contents)),
+      files.map(({ path, cwd, inputs }) => [path, cwd, [...inputs].map(([at, bytes]) => [at, sha256(bytes)])]),
       (psql) => {
         for (const file of files) psql.runFile(file);
       },
@@ -123,7 +124,9 @@ function sqlFilesOf(name: string, { image, configFolder }: SetupProject): readon
     }
     const isWanted =
       image.stat(target)?.kind === 'file' && (shown === name || IS_FORWARD_SQL.test(shown));
-    return isWanted ? [{ name: shown, contents: image.read(target) }] : [];
+    if (!isWanted) return [];
+    const inputs = withIncludes(image, file, configFolder);
+    return [{ name: shown, path: file, cwd: configFolder, inputs }];
   };
 
   const files = below(resolvePath(configFolder, name), name);

@@ -25,6 +25,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
+import { freshRules } from './fresh-rules.ts';
 import { encodeSaved, projectOf, readSaved } from './project.ts';
 import {
   type Answer,
@@ -83,8 +84,12 @@ function countStep(): void {
   signal[1]! += 1;
 }
 
+let rules: ReturnType<typeof freshRules> | null = null;
+
 async function execute({ plan, options, isRecorded, replies }: RunRequest): Promise<RunAnswer> {
-  const { loaded, servers } = await loading!;
+  const { loaded: first, servers } = await loading!;
+  rules ??= freshRules(bundle.module, first.config);
+  const loaded = { ...first, config: await (await rules)() };
   const links = replies === undefined ? await servers?.begin() : playReplies(replies);
   const faults: FaultEvent[] = [];
   const system = new ProgramsSystem(plan, { ...loaded, ...(links && { servers: links }) }, options);
