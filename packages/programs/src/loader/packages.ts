@@ -19,6 +19,10 @@ const PACKAGE_NAME = /^(?:node:)?((?:@[^/]+\/)?[^./][^/]*)(.*)$/s;
 const INSTALLED = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//;
 /** Such a package only holds the binary of another. */
 const OF_PLATFORM = /\blinux(musl)?-x64\b/;
+const NOT_BUILT = /Cannot find module|native (binding|build)|bindings file|Could not load the/;
+
+const remedyFor = (name: string): string =>
+  `If that stops the program, add replace: { '${name}': false } to the config to leave it out, or name a file or package in place of false.`;
 
 export class Packages {
   /** The addons that were refused, by package. */
@@ -91,7 +95,7 @@ export class Packages {
         ? notSimulated(`loads the native addon ${withProjectPaths(file)}`, own)
         : refusal(
             `loads the native addon of ${name}, imported by ${withProjectPaths(importer)}`,
-            `If that stops the program, add replace: { '${name}': false } to the config to leave it out, or name a file or package in place of false. ${more}`,
+            `${remedyFor(name)} ${more}`,
           );
     this.#refusals.set(name, error);
     return error;
@@ -99,8 +103,26 @@ export class Packages {
 
   /** A package that catches the refusal of its addon fails with an error that hides the cause. */
   causeOf(file: string, thrown: unknown): unknown {
-    if (this.#refusals.size === 0 || thrown instanceof NotSimulated) return thrown;
-    return this.#refusals.get(this.#nameOf(file) ?? '') ?? thrown;
+    const name = this.#nameOf(file);
+    if (thrown instanceof NotSimulated || !this.#importers.has(name ?? '')) return thrown;
+    if (thrown instanceof Error && this.#lacksAddon(file, thrown)) {
+      const importer = withProjectPaths(this.#importers.get(name!)!);
+      thrown.message += `\n${name}, imported by ${importer}, has no native addon for Linux on x64. ${remedyFor(name!)}`;
+    }
+    return this.#refusals.get(name!) ?? thrown;
+  }
+
+  /** Whether the error is about an addon that was not built or installed. */
+  #lacksAddon(file: string, { message }: Error): boolean {
+    if (!NOT_BUILT.test(message) || message.includes('replace: {')) return false;
+    const { resolver, image } = this.#project;
+    const found = resolver.packageOf(posix.dirname(file));
+    if (found === null) return false;
+    const optional = Object.keys(found.manifest.optionalDependencies ?? {});
+    return (
+      optional.some((one) => OF_PLATFORM.test(one)) ||
+      image.stat(`${found.folder}/binding.gyp`) !== null
+    );
   }
 }
 
@@ -112,7 +134,7 @@ export function standInFor(name: string, isLoading: () => boolean): unknown {
   const use = (): object => {
     if (isLoading()) return standIn();
     throw notSimulated(
-      `uses ${name}, which the config leaves out,`,
+      `uses the left-out package ${name}`,
       `Write a file that stands in for it, and name it in the config: replace: { '${name}': './stand-in.js' }.`,
     );
   };

@@ -17,6 +17,7 @@ export interface Manifest {
   readonly main?: unknown;
   readonly exports?: unknown;
   readonly imports?: unknown;
+  readonly optionalDependencies?: object;
 }
 
 export interface Package {
