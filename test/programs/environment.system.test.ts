@@ -322,3 +322,24 @@ test('seeds explore what Node leaves open: timers against immediates, and work o
     outcomes.add((await linesOf(text, { seed: `${seed}` }))[0]!);
   expect([...outcomes].sort()).toEqual(['immediate a', 'immediate b', 'timer a', 'timer b']);
 });
+
+test.each([
+  [
+    `class Ledger extends EventEmitter {}
+    const ledger = new Ledger();
+    net.connect(81).on('error', (error) => ledger.emit('error', error));`,
+    /event on Ledger.*emitted\n.*main\.mjs:4:.*Ledger was created.*main\.mjs:3:/s,
+  ],
+  ['\nnet.connect(81);', /event on Socket.*\nThe Socket was created\n.*main\.mjs:3:/],
+  ['\nnew Pool();', /event on Pool.*The Pool was created\n.*main\.mjs:3:\d+$/s],
+])(
+  "an unhandled 'error' event names its emitter and the user's lines: %#",
+  async (text, message) => {
+    const files = {
+      'main.mjs': `import EventEmitter from 'events'; import net from 'net'; import Pool from 'pool';\n${text}`,
+      'node_modules/pool/index.js': `module.exports = class Pool extends require('events') {
+      constructor() { super(); setTimeout(() => this.emit('error', 'no Error')); } };`,
+    };
+    await expect(inSimulator(files)).rejects.toThrow(message);
+  },
+);

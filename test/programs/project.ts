@@ -27,9 +27,13 @@ export function writeProject(files: Files): string {
 /** Runs the entry on each machine until all have exited. `root` is a folder within the files. */
 export async function inSimulator(
   files: Files,
-  { env = {}, args = [] as string[], machines = 1, seed = '1', root = '.' } = {},
+  { env = {}, args = [] as string[], machines = 1, seed = '1', root = '.', packages = {} } = {},
 ) {
-  const project = new ProjectCode(new Project({ root: path.join(writeProject(files), root) }));
+  const project = new ProjectCode(
+    new Project({ root: path.join(writeProject(files), root) }),
+    {},
+    { configFolder: '/project', ...packages },
+  );
   const file = path.posix.join('/project', path.posix.relative(root, Object.keys(files)[0]!));
   const codes: number[] = [];
   const hosts = Array.from({ length: machines }, (_, at) => ({

@@ -213,7 +213,31 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
     expect(await wordsAfter('second')).toBe('COPIED second');
   });
 
+  test('an SQL file may include others, and runs again when one of them has changed', async () => {
+    mkdirSync(path.join(scripts.path, 'sql/parts'), { recursive: true });
+    scripts.write(
+      'sql/all.sql',
+      "\\ir parts/table.sql\n\\i sql/rooted.sql\n\\include beside.sql\n\\copy words from 'words.txt'\n",
+    );
+    scripts.write('sql/parts/table.sql', "CREATE TABLE words (word text);\n\\ir '../../a b.sql'");
+    scripts.write('sql/rooted.sql', "INSERT INTO words VALUES ('rooted');");
+    scripts.write('sql/beside.sql', "INSERT INTO words VALUES ('beside');");
+    scripts.write('words.txt', 'copied\n');
+    for (const word of ['first', 'second']) {
+      scripts.write('a b.sql', `INSERT INTO words VALUES ('${word}');`);
+      const play = await scripts.load(
+        "db: postgres({ setup: './sql/all.sql' })",
+        `${PG}
+        const script = async () => (await open()).one("SELECT string_agg(word, ' ') FROM words");`,
+      );
+      expect(play().found).toBe(`${word} rooted beside copied`);
+    }
+  });
+
   test.each([
+    [{ setup: program('./hides.cjs') }, /code 1\nnote: setup loads the native addon a\.node/],
+    [{ setup: './lacks.sql' }, /psql:lacks\.sql:1: error: absent\.sql: No such file/],
+    [{ setup: './itself.sql' }, /the setup \.\/itself\.sql failed/],
     [
       { setup: './wrong.sql' },
       /programs\.db: the setup \.\/wrong\.sql failed:\npsql:wrong\.sql:2: ERROR: +syntax error/,
@@ -233,6 +257,10 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
     ],
   ])('%j is refused with its cause', async (options, message) => {
     scripts.write('wrong.sql', 'SELECT 1;\nSELEKT 2;');
+    scripts.write('a.node', '');
+    scripts.write('hides.cjs', "try { require('./a.node'); } catch { process.exit(1); }");
+    scripts.write('lacks.sql', '\\ir absent.sql');
+    scripts.write('itself.sql', '\\ir itself.sql');
     scripts.write('wrong.js', "throw new Error('no such luck');");
     const code = new ProjectCode(new Project({ root: scripts.path }));
     const project = { code, configFolder: '/project', realFolder: scripts.path };

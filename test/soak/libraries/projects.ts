@@ -26,6 +26,54 @@ export const PROJECTS: readonly Project[] = [
     client: FETCH,
   },
   {
+    name: 'addons',
+    packages: [
+      'argon2@0.45.2',
+      'bcrypt@6.0.0',
+      '@node-rs/argon2@2.2.2',
+      '@node-rs/bcrypt@2.0.0',
+      '@node-rs/jieba@2.0.3',
+      'lz4-napi@2.10.0',
+      'sharp@0.35.6',
+      'snappy@7.4.4',
+    ],
+    // Printing the hashes makes the run depend on their salts.
+    server: `
+      import assert from 'node:assert';
+      import http from 'node:http';
+      import * as rustArgon2 from '@node-rs/argon2';
+      import { Jieba } from '@node-rs/jieba';
+      import * as rustBcrypt from '@node-rs/bcrypt';
+      import argon2 from 'argon2';
+      import bcrypt from 'bcrypt';
+      import lz4 from 'lz4-napi';
+      import sharp from 'sharp';
+      import snappy from 'snappy';
+      const hashes = await Promise.all([
+        argon2.hash('a'), rustArgon2.hash('a'), bcrypt.hash('a', 4), rustBcrypt.hash('a', { cost: 4 }),
+      ]);
+      console.log(hashes, await rustBcrypt.genSalt(), await new Jieba().cutAsync('a b'));
+      assert(await argon2.verify(hashes[1], 'a') && await bcrypt.compare('a', hashes[3]));
+      await sharp({ create: { width: 8, height: 8, channels: 3, background: 'red' } }).toFile('a.webp');
+      assert.equal((await sharp('a.webp').metadata()).format, 'webp');
+      const packed = await lz4.compress(await snappy.compress('hello'));
+      http.createServer(async (_, response) => response.end(await snappy.uncompress(await lz4.uncompress(packed)))).listen(80);`,
+    client: FETCH,
+  },
+  {
+    name: 'pools',
+    packages: ['tinypool@2.2.0', 'workerpool@10.0.3'],
+    server: `
+      import fs from 'node:fs';
+      import http from 'node:http';
+      import Tinypool from 'tinypool';
+      import workerpool from 'workerpool';
+      fs.writeFileSync('task.js', "export default () => 'hel';");
+      const [tiny, pool] = [new Tinypool({ filename: '/project/task.js' }), workerpool.pool()];
+      http.createServer(async (_, response) => response.end(await tiny.run() + await pool.exec(() => 'lo'))).listen(80);`,
+    client: FETCH,
+  },
+  {
     name: 'Hono',
     packages: ['hono@5.0.3', '@hono/node-server@2.1.13'],
     server: `

@@ -13,13 +13,14 @@ import {
 } from './commonjs.ts';
 import { type Compiled, CompileError, urlOf } from './compiler.ts';
 import { EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
-import { LEFT_OUT, Packages, standInFor } from './packages.ts';
+import { type Addons, LEFT_OUT, Packages, standInFor } from './packages.ts';
 import { notSimulated } from './refusal.ts';
 import type { ImportKind } from './resolver.ts';
 import { isOwnModule, loadOwnModule, OWN_FOLDER } from './shared.ts';
 import type { Sources } from './sources.ts';
 
 export interface LoaderHost {
+  readonly addons: Addons;
   cwd(): string;
   /** Returns a module of Node, or another that the machine replaces. Undefined for other names. */
   builtin(name: string): unknown;
@@ -55,7 +56,7 @@ export class Loader implements CommonHost {
   constructor(host: LoaderHost, sources: Sources | null) {
     this.#host = host;
     this.#sources = sources;
-    this.#packages = sources && new Packages(sources.project);
+    this.#packages = sources && new Packages(sources, host.addons);
     this.Module = moduleClassOf(this);
   }
 

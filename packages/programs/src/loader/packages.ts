@@ -1,15 +1,20 @@
 /** Applies the config's `replace` and `addons` to the packages that one thread loads. */
 import { posix } from 'node:path';
 import type { ProgramsConfig } from '../define.ts';
-import { isKnownAddon, openAddon } from '../shims/addons/addons.ts';
-import { runningThread } from '../shims/thread-host.ts';
-import { NotSimulated, notSimulated, refusal } from './refusal.ts';
-import type { ProjectCode } from './sources.ts';
+import { NotSimulated, notSimulated, refusal, SKIP } from './refusal.ts';
+import type { ProjectCode, Sources } from './sources.ts';
 import { withProjectPaths } from './stack-traces.ts';
 
 export interface PackageSettings extends Pick<ProgramsConfig, 'replace' | 'addons'> {
   /** The folder from which replacements are resolved. */
   readonly configFolder: string;
+}
+
+export interface Addons {
+  /** Whether the addon of a package is known to only compute. */
+  isKnown(name: string): boolean;
+  /** Returns the exports of a package's addon. Throws what `dlopen` throws. */
+  open(name: string, realFile: string): unknown;
 }
 
 /** Begins the name of the module that stands in for a package that is left out. */
@@ -30,9 +35,13 @@ export class Packages {
   /** The first file that has imported each package. */
   readonly #importers = new Map<string, string>();
   readonly #project: ProjectCode;
+  readonly #sources: Sources;
+  readonly #addons: Addons;
 
-  constructor(project: ProjectCode) {
-    this.#project = project;
+  constructor(sources: Sources, addons: Addons) {
+    this.#project = sources.project;
+    this.#sources = sources;
+    this.#addons = addons;
   }
 
   /** Notes an import. Returns the specifier to load from the config's folder instead, or null. */
@@ -71,16 +80,16 @@ export class Packages {
   addon(file: string, loaders: readonly string[]): unknown {
     const name = this.#ownerOf(file, loaders) ?? '';
     const { image, packages } = this.#project;
-    if (!isKnownAddon(name) && !packages.addons?.includes(name)) {
+    if (!this.#addons.isKnown(name) && !packages.addons?.includes(name)) {
       throw this.#refuse(name, file, `Or, if it only computes, add addons: ['${name}'].`);
     }
 
-    const real = runningThread()!.files.isChanged(file) ? null : image.realPath?.(file);
+    const real = this.#sources.isOfProject(file) ? image.realPath?.(file) : null;
     if (!real) throw this.#refuse(name, file, 'It cannot run, as it is no file of the project.');
     // The run depends on it, so a run folder and the cache of a setup have to know.
     image.read(file);
     try {
-      return openAddon(name, real);
+      return this.#addons.open(name, real);
     } catch (error) {
       const reason = (error as Error).message.replaceAll(real, posix.basename(file));
       throw this.#refuse(name, file, `It does not load on this computer: ${reason}.`);
@@ -89,7 +98,7 @@ export class Packages {
 
   #refuse(name: string, file: string, more: string): NotSimulated {
     const importer = this.#importers.get(name);
-    const own = name === '' ? undefined : `Skip it if process.env.SEEDRAFT_SIMULATION is set. ${more}`;
+    const own = name === '' ? SKIP : `${SKIP} ${more}`;
     const error =
       importer === undefined
         ? notSimulated(`loads the native addon ${withProjectPaths(file)}`, own)

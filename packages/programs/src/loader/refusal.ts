@@ -2,7 +2,7 @@
 import { running } from '../kernel/context.ts';
 import { callerLocation } from './stack-traces.ts';
 
-const SKIP = 'Skip it if process.env.SEEDRAFT_SIMULATION is set.';
+export const SKIP = 'Skip it if process.env.SEEDRAFT_SIMULATION is set.';
 
 export class NotSimulated extends Error {
   readonly code = 'ERR_NOT_SIMULATED';

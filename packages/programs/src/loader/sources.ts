@@ -23,7 +23,11 @@ export class ProjectCode {
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
   readonly #texts = new Map<string, string>();
 
-  constructor(image: Files, ownModules: ProjectCode['ownModules'] = {}, packages: PackageSettings = { configFolder: PROJECT }) {
+  constructor(
+    image: Files,
+    ownModules: ProjectCode['ownModules'] = {},
+    packages: PackageSettings = { configFolder: PROJECT },
+  ) {
     this.image = image;
     this.resolver = new Resolver(image);
     this.ownModules = ownModules;
@@ -85,16 +89,16 @@ export class Sources {
     return file;
   }
 
-  #isOfProject(file: string): boolean {
+  isOfProject(file: string): boolean {
     return !this.#files.isChanged(file) && this.project.image.stat(file)?.kind === 'file';
   }
 
   text(file: string): string {
-    return this.#isOfProject(file) ? this.project.text(file) : textOf(this.#files.view.read(file));
+    return this.isOfProject(file) ? this.project.text(file) : textOf(this.#files.view.read(file));
   }
 
   compile(file: string, source = this.text(file)): Compiled {
-    if (this.#isOfProject(file)) return this.project.compile(file, source);
+    if (this.isOfProject(file)) return this.project.compile(file, source);
     return this.project.compile(file, source, new Resolver(this.#files.view));
   }
 }

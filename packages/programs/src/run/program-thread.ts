@@ -10,6 +10,7 @@ import { describeLimit } from '../loader/refusal.ts';
 import { sharedModules } from '../loader/shared.ts';
 import { Sources } from '../loader/sources.ts';
 import { callerLocation } from '../loader/stack-traces.ts';
+import { addons } from '../shims/addons/addons.ts';
 import { Environment } from '../shims/environment.ts';
 import { CATCH, type SimulatedProcess } from '../shims/process.ts';
 import { Settings } from '../shims/realm/realm.ts';
@@ -53,7 +54,11 @@ export class ProgramThread implements ThreadHost, TimerScope {
   readonly argv: string[];
   readonly state: ProcessState;
   readonly timers: Timers = new Timers(() => this.#host.micros(), this);
-  readonly lead: Lead = new Lead(() => this.#host.micros(), this.timers, () => this.#host.timers);
+  readonly lead: Lead = new Lead(
+    () => this.#host.micros(),
+    this.timers,
+    () => this.#host.timers,
+  );
   readonly handles = new Set<object>();
   readonly loader: Loader;
   readonly globals: Record<PropertyKey, unknown>;
@@ -89,7 +94,7 @@ export class ProgramThread implements ThreadHost, TimerScope {
     this.#environment = new Environment(this, (extras.SEEDRAFT ?? {}) as Values);
     this.globals = this.#environment.globals;
     this.loader = new Loader(
-      { cwd: () => this.state.cwd, builtin: (name) => this.builtin(name) },
+      { addons, cwd: () => this.state.cwd, builtin: (name) => this.builtin(name) },
       own && new Sources(own.project, host.files),
     );
   }

@@ -53,7 +53,10 @@ export async function runSetupProgram({
 
   const failure = (problem: string): ServerError => {
     const lines = world.printed.slice(-SHOWN_LINES).map(({ host, line }) => `\n${host}: ${line}`);
-    return new ServerError(`the setup ${file} ${problem}${lines.join('')}`);
+    // The program may have caught a refusal, and failed for that reason.
+    const limits = [...world.limits.keys()].filter((limit) => !problem.includes(limit));
+    const notes = limits.map((limit) => `\nnote: ${limit}`);
+    return new ServerError(`the setup ${file} ${problem}${[...lines, ...notes].join('')}`);
   };
   let isStopping = false;
   const step = (): boolean | null => {

@@ -188,7 +188,10 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
     this.fail(
       limit === null
-        ? new Violation('ALIVE', msg`${host} ended by itself: ${withProjectPaths(what + emissionOf(thrown))}`)
+        ? new Violation(
+            'ALIVE',
+            msg`${host} ended by itself: ${withProjectPaths(what + emissionOf(thrown))}`,
+          )
         : new LimitReached(limit.message.replace('the program', host.name)),
     );
     host.kill();

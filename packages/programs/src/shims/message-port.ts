@@ -22,7 +22,8 @@ function noteShared(value: unknown, seen = new Set<unknown>()): void {
   if (typeof value !== 'object' || value === null || seen.has(value)) return;
   if (value instanceof MessagePort) return;
   seen.add(value);
-  const hasBuffer = ArrayBuffer.isView(value) || Reflect.get(value, Symbol.toStringTag) === 'WebAssembly.Memory';
+  const hasBuffer =
+    ArrayBuffer.isView(value) || Reflect.get(value, Symbol.toStringTag) === 'WebAssembly.Memory';
   const buffer = hasBuffer ? (value as ArrayBufferView).buffer : value;
   if (types.isSharedArrayBuffer(buffer)) sharedBuffers.add(buffer);
   if (hasBuffer) return;

@@ -93,7 +93,10 @@ export class Psql {
 
   runFile({ name, path, cwd, inputs }: SqlFile): void {
     const folders = new Set<string>();
-    for (const start of [copyOf(cwd), ...[...inputs.keys()].map((one) => posix.dirname(copyOf(one)))]) {
+    for (const start of [
+      copyOf(cwd),
+      ...[...inputs.keys()].map((one) => posix.dirname(copyOf(one))),
+    ]) {
       for (let at = start; at !== '.'; at = posix.dirname(at)) folders.add(at);
     }
     const frames = [
@@ -112,7 +115,12 @@ export class Psql {
     if (problem !== null) throw new ServerError(`the setup ${name} failed:\n${problem}`);
   }
 
-  #run(user: string, database: string, files: readonly Buffer[], ...actions: string[]): string | null {
+  #run(
+    user: string,
+    database: string,
+    files: readonly Buffer[],
+    ...actions: string[]
+  ): string | null {
     const value = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
     const target = `hostaddr=127.0.0.1 port=${POSTGRES.port} user=${value(user)} dbname=${value(database)} sslmode=disable gssencmode=disable client_encoding=UTF8`;
     return this.#session.runClient(this.#driver, files, [`--dbname=${target}`, ...actions]);

@@ -30,7 +30,8 @@ export function withIncludes(image: Image, file: string, cwd: string): Map<strin
     for (const [, command, quoted, plain] of text.matchAll(INCLUDE)) {
       const name = nameIn(quoted, plain);
       if (command === 'i' || command === 'include') fromCwd(name, true);
-      else add(resolvePath(posix.dirname(path), name), true, resolvePath(posix.dirname(source), name));
+      else
+        add(resolvePath(posix.dirname(path), name), true, resolvePath(posix.dirname(source), name));
     }
     for (const [, quoted, plain] of text.matchAll(COPY)) {
       fromCwd(nameIn(quoted, plain), false);

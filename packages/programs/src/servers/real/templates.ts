@@ -78,7 +78,11 @@ export async function templateOf(
     template = afterSession(
       server,
       template,
-      files.map(({ path, cwd, inputs }) => [path, cwd, [...inputs].map(([at, bytes]) => [at, sha256(bytes)])]),
+      files.map(({ path, cwd, inputs }) => [
+        path,
+        cwd,
+        [...inputs].map(([at, bytes]) => [at, sha256(bytes)]),
+      ]),
       (psql) => {
         for (const file of files) psql.runFile(file);
       },

@@ -1,6 +1,7 @@
 /** The native addons that only compute, and so can run in the simulator. */
 import process from 'node:process';
 import { outside } from '../../kernel/context.ts';
+import type { Addons } from '../../loader/packages.ts';
 import { watchShared } from '../realm/shared-objects.ts';
 import { runningThread, type ThreadHost } from '../thread-host.ts';
 import { type Callable, type Cost, type Exports, timed } from './calls.ts';
@@ -34,10 +35,6 @@ const KNOWN: ReadonlyMap<string, Known> = new Map([
   ['snappy', { ...LIGHT, adapt: () => ({ compressStream: null, uncompressStream: null }) }],
 ]);
 
-export function isKnownAddon(name: string): boolean {
-  return KNOWN.has(name);
-}
-
 /** By real file. A library cannot be unloaded, so all machines and runs share it. */
 const opened = new Map<string, unknown>();
 
@@ -69,8 +66,7 @@ function isPlain(value: unknown): value is object {
   return Object(value) === value && Object.getPrototypeOf(value) === Object.prototype;
 }
 
-/** Returns the exports of an addon of the package `name`. Throws what `dlopen` throws. */
-export function openAddon(name: string, realFile: string): unknown {
+function open(name: string, realFile: string): unknown {
   const { cost, adapt } = KNOWN.get(name) ?? LIGHT;
   if (!opened.has(realFile)) {
     const module = { exports: {} };
@@ -81,3 +77,5 @@ export function openAddon(name: string, realFile: string): unknown {
   if (!isPlain(addon)) return addon;
   return { ...addon, ...adapt?.(addon as Exports, runningThread()!) };
 }
+
+export const addons: Addons = { isKnown: (name) => KNOWN.has(name), open };

@@ -14,7 +14,7 @@ export type Cost = Parameters<ThreadHost['afterWork']>[0];
 let hasQueued = false;
 const queueWatch = createHook({
   init: (_id, type, _trigger, resource) => {
-    hasQueued ||= type !== 'PROMISE' && !(resource instanceof AsyncResource);
+    hasQueued ||= !/^(PROMISE|TickObject)$/.test(type) && !(resource instanceof AsyncResource);
   },
 });
 
@@ -47,7 +47,11 @@ function withCallback(
   args: readonly unknown[],
 ): unknown {
   const callback = args.at(-1) as Callable;
-  let receive = callback;
+  let wasCalled = false;
+  let receive: Callable = (...values) => {
+    wasCalled = true;
+    return callback(...values);
+  };
   hasQueued = false;
   queueWatch.enable();
   let result: unknown;
@@ -56,7 +60,7 @@ function withCallback(
   } finally {
     queueWatch.disable();
   }
-  if (!hasQueued || isPromise(result)) return result;
+  if (!hasQueued || wasCalled || isPromise(result)) return result;
 
   let answer: unknown[] | null = null;
   const answered = new Promise<unknown[]>((resolve) => {

@@ -158,7 +158,6 @@ function waitAsync(cells: Cells, index: number, value: number, timeout = Infinit
     reactions.push(react);
     return Promise.prototype.then.call(promise, react, onError) as never;
   };
-  // biome-ignore lint/suspicious/noThenProperty: it is a promise.
   return { async: true, value: Object.defineProperty(promise, 'then', { value: then }) };
 }
 
