@@ -1,6 +1,6 @@
 /**
- * How far a worker's clock is ahead of its machine's. A worker that sleeps within a callback goes on
- * at once. Its timers, and what it sends to other threads, wait until the machine has caught up.
+ * How far a worker's clock is ahead of its machine's. A worker that sleeps within a callback goes
+ * on at once. Its timers, and what it sends to other threads, wait until the machine has caught up.
  */
 import { MAX_DELAY_MS, type Timers } from './timers.ts';
 

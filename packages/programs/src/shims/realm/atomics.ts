@@ -1,7 +1,7 @@
 /**
- * `Atomics`, whose waiting takes virtual time. All threads share one stack, so none can be suspended
- * within a callback: a thread that waits either runs the others' timers itself, which holds up the
- * machine, or it goes on at once with its clock ahead (see `Lead`).
+ * `Atomics`, whose waiting takes virtual time. All threads share one stack, so none can be
+ * suspended within a callback: a thread that waits either runs the others' timers itself, which
+ * holds up the machine, or it goes on at once with its clock ahead (see `Lead`).
  */
 import { notSimulated } from '../../loader/refusal.ts';
 import { callerLocation } from '../../loader/stack-traces.ts';
