@@ -28,6 +28,8 @@ const CONFIGS = {
       always: {},
       eventually: {},
       sometimes: {},
+      replace: {},
+      addons: [],
     },
   ],
 };

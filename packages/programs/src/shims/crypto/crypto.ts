@@ -26,6 +26,9 @@ interface PairOptions extends KeyOptions {
   readonly privateKeyEncoding?: never;
 }
 
+// Node redefines it on first use, which would be taken for a change by the program.
+void real.constants.defaultCipherList;
+
 const MAX_BYTES = 2 ** 31 - 1;
 
 function randomOf(host: ThreadHost) {

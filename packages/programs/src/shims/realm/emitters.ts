@@ -7,13 +7,29 @@ import { wrapMethod } from './methods.ts';
 const created = new WeakMap<object, Trace>();
 const unheard = new WeakMap<object, { readonly emitter: object; readonly emitted: Trace }>();
 
+/** Each request makes several streams, and a trace for each would slow a run by a quarter. */
+const MAX_TRACES_PER_CLASS = 100;
+/** By thread and class. */
+const traced = new WeakMap<object, Map<unknown, number>>();
+
+function isWorthTracing(emitter: object): boolean {
+  const thread = runningThread();
+  if (thread === null) return false;
+  // Sockets, drivers' clients, and requests of `node:http`.
+  if ('connect' in emitter || 'onSocket' in emitter) return true;
+  const counts = traced.get(thread) ?? new Map<unknown, number>();
+  const count = (counts.get(emitter.constructor) ?? 0) + 1;
+  traced.set(thread, counts.set(emitter.constructor, count));
+  return count <= MAX_TRACES_PER_CLASS;
+}
+
 export function installEmitterTraces(): void {
   wrapMethod(
     EventEmitter,
     'init',
     (init) =>
       function (...args) {
-        if (runningThread() !== null) created.set(this as object, traceHere());
+        if (isWorthTracing(this as object)) created.set(this as object, traceHere());
         return Reflect.apply(init, this, args);
       },
   );
