@@ -11,6 +11,7 @@ export type {
   Injected,
 } from './engine/fault.ts';
 export type { SimulatedPrograms } from './engine/programs.ts';
+export type { RaceFinding, RaceReport, RaceStatement } from './engine/races.ts';
 export type { PlayOptions, RunResult, RunVerdict, TraceRange } from './engine/result.ts';
 export type { OperationCounts } from './engine/tally.ts';
 export { type Bounds, DEFAULT_BOUNDS } from './explore/bounds.ts';
@@ -53,6 +54,8 @@ export type {
   MixedSettings,
   NetworkKnobs,
   Plan,
+  RaceKind,
+  RacePlan,
   WorkloadPlan,
 } from './plan/plan.ts';
 export { LINEARIZABILITY } from './properties/history.ts';

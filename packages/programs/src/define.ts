@@ -278,6 +278,18 @@ export interface Seen {
 export type ServiceRule = (seen: Seen) => boolean | string | void;
 export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 
+/** What `seedraft races` tries, and what it compares. */
+export interface RacesOptions {
+  /** Steps whose races are intended, and are not tried. A pair is named `'one + other'`. */
+  readonly allow?: readonly string[];
+  /** What is not compared: `'jobs'`, `'orders.note'`, or keys of Redis as `'limit:*'`. */
+  readonly ignore?: readonly string[];
+  /** Steps that a client may repeat if it gets no answer. They must then take effect only once. */
+  readonly retry?: readonly string[];
+  /** The most orders of statements to try for one race. Default 12. */
+  readonly orders?: number;
+}
+
 /** The configuration that tests programs. */
 export interface ProgramsConfig {
   /** The services and clusters, keyed by host name. */
@@ -310,6 +322,7 @@ export interface ProgramsConfig {
   readonly eventually?: ServiceRules;
   /** Must hold at some moment of some run; a campaign reports the rules that never held. */
   readonly sometimes?: ServiceRules;
+  readonly races?: RacesOptions;
   /** Time for `eventually`, in milliseconds. Default 30,000. */
   readonly settles?: number;
   /**

@@ -7,6 +7,7 @@ import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
 import type { OperationOutcomes } from './outcomes.ts';
+import type { RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Options for a run of any kind. */
@@ -33,6 +34,8 @@ export interface PlayOptions {
   };
   /** Stops after this many events, without a check at the end. */
   readonly stopAt?: number;
+  /** @internal Tells what a search for races is doing. */
+  readonly onProgress?: (text: string) => void;
 }
 
 export interface RunResult {
@@ -66,6 +69,8 @@ export interface RunResult {
   readonly limits?: readonly string[];
   /** For programs: what they changed in built-in objects, which all hosts of a run share. */
   readonly sharedChanges?: readonly string[];
+  /** For a search for races. */
+  readonly races?: RaceReport;
   /** Names a real server that has answered the same requests in two ways. */
   readonly unrepeatable?: string;
   readonly faults: Readonly<Record<string, number>>;

@@ -80,5 +80,6 @@ export interface System {
     | 'missedFaults'
     | 'handlers'
     | 'warnings'
+    | 'races'
   >;
 }

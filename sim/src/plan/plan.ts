@@ -152,6 +152,25 @@ export type MixedSettings = Partial<
   readonly level?: number;
 };
 
+export const RACE_KINDS = ['twice', 'pair', 'users', 'last', 'retry'] as const;
+
+/**
+ * Two requests that are sent together: one step twice; a step and the next one; the same step of
+ * two users, also when only one item is left; or a step whose answer was lost, and its retry.
+ */
+export type RaceKind = (typeof RACE_KINDS)[number];
+
+/** One race of a search, so that a finding has a short run of its own. */
+export interface RacePlan {
+  readonly kind: RaceKind;
+  /** From 1, in the order in which the client's steps were first seen. */
+  readonly step: number;
+  /** From 1, among the orders of its statements. Default: all. */
+  readonly order?: number | undefined;
+  /** Runs all races before it too, for one that needs what they have left behind. */
+  readonly afterOthers?: boolean | undefined;
+}
+
 export interface Plan {
   readonly version: 1;
   readonly scenario: string;
@@ -218,5 +237,7 @@ export interface Plan {
    * network.
    */
   readonly schedule?: readonly string[];
+  /** For programs: a search for races takes the place of workload and faults. */
+  readonly races?: 'all' | RacePlan;
   readonly expect: 'pass' | { readonly violation: string };
 }

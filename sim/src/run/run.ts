@@ -33,6 +33,11 @@ export interface RunOptions extends PlayOptions {
 /** Executes the plan. Never throws because of the plan or the system under test. */
 export function run(plan: Plan, options: RunOptions = {}): RunResult {
   if (plan.workload.kind === 'programs') return runPrograms(plan, options);
+  if (plan.races !== undefined)
+    return {
+      ...mistake('races needs a config with programs: remove it from the scenario'),
+      ...NOTHING,
+    };
   return plan.checks === 'sampled' ? runSampled(plan, options, execute) : execute(plan, options);
 }
 

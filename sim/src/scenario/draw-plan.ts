@@ -16,6 +16,7 @@ import { largestDrift } from '../plan/settings.ts';
 import { isProtocol, sizesOf } from '../protocol/contract.ts';
 import { classesFor, hasClients, type Peers, peersOf } from '../protocol/nemesis.ts';
 import type { Protocol } from '../protocol/protocol.ts';
+import type { LatencyKnobs } from '../time/latency.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
 import {
   CALM_DISK,
@@ -85,6 +86,7 @@ export function planOptionsOf(
 /** The complete plan of one run. */
 export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOptions = {}): Plan {
   const { protocol, programs, isSettling = false } = options;
+  if (scenario.races !== undefined) return planRaces(scenario, seed, options);
   if (options.hasTables) {
     return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);
   }
@@ -259,6 +261,23 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   };
 }
 
+/** As within a data centre, so that a request which waits for another does not time out. */
+const RACES_LATENCY: LatencyKnobs = { distribution: 'uniform', minimum: 50, mean: 100 };
+
+function planRaces(scenario: Scenario, seed: string, options: PlanOptions): Plan {
+  const { races, network, workload } = scenario;
+  const calm = {
+    ...scenario,
+    races: undefined,
+    faults: [],
+    swarm: [],
+    workload: { ...workload, clients: 2 },
+  };
+  const plan = scenarioToPlan(calm, seed, options);
+  const latency = network.latency ?? RACES_LATENCY;
+  return derived({ ...plan, network: { ...plan.network, latency }, races: races! });
+}
+
 /** Replaces the names of machines by n1, n2, ..., which plans use. */
 function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario {
   const numbered = (value: unknown): unknown => {
@@ -423,7 +442,8 @@ function limitsOf(duration: number): Plan['limits'] {
 export function derived(plan: Plan): Plan {
   const { members, faults, raft, duration } = plan;
   const beyondDriftBound = isBeyondDriftBound(members, faults, raft);
-  return { ...plan, beyondDriftBound, limits: limitsOf(duration) };
+  const limits = { ...limitsOf(duration), ...(plan.races && { maxEvents: 200_000_000 }) };
+  return { ...plan, beyondDriftBound, limits };
 }
 
 /** Removes undefined fields. */

@@ -59,6 +59,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     bytes: plan.bytes,
     blackBox: plan.blackBox,
     ...(plan.checks !== undefined && { checks: plan.checks }),
+    ...(plan.races !== undefined && { races: plan.races }),
     liveness: plan.liveness,
     expect: plan.expect === 'pass' ? 'pass' : `violation ${plan.expect.violation}`,
   };

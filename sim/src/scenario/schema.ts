@@ -7,7 +7,7 @@ import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { z } from 'zod';
 import { knobFields, latencySchema } from '../faults/network.ts';
 import { MEMBER_NAME } from '../faults/target.ts';
-import { WORKLOAD_KINDS } from '../plan/plan.ts';
+import { RACE_KINDS, WORKLOAD_KINDS } from '../plan/plan.ts';
 import { EXPECTED_STEP, parseStep } from '../steps/parse.ts';
 import { drift, duration, factor, ratio } from '../time/units.ts';
 import { type FaultLine, faultLine } from './fault-line.ts';
@@ -198,6 +198,18 @@ export const scenarioSchema = z.strictObject({
   schedule: z
     .array(z.string().refine((text) => parseStep(text) !== null, EXPECTED_STEP))
     .max(100_000)
+    .optional(),
+  /** For programs: a search for races takes the place of workload and faults. */
+  races: z
+    .union([
+      z.literal('all'),
+      z.strictObject({
+        kind: z.enum(RACE_KINDS),
+        step: z.int().min(1),
+        order: z.int().min(1).optional(),
+        afterOthers: z.boolean().optional(),
+      }),
+    ])
     .optional(),
   /** `machine` draws only what can break a state machine (machine.ts). */
   swarm: z

@@ -118,6 +118,8 @@ export class Connection {
   /** Writers that wait for space in the host's buffer. */
   readonly #writers: ((failure: CloseReason) => void)[] = [];
   #window = BUFFER_BYTES;
+  /** The sequence number from which bytes are held back. */
+  #heldFrom = Infinity;
   #hasEnded = false;
   #isEndSent = false;
   #retransmissions = 0;
@@ -282,6 +284,16 @@ export class Connection {
 
   // --- sending
 
+  /** Delays all bytes that are written from now on, until `release`. */
+  hold(): void {
+    this.#heldFrom = Math.min(this.#heldFrom, this.#sequence + this.#unsentBytes);
+  }
+
+  release(): void {
+    this.#heldFrom = Infinity;
+    this.#fill();
+  }
+
   get #receiveWindow(): number {
     return Math.max(0, BUFFER_BYTES - this.#unreadBytes);
   }
@@ -295,13 +307,14 @@ export class Connection {
       this.#stack.backlog.call(() => onTaken(null));
     }
     // With a closed window no acknowledgement will arrive, so a timer probes the window.
-    if (this.#unsent.length > 0 && this.#sent.length === 0) this.#arm();
+    const isHeld = this.#sequence >= this.#heldFrom;
+    if (this.#unsent.length > 0 && this.#sent.length === 0 && !isHeld) this.#arm();
   }
 
   #sendUnsent(): void {
     while (this.#unsent.length > 0) {
       const inFlight = this.#sequence - (this.#sent[0]?.sequence ?? this.#sequence);
-      const room = this.#window - inFlight;
+      const room = Math.min(this.#window - inFlight, this.#heldFrom - this.#sequence);
       if (room <= 0) return;
       const bytes = this.#unsent[0]!;
       const length = this.#stack.cut(this.peer, Math.min(bytes.length, room, SEGMENT_BYTES));

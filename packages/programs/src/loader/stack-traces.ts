@@ -191,6 +191,14 @@ export function callerLocation(): string {
   return site === undefined ? '' : withProjectPaths(` at ${positionOf(site)}`);
 }
 
+/** Returns `FILE:LINE` of the nearest callers that are in the project, and in no package. */
+export function userLines(count: number): string[] {
+  const isOfUser = (site: NodeJS.CallSite): boolean =>
+    isOfProgram(site) && !/\/node_modules\/|^program:/.test(scriptOf(site));
+  const sites = callSites().filter(isOfUser).slice(0, count);
+  return sites.map((site) => withProjectPaths(positionOf(site)).replace(/:\d+$/, ''));
+}
+
 /** The folder that has seedraft's own code, in `packages` and `sim`. */
 const INSTALLATION = new URL('../../../../', import.meta.url);
 const OWN_FOLDERS = [INSTALLATION.href, fileURLToPath(INSTALLATION)].flatMap((root) => [

@@ -23,6 +23,13 @@ interface Client {
   iterations: number;
 }
 
+export function assertClient(module: ClientModule): void {
+  if (typeof module.default === 'function') return;
+  throw new UserMistake(
+    'the client file must export a function by default: export default async function client() { ... }',
+  );
+}
+
 export class ClientIterations {
   readonly #world: ProgramWorld;
   readonly #clients: Client[] = [];
@@ -42,12 +49,6 @@ export class ClientIterations {
 
   /** Starts the loop of a client whose program has loaded. */
   add(host: Host, module: ClientModule): void {
-    if (typeof module.default !== 'function') {
-      throw new UserMistake(
-        'the client file must export a function by default: export default async function client() { ... }',
-      );
-    }
-
     const pauses = this.#world.randomness.stream('client.arrival', host.id);
     const client: Client = { host, module, pauses, isBusy: false, iterations: 0 };
     this.#clients.push(client);

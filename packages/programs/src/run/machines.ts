@@ -115,6 +115,7 @@ const KNOWN_KEYS = Object.keys({
   always: true,
   eventually: true,
   sometimes: true,
+  races: true,
   settles: true,
   model: true,
   scenarios: true,
@@ -192,6 +193,9 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     return 'model must be a model of seedraft/check: model: kv()';
   }
 
+  const ofRaces = validateRaces(config.races);
+  if (ofRaces !== null) return ofRaces;
+
   const unknown = Object.keys(config).find((key) => !KNOWN_KEYS.includes(key));
   return unknown === undefined
     ? validatePackages(config)
@@ -218,6 +222,23 @@ function validateReadiness(ready: Readiness | undefined): string | null {
   return log === undefined || typeof log === 'string' || types.isRegExp(log)
     ? null
     : "ready.log must be text or a regular expression: ready: { log: 'started' }";
+}
+
+function validateRaces(races: unknown = {}): string | null {
+  if (typeof races !== 'object' || races === null || Array.isArray(races))
+    return "races must hold options: races: { allow: ['pay'] }";
+  for (const [key, value] of Object.entries(races) as [string, unknown][]) {
+    if (!['allow', 'ignore', 'retry', 'orders'].includes(key))
+      return `races.${key} is not a known key; use one of allow, ignore, retry, orders`;
+    if (value === undefined) continue;
+    if (key === 'orders' && !(Number.isInteger(value) && (value as number) >= 1))
+      return `races.orders must be a whole number from 1, not ${JSON.stringify(value)}`;
+    const isList =
+      Array.isArray(value) && value.every((one) => typeof one === 'string' && one !== '');
+    if (key !== 'orders' && !isList)
+      return `races.${key} must be a list of names: ${key}: ['${key === 'ignore' ? 'jobs' : 'pay'}']`;
+  }
+  return null;
 }
 
 function validatePackages({ replace = {}, addons = [] }: Partial<ProgramsConfig>): string | null {

@@ -15,6 +15,19 @@ const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
 const STATUS_LINE_BYTES = 12;
 const MAX_ERROR_LENGTH = 120;
 
+/** The status, if these bytes begin a response of HTTP/1. */
+export function statusIn(bytes: Uint8Array): number | null {
+  const [, status] =
+    STATUS_LINE.exec(String.fromCharCode(...bytes.subarray(0, STATUS_LINE_BYTES))) ?? [];
+  return status === undefined ? null : Number(status);
+}
+
+/** The implementations of those in define.ts. */
+export interface ProgramFunctions {
+  operation(name: string, ...given: readonly unknown[]): Promise<unknown>;
+  expose(name: string, value: unknown): void;
+}
+
 /** Observes the operations of a run, for its recording. */
 export interface SeenObserver {
   onInvoke(operation: SeenOperation): void;
@@ -58,9 +71,8 @@ export class SeenRun implements Seen {
   #noteStatus(machine: number, bytes: Uint8Array): void {
     const running = this.#running.get(machine);
     if (running?.size !== 1) return;
-    const [, status] =
-      STATUS_LINE.exec(String.fromCharCode(...bytes.subarray(0, STATUS_LINE_BYTES))) ?? [];
-    if (status !== undefined) this.#statuses.set([...running][0]!, Number(status));
+    const status = statusIn(bytes);
+    if (status !== null) this.#statuses.set([...running][0]!, status);
   }
 
   get log(): Seen['log'] {
@@ -92,7 +104,7 @@ export class SeenRun implements Seen {
   }
 
   /** Returns the implementations of `operation` and `expose` (define.ts) for one machine. */
-  functionsFor(machine: string, onCall: () => void): Readonly<Record<string, unknown>> {
+  functionsFor(machine: string, onCall: () => void): ProgramFunctions {
     return {
       operation: (name: string, ...given: readonly unknown[]) => {
         onCall();
@@ -275,7 +287,7 @@ function firstLineOf(text: string): string {
 }
 
 /** Formats an error with its causes: `fetch failed: connect ECONNREFUSED`. */
-function describe(error: unknown): string {
+export function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause === undefined ? '' : `: ${describe(error.cause)}`;
   return `${error.message}${cause}`;

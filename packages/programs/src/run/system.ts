@@ -24,7 +24,7 @@ import { Program, type ProjectProgram } from '../loader/program.ts';
 import type { ProjectCode } from '../loader/sources.ts';
 import type { ServerLink } from '../servers/frames.ts';
 import { ServerProgram } from '../servers/machine.ts';
-import { ClientIterations, type ClientModule } from './client-iterations.ts';
+import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { databasesOf } from './databases.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
@@ -41,7 +41,8 @@ import {
   readinessWarnings,
   runWorkload,
 } from './phases.ts';
-import { RuleSet, SeenRun } from './seen.ts';
+import { RACE, RaceSearch } from './races/search.ts';
+import { type ProgramFunctions, RuleSet, SeenRun } from './seen.ts';
 import { Startup } from './startup.ts';
 import { ProgramWorld } from './world.ts';
 
@@ -69,6 +70,7 @@ export const PROGRAM_RULES: ReadonlyMap<string, string> = new Map([
   [ALIVE, 'A program comes up, and then never ends unless it is stopped.'],
   [ANSWERED, 'Once every fault is over, clients finish all that they started.'],
   [SAME, 'Once every fault is over, the members of a cluster converge to the same state.'],
+  [RACE, 'Two requests at once do what they would do in turn. A retry takes effect only once.'],
 ]);
 
 const HIDDEN = `${SAME} cannot see the members that this run folder has saved. Run its scenario and seed with your own config.`;
@@ -104,6 +106,8 @@ export class ProgramsSystem implements System {
   readonly world: ProgramWorld;
   readonly seen: SeenRun;
   readonly trace = null;
+  /** Takes the place of the clients' loops, the faults and the user's rules. */
+  readonly races: RaceSearch | null;
   readonly clients: System['clients'];
   readonly #config: ProgramsConfig;
   readonly #iterations: ClientIterations;
@@ -120,7 +124,7 @@ export class ProgramsSystem implements System {
   readonly #warnings: string[] = [];
   #checkedOperations = 0;
 
-  constructor(plan: Plan, loaded: LoadedPrograms, { record }: PlayOptions) {
+  constructor(plan: Plan, loaded: LoadedPrograms, { record, onProgress }: PlayOptions) {
     const { config, copies = {} } = loaded;
     this.#config = config;
     if (config.client === undefined && !hasRules(config)) this.#warnings.push(NO_RULES);
@@ -145,12 +149,12 @@ export class ProgramsSystem implements System {
         ...(machine.server && { ended: (code) => this.#serverEnded(machine.name, code) }),
         ...(machine.file === config.client && {
           // A bundle passes its exports to `began` instead.
-          loaded: (host, exports) => exports && this.#iterations.add(host, clientIn(exports)),
+          loaded: (host, exports) => exports && this.#addClient(host, clientIn(exports)),
         }),
         extras: (host) => ({
           SEEDRAFT: {
-            ...this.seen.functionsFor(machine.name, () => this.#startupOf(machine.name)?.worked()),
-            began: (module: ClientModule) => this.#iterations.add(host, module),
+            ...this.#functionsFor(host),
+            began: (module: ClientModule) => this.#addClient(host, module),
           },
           MACHINE: {
             balance: (load: (name: string) => unknown) => balance(load, machine.balancing!),
@@ -181,6 +185,9 @@ export class ProgramsSystem implements System {
       tune: (rate) => this.#iterations.tune(rate),
     });
 
+    const search = { world: this.world, machines, startups: this.#startups, onProgress };
+    this.races = plan.races ? new RaceSearch({ ...search, options: config.races ?? {} }) : null;
+
     const { seen } = this;
     this.clients = {
       counts: { invoked: 0, acknowledged: 0, reads: 0, writes: 0, failed: 0, info: 0, open: 0 },
@@ -189,6 +196,16 @@ export class ProgramsSystem implements System {
         seen.countInto(this.counts);
       },
     };
+  }
+
+  #addClient(host: Host, module: ClientModule): void {
+    assertClient(module);
+    (this.races?.flows ?? this.#iterations).add(host, module);
+  }
+
+  #functionsFor(host: Host): ProgramFunctions {
+    const functions = this.seen.functionsFor(host.name, () => this.#startupOf(host.name)?.worked());
+    return this.races?.flows.intercept(host, functions) ?? functions;
   }
 
   #startupOf(machine: string): Startup | undefined {
@@ -251,6 +268,7 @@ export class ProgramsSystem implements System {
       if (world.now > 0) world.reportFault('ready', 'clients and faults begin');
       world.bootAll(this.#clientHosts);
     }
+    if (this.races !== null) return false;
     const parts = {
       startups: this.#startups,
       nemesis: this.#nemesis,
@@ -264,7 +282,7 @@ export class ProgramsSystem implements System {
   advance(wait: Wait): boolean | null {
     // Promises have settled since the last event.
     for (const startup of this.#startups) startup.update();
-    if (this.seen.takeNew()) {
+    if (this.seen.takeNew() && this.races === null) {
       this.#always.assertAll(this.seen);
       this.#sometimes.note(this.seen);
     }
@@ -273,6 +291,7 @@ export class ProgramsSystem implements System {
 
   *heal(): Phase<RunOutcome> {
     const { world, seen } = this;
+    if (this.races !== null) return yield* this.races.run(world.plan.races!);
     if (!world.plan.liveness) {
       // No fault excuses a program that cannot start.
       if (world.plan.faults.length === 0) yield* awaitRecovery(world, this.#startups);
@@ -341,6 +360,7 @@ export class ProgramsSystem implements System {
   }
 
   checkHistory(): RunOutcome {
+    if (this.races !== null) return PASS;
     const outcome = this.#checkOperations();
     return this.#hidesMembers && outcome.verdict === 'pass' ? inconclusive(HIDDEN) : outcome;
   }
@@ -402,6 +422,11 @@ export class ProgramsSystem implements System {
       messages: {},
       outcomes: this.seen.outcomes(),
       sometimes: this.#sometimes.counts,
+      ...(this.races && {
+        races: this.races.report(),
+        rules: { [RACE]: this.races.orders },
+        sometimes: {},
+      }),
       ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
     };
   }

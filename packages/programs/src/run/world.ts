@@ -72,6 +72,8 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly limits = new Map<string, boolean>();
   /** What programs changed in built-in objects. Known once the run has ended. */
   sharedChanges: SharedChanges = { names: [], isUndone: true };
+  /** Returns true for an error that does not end the run. */
+  tolerates: ((error: Error) => boolean) | null = null;
   /** The machine whose program is running, including its promises. */
   #current: Host | null = null;
   #failure: Error | null = null;
@@ -218,7 +220,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   /** Ends the run with this error before the next event. */
   fail(error: Error): void {
-    this.#failure ??= error;
+    if (this.tolerates?.(error) !== true) this.#failure ??= error;
   }
 
   exited(host: Host, code: number): void {

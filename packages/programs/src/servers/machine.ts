@@ -9,7 +9,9 @@ import type { ServerDefinition } from '../define.ts';
 import type { Connection } from '../kernel/tcp.ts';
 import type { TcpStack } from '../kernel/tcp-stack.ts';
 import type { Timer, Timers } from '../kernel/timers.ts';
+import { Console } from './console.ts';
 import {
+  creditFrame,
   decodeAddress,
   encodeAddress,
   type Frame,
@@ -90,6 +92,7 @@ export class ServerMachine {
   #deadline = Infinity;
   #partialLine = '';
   readonly #relays = new Map<number, Relay>();
+  readonly #consoles = new Map<number, Console>();
   #lastConnection = OPERATOR;
   readonly #relayHost: RelayHost = {
     queue: (request) => void this.#requests.push(request),
@@ -158,8 +161,15 @@ export class ServerMachine {
     this.#isRunning = false;
     this.isFollowing = false;
     this.#relays.clear();
+    for (const console of this.#consoles.values()) console.isClosed = true;
+    this.#consoles.clear();
     this.#partialLine = '';
     this.#wakeAt(Infinity);
+  }
+
+  /** Its next start begins with the template's files. */
+  reset(): void {
+    this.#isNew = true;
   }
 
   // --- replication
@@ -242,7 +252,12 @@ export class ServerMachine {
 
   #handle({ type, id, bytes }: Frame): void {
     const relay = this.#relays.get(id);
-    if (type === 'data') relay?.send(bytes);
+    const console = this.#consoles.get(id);
+    if (console !== undefined && type === 'data') {
+      console.replies.add(bytes);
+      this.#requests.push(creditFrame(id, bytes.length));
+    } else if (console !== undefined && type === 'close') console.isClosed = true;
+    else if (type === 'data') relay?.send(bytes);
     else if (type === 'close') relay?.close();
     else if (type === 'wroteLog') relay?.session?.wroteLog?.();
     else if (type === 'open') this.#dial(id, bytes);
@@ -282,6 +297,21 @@ export class ServerMachine {
     this.#relays.set(id, new Relay(this.#relayHost, id, connection, this.#newSession()));
     this.#requests.push(frame('open', id, encodeAddress({ host: address, port })));
     this.#step();
+  }
+
+  openConsole(): Console {
+    this.#lastConnection += 2;
+    const id = this.#lastConnection;
+    const address = { host: '127.0.0.1', port: FIRST_CLIENT_PORT + (id % CLIENT_PORTS) };
+    const console = new Console((bytes) =>
+      this.#later(() => {
+        this.#requests.push(frame('data', id, bytes));
+        this.#step();
+      }),
+    );
+    this.#consoles.set(id, console);
+    this.#requests.push(frame('open', id, encodeAddress(address)));
+    return console;
   }
 
   #dial(id: number, encoded: Buffer): void {

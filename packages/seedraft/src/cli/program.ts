@@ -32,6 +32,7 @@ async function serve() {
 const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => void>>> = {
   init: async () => (await import('./commands/init.ts')).addInit,
   fuzz: async () => (await import('./commands/fuzz.ts')).addFuzz,
+  races: async () => (await import('./commands/races.ts')).addRaces,
   explain: async () => (await import('./commands/explain.ts')).addExplain,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
   call: async () => (await import('./commands/call.ts')).addCall,
@@ -68,6 +69,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Start here:': {
     init: 'create an example state machine with its tests',
     fuzz: 'test the state machine on simulated clusters, under many seeds',
+    races: 'find races between the requests of your service, with no rule to write',
     explain: 'explain why a run failed',
     'cluster up': 'start a cluster on this machine',
     call: 'call an operation of your state machine on a cluster',
@@ -112,7 +114,17 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const NEED_ALL_COMMANDS = ['completion', 'help'];
 
 /** Commands that spend their time in the simulator or the checker. */
-const SIMULATING = ['fuzz', 'explain', 'run', 'replay', 'shrink', 'report', 'explore', 'check'];
+const SIMULATING = [
+  'fuzz',
+  'races',
+  'explain',
+  'run',
+  'replay',
+  'shrink',
+  'report',
+  'explore',
+  'check',
+];
 
 /** Builds the program for the first word of the command line. Without one, loads all commands. */
 export async function program(requested: string | undefined): Promise<CliCommand> {

@@ -86,8 +86,9 @@ export function findScenarios(
   const inline = config === null ? [] : inlineScenarios(config, bundle?.file ?? 'the config');
   const asked = names.length > 0 ? names : defaultNames(config, bundle);
   const members = fixedMembers(config);
+  const builtIn = config !== null && 'programs' in config ? [RACES] : [];
   const found = asked.flatMap((name): ScenarioSource[] => {
-    const own = inline.find(({ file }) => file === name);
+    const own = [...inline, ...builtIn].find(({ file }) => file === name);
     const sources = own === undefined ? filesOf(name).map(sourceAt) : [own];
     return sources.map((source) => ({ ...source, ...(members && { members }) }));
   });
@@ -102,6 +103,9 @@ export function findScenarios(
   if (problems.length > 0) throw new UsageError(problems.join('\n'));
   return [...sources.values()];
 }
+
+/** It is no shipped file, since all of those run on the built-in store. */
+export const RACES: ScenarioSource = { file: 'races', text: '{ "name": "races", "races": "all" }' };
 
 const sourceAt = (file: string): ScenarioSource => ({
   file: nameOf(file),

@@ -23,8 +23,10 @@ import {
 } from '#simulator';
 import type { SeenOperation } from '../../define.ts';
 import type { Segment } from '../../kernel/tcp.ts';
+import { RACE } from '../races/search.ts';
 import type { ProgramsSystem } from '../system.ts';
 import { type Entry, Journal, type Message } from './journal.ts';
+import { raceDiagnosis } from './race-diagnosis.ts';
 import { preview, RequestTrace } from './request-trace.ts';
 import { shortSql } from './sql-text.ts';
 import { Transactions } from './transactions.ts';
@@ -211,6 +213,11 @@ export class ProgramRecorder {
       faults: this.#faults.bars,
       operations,
     };
+    const [race] = result.rule === RACE ? result.races!.findings : [];
+    if (race !== undefined) {
+      const diagnosis = raceDiagnosis(race, header.violation!);
+      return { ...recording, header: { ...recording.header, diagnosis } };
+    }
     return header.violation === null
       ? recording
       : this.#traced(withSubject(recording, result), result, transactions);

@@ -9,7 +9,7 @@ import real, {
   type KeyObject,
 } from 'node:crypto';
 import { Writable } from 'node:stream';
-import { promisify } from 'node:util';
+import { isDeepStrictEqual, promisify } from 'node:util';
 import { assertInteger, assertType, invalidType, outOfRange } from '../../kernel/errors.ts';
 import type { ThreadHost } from '../thread-host.ts';
 import { curveNamed, type KeyOptions, keyGeneratorOf, scalarOf } from './keys.ts';
@@ -175,6 +175,27 @@ function signingOf(random: RandomBytes): object {
   };
 }
 
+const REMEMBERED = 8;
+
+/** A login derives the same key as the sign-up before it, which takes most of a run's CPU time. */
+function remembering(derive: Call): Call {
+  const latest: { readonly args: unknown[]; readonly key: Buffer }[] = [];
+  return (...given: unknown[]) => {
+    const isPlain = (one: unknown): boolean => typeof one !== 'object' || Buffer.isBuffer(one);
+    if (!given.slice(0, 2).every(isPlain)) return Reflect.apply(derive, null, given) as unknown;
+    // The program may change them later.
+    const args = given.map((one) =>
+      Buffer.isBuffer(one) ? Buffer.from(one) : typeof one === 'object' ? { ...one } : one,
+    );
+    let known = latest.find((one) => isDeepStrictEqual(one.args, args));
+    if (known === undefined) {
+      known = { args, key: Reflect.apply(derive, null, given) as Buffer };
+      if (latest.push(known) > REMEMBERED) latest.shift();
+    }
+    return Buffer.alloc(known.key.length, known.key);
+  };
+}
+
 export function cryptoOf(host: ThreadHost): object {
   /** Lets a synchronous function take a callback. Errors in the arguments are still thrown. */
   const inPool =
@@ -252,8 +273,10 @@ export function cryptoOf(host: ThreadHost): object {
     own[name] = inPool('light', randomBytes, false);
   }
   const all = real as unknown as Readonly<Record<string, Call | undefined>>;
-  for (const name of ['scrypt', 'pbkdf2', 'hkdf', 'checkPrime', 'argon2']) {
+  for (const name of ['hkdf', 'checkPrime', 'argon2']) {
     if (name in all) own[name] = inPool(name === 'hkdf' ? 'light' : 'heavy', all[`${name}Sync`]!);
   }
+  for (const name of ['scrypt', 'pbkdf2'])
+    own[name] = inPool('heavy', remembering(all[`${name}Sync`]!));
   return 'randomUUIDv7' in all ? Object.assign(own, { randomUUIDv7 }) : own;
 }

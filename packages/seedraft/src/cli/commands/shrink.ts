@@ -78,6 +78,17 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   const budget = budgetOf(flags);
   const one = await selectRun(name, flags, 'shrink');
   const { plan, activeConfig } = one;
+  if (plan.races !== undefined) {
+    const explain = commandLine(
+      'explain',
+      name,
+      ...(one.folder ? [] : ['--seed', plan.seed]),
+      ...activeConfig.words,
+    );
+    throw new UsageError(
+      `A race has two requests and no fault, so it cannot shrink. See it with: ${explain}`,
+    );
+  }
   assertSavable(one, flags);
   activeConfig.bundle?.attachments?.prepareServers();
 

@@ -28,7 +28,7 @@ export function prepareJunit({ junit }: PublishFlags): void {
 }
 
 /** Writes the file. On failure it removes the file and returns an error message. */
-function writeJunit(file: string, text: string): string | null {
+export function writeJunit(file: string, text: string): string | null {
   try {
     writeFileSync(file, text);
     return null;

@@ -15,12 +15,15 @@ import type {
 import { impossibleFaults, machinesOf } from '#programs';
 import type { Attachments } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
+import type { Answer, Progress, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 /** The real time after which a callback of a program counts as an endless loop. */
 const STUCK_MS = 120_000;
 /** Compiling and making templates count no steps, and are slow on a busy machine. */
 const PREPARING_MS = 1_800_000;
+
+type OnProgress = PlayOptions['onProgress'];
+type Send = (request: Request, onProgress: OnProgress) => Answer;
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
@@ -33,7 +36,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   /** The recorded replies of real servers, by `keyOf` a plan. */
   readonly #replies = new Map<string, Uint8Array>();
   #needsPreparing: boolean;
-  #send: ((request: Request) => Answer) | null = null;
+  #send: Send | null = null;
 
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
@@ -48,9 +51,9 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
-  play(plan: Plan, { record, stopAt, observers }: PlayOptions): RunResult {
+  play(plan: Plan, { record, stopAt, observers, onProgress }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
-    const answer = this.#run({ plan, options, isRecorded: false });
+    const answer = this.#run({ plan, options, isRecorded: false }, onProgress);
 
     const view = { now: 0, plan, members: [] };
     const listeners = observers?.(view as unknown as WorldView) ?? [];
@@ -85,17 +88,20 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
     this.#needsPreparing = false;
   }
 
-  #run(request: RunRequest): RunAnswer {
+  #run(request: RunRequest, onProgress?: OnProgress): RunAnswer {
     const replies = this.#replies.size === 0 ? undefined : this.#replies.get(keyOf(request.plan));
     if (replies === undefined) this.prepareServers();
-    const answer = this.#request<RunAnswer>({ ...request, replies });
+    const answer = this.#request<RunAnswer>(
+      { ...request, replies, wantsProgress: onProgress !== undefined },
+      onProgress,
+    );
     if (answer.result.unrepeatable !== undefined) warn(answer.result.unrepeatable);
     return answer;
   }
 
-  #request<T>(request: Request): T {
+  #request<T>(request: Request, onProgress?: OnProgress): T {
     this.#send ??= startThread(this.#bundle);
-    const answer = this.#send(request);
+    const answer = this.#send(request, onProgress);
     if ('error' in answer || answer.isLast) this.#send = null;
     if (!('error' in answer)) return answer.value as T;
     throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
@@ -110,7 +116,7 @@ function warn(message: string): void {
   if (isMainThread) process.stderr.write(`Warning: ${message}.\n`);
 }
 
-function startThread(bundle: Work['bundle']): (request: Request) => Answer {
+function startThread(bundle: Work['bundle']): Send {
   const [work, errors] = [new MessageChannel(), new MessageChannel()];
   const signal = new Int32Array(new SharedArrayBuffer(8));
   const workerData = { bundle, signal, port: work.port2, errorPort: errors.port2 };
@@ -120,22 +126,22 @@ function startThread(bundle: Work['bundle']): (request: Request) => Answer {
   });
   for (const handle of [thread, work.port1, errors.port1]) handle.unref();
 
-  return (request) => {
-    Atomics.store(signal, 0, 0);
-    work.port1.postMessage(request);
-    let steps = signal[1];
-    const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
-    while (Atomics.wait(signal, 0, 0, limit) === 'timed-out') {
-      if (signal[1] === steps) {
-        void thread.terminate();
-        const error = `a program has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop.`;
-        return { error, isUsage: true };
-      }
-      steps = signal[1]!;
+  const receive = (limit: number): Answer | Progress => {
+    for (let steps = signal[1]; ; steps = signal[1]) {
+      Atomics.store(signal, 0, 0);
+      const received = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1);
+      if (received !== undefined) return received.message as Answer | Progress;
+      if (Atomics.wait(signal, 0, 0, limit) !== 'timed-out' || signal[1] !== steps) continue;
+      const error = `a program has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop.`;
+      return { error, isUsage: true };
     }
+  };
 
-    const { message } = (receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1))!;
-    const answer = message as Answer;
+  return (request, onProgress) => {
+    work.port1.postMessage(request);
+    const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
+    let answer = receive(limit);
+    for (; 'progress' in answer; answer = receive(limit)) onProgress?.(answer.progress);
     if ('error' in answer || answer.isLast) void thread.terminate();
     return answer;
   };

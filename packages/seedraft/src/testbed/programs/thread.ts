@@ -31,6 +31,7 @@ import {
   type Answer,
   type FaultEvent,
   notify,
+  type Progress,
   type Request,
   type RunAnswer,
   type RunRequest,
@@ -86,7 +87,10 @@ function countStep(): void {
 
 let rules: ReturnType<typeof freshRules> | null = null;
 
-async function execute({ plan, options, isRecorded, replies }: RunRequest): Promise<RunAnswer> {
+async function execute(request: RunRequest): Promise<RunAnswer> {
+  const { plan, isRecorded, replies, wantsProgress } = request;
+  const onProgress = (progress: string): void => answer({ progress });
+  const options = { ...request.options, ...(wantsProgress && { onProgress }) };
   const { loaded: first, servers } = await loading!;
   rules ??= freshRules(bundle.module, first.config);
   const loaded = { ...first, config: await (await rules)() };
@@ -105,12 +109,11 @@ async function execute({ plan, options, isRecorded, replies }: RunRequest): Prom
   const ran = await drive(world, () => {
     countStep();
     return run.step();
-  });
+  }).finally(() => system.races?.stop());
   runs += 1;
-  const isVerified =
-    runs <= VERIFIED_FIRST ||
-    runs % VERIFIED_EVERY === 0 ||
-    (options.record?.choices && !isRecorded);
+  const isSampled =
+    plan.races === undefined && (runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0);
+  const isVerified = isSampled || (options.record?.choices && !isRecorded);
   const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
   const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
@@ -167,7 +170,7 @@ function linesOf({ number, time, what, did }: RecordedEvent): readonly string[] 
   return [...lines].map((line) => `${at} ${line}`.trimEnd());
 }
 
-function answer(given: Answer): void {
+function answer(given: Answer | Progress): void {
   port.postMessage(given);
   notify(signal);
 }

@@ -19,6 +19,7 @@ export interface RunRequest {
   /** The options that can be sent to another thread. */
   readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
   readonly isRecorded: boolean;
+  readonly wantsProgress?: boolean;
   /** Take the place of real servers. */
   readonly replies?: Uint8Array | undefined;
 }
@@ -31,6 +32,11 @@ export type Request =
   | { readonly attachmentsOf: Plan }
   /** Asks for a file that differs from the one in this run folder. */
   | { readonly changedSince: string };
+
+/** May come before the answer. */
+export interface Progress {
+  readonly progress: string;
+}
 
 /** The start or end of a fault, to be passed to observers. */
 export interface FaultEvent {

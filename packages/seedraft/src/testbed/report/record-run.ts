@@ -47,7 +47,8 @@ export function recordFailure(
   { rule }: RunResult,
   own: RunOptions['own'],
 ): Recording | undefined {
-  if (rule === null) return undefined;
+  // A whole search is long, and its result has its findings.
+  if (rule === null || plan.races === 'all') return undefined;
   try {
     const { result, recording } = record(plan, { own });
     return result.rule === rule ? recording : undefined;

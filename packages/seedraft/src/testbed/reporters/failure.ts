@@ -126,12 +126,13 @@ export const storyLines = (story: readonly string[]): string[] =>
 const indented = (line: string): string => `  ${sanitizeLine(line)}`;
 
 /** Returns the `explain` and `shrink` commands for the run folder of a broken rule. */
-function nextCommands({ folder, verdict, replay }: FailureReport): string[] {
+function nextCommands({ folder, verdict, replay, rule }: FailureReport): string[] {
   if (folder === null || (verdict !== 'violation' && verdict !== 'liveness')) return [];
   const line = (command: string): string => replay.replace(' replay ', ` ${command} `);
   return [
     `${pc.bold('Explain it:')} ${line('explain')}`,
-    `${pc.bold('Shrink it:')}  ${line('shrink')}`,
+    // A race has two requests and no fault.
+    ...(rule === 'RACE' ? [] : [`${pc.bold('Shrink it:')}  ${line('shrink')}`]),
   ];
 }
 

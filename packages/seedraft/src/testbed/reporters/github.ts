@@ -21,11 +21,14 @@ const escapeData = (text: string): string =>
 const escapeProperty = (text: string): string =>
   escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 
+export const annotation = (title: string, text: string): string =>
+  `::error title=${escapeProperty(title)}::${escapeData(text)}`;
+
 export function annotations({ failures, verdict, result }: CampaignReport): string[] {
   const lines = failures.slice(0, MAX_ANNOTATIONS).map(({ unit, replay }) => {
     const title = `${unit.rule ?? unit.verdict}: ${unit.scenario}, seed ${unit.seed}`;
     const text = `${unit.sentence ?? 'no reason was given'}\nReplay it: ${replay}`;
-    return `::error title=${escapeProperty(title)}::${escapeData(text)}`;
+    return annotation(title, text);
   });
   if (lines.length > 0) return lines;
   const untested = result.tally.untested.map(({ sentence }) => sentence).join('\n');

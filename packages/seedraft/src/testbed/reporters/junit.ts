@@ -20,18 +20,18 @@ const CAMPAIGN_FAILURES = [
   EXIT.nondeterminism,
 ] as const;
 
+export function testSuites(): XMLElement {
+  const options = { invalidCharReplacement: '\uFFFD' };
+  return create('testsuites', { encoding: 'UTF-8' }, {}, options).att({ name: 'seedraft' });
+}
+
 export function junitXml(report: CampaignReport): string {
   const { result, failures } = report;
   const names = new Set([
     ...Object.keys(result.tally.scenarios),
     ...failures.map(({ unit }) => unit.scenario),
   ]);
-  const root = create(
-    'testsuites',
-    { encoding: 'UTF-8' },
-    {},
-    { invalidCharReplacement: '\uFFFD' },
-  ).att({ name: 'seedraft', time: result.wallSeconds.toFixed(3) });
+  const root = testSuites().att({ time: result.wallSeconds.toFixed(3) });
   for (const name of [...names].sort()) {
     const failed = failures.filter(({ unit }) => unit.scenario === name);
     addScenarioSuite(root, name, result.tally.scenarios[name], failed, report.seeds);

@@ -3,11 +3,13 @@
  * commands that reproduce it. These plain functions work with any runner; matchers.ts wraps them
  * for Vitest.
  */
+import { stripVTControlCharacters } from 'node:util';
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { Diagnosis, RunResult } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { lastEvent } from '../reporters/last-event.ts';
 import { linesOfOutcome } from '../reporters/outcomes.ts';
+import { raceText } from '../reporters/races.ts';
 import { brokenRule } from '../rules.ts';
 
 /** Thrown by the `assert` functions. The message describes the failure and how to reproduce it. */
@@ -51,6 +53,8 @@ export function describeRun(result: RunResult, details: FailureDetails = {}): st
     lines.push(...cause.map((line) => `  ${sanitizeBlock(line)}`));
   }
 
+  for (const finding of result.races?.findings ?? [])
+    lines.push('', stripVTControlCharacters(raceText(finding)));
   if (verdict === 'inconclusive') {
     lines.push(
       ...(result.outcomes ?? [])

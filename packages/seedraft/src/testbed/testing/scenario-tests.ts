@@ -2,7 +2,7 @@
  * Turns a scenario and a range of seeds into tests for any runner. Each seed is its own test, so
  * that it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
-import { type RunResult, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RunResult, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { sanitizeLine } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
@@ -88,13 +88,14 @@ const DEFAULT_SEEDS = 10;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
-  { seeds = DEFAULT_SEEDS, root = '', config: tested, failOnUntested }: ScenarioRunOptions,
+  { seeds, root = '', config: tested, failOnUntested }: ScenarioRunOptions,
 ): readonly ScenarioRuns[] {
   const config = configOf(tested);
-  const range = rangeOf(seeds);
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;
     const parsed = loadScenario(source);
+    // Another seed would search the same races.
+    const range = rangeOf(seeds ?? (parsed.races === undefined ? DEFAULT_SEEDS : 1));
     const results = new Map<string, SeedResult>();
     const runs = Array.from({ length: seedsIn(range) }, (_, index): SeedRun => {
       const seed = seedText(root, range.first + index);
@@ -107,7 +108,7 @@ export function scenarioRuns(
         results.set(seed, { verdict, warnings, ...exercisedBy(parsed, plan, result) });
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 
-        const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
+        const lines = typeof scenario === 'string' ? linesFor(file, plan) : [];
         const diagnosis = recordFailure(plan, result, own)?.header.diagnosis;
         return { result, details: { scenario: file, seed, diagnosis, story, lines } };
       };
@@ -155,7 +156,8 @@ function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioS
   return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
 }
 
-function linesFor(file: string, seed: string): string[] {
+function linesFor(file: string, { seed, races }: Plan): string[] {
+  if (races === 'all') return [`Save each race:   ${commandLine('races', '--seed', seed)}`];
   return [
     `Run it again:     ${commandLine('run', file, '--seed', seed)}`,
     `Shrink it:        ${commandLine('shrink', file, '--seed', seed)}`,

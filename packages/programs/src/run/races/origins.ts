@@ -1,0 +1,73 @@
+/**
+ * Follows a request through promises, timers and connections, to tell for whom a program sends a
+ * statement, and from which line. Nothing of it is visible to the programs.
+ */
+import { createHook, executionAsyncResource } from 'node:async_hooks';
+import { userLines } from '../../loader/stack-traces.ts';
+
+export interface Origin {
+  /** The first or the second of the two requests. */
+  readonly request: 0 | 1;
+  /** The user's part of the stack, from the inside out. */
+  readonly lines: readonly string[];
+}
+
+/** These run for whoever created them. A socket's callback runs for whoever sent the bytes. */
+const CONTINUATIONS = /^(PROMISE|TickObject|Microtask|Timeout|Immediate)$/;
+
+const MAX_LINES = 4;
+
+export class Origins {
+  /** Reading a stack for each promise is slow, so only the trial of a finding does. */
+  readonly #wantsLines: boolean;
+  readonly #event: () => number;
+  readonly #continuations = new WeakMap<object, Origin | null>();
+  readonly #others = new WeakMap<object, Origin | null>();
+  #input: { readonly event: number; readonly origin: Origin | null } | null = null;
+  #forced: Origin | null = null;
+  readonly #hook = createHook({
+    init: (_id, type, _trigger, resource) => {
+      const resources = CONTINUATIONS.test(type) ? this.#continuations : this.#others;
+      resources.set(resource, this.current());
+    },
+  }).enable();
+
+  /** `event` returns the number of the current event. */
+  constructor(event: () => number, wantsLines: boolean) {
+    this.#event = event;
+    this.#wantsLines = wantsLines;
+  }
+
+  stop(): void {
+    this.#hook.disable();
+  }
+
+  /** Null if the running code belongs to neither request. */
+  current(): Origin | null {
+    const origin = this.#forced ?? this.#inherited();
+    const lines = origin !== null && this.#wantsLines ? userLines(MAX_LINES) : [];
+    return lines.length === 0 ? origin : { request: origin!.request, lines };
+  }
+
+  #inherited(): Origin | null {
+    const resource = executionAsyncResource();
+    const origin = this.#continuations.get(resource);
+    if (origin !== undefined) return origin;
+    if (this.#input?.event === this.#event()) return this.#input.origin;
+    return this.#others.get(resource) ?? null;
+  }
+
+  /** A program reads bytes that were sent for this origin. */
+  onInput(origin: Origin | null): void {
+    this.#input = { event: this.#event(), origin };
+  }
+
+  within<T>(request: Origin['request'], run: () => T): T {
+    this.#forced = { request, lines: [] };
+    try {
+      return run();
+    } finally {
+      this.#forced = null;
+    }
+  }
+}

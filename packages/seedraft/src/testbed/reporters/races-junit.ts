@@ -1,0 +1,38 @@
+/** Reports a search for races as JUnit XML: a failed test for each finding, and one for the rest. */
+import { stripVTControlCharacters } from 'node:util';
+import type { RunResult } from 'seedraft/sim';
+import type { SavedRace } from '../programs/saved-races.ts';
+import { testSuites } from './junit.ts';
+import { raceText } from './races.ts';
+
+export function racesXml(
+  { verdict, rule, sentence, reason, races }: RunResult,
+  saved: readonly SavedRace[],
+): string {
+  const { notTried = [], orders = 0 } = races ?? {};
+  const hasEndedEarly = verdict !== 'pass' && rule !== 'RACE';
+  const root = testSuites();
+  const suite = root.ele('testsuite', {
+    name: 'races',
+    tests: 1 + saved.length + notTried.length,
+    failures: saved.length + Number(hasEndedEarly),
+    errors: 0,
+    skipped: notTried.length,
+  });
+  const test = (name: string): typeof suite =>
+    suite.ele('testcase', { classname: 'seedraft.races', name });
+
+  const whole = test(`${orders} orders of statements`);
+  if (hasEndedEarly) whole.ele('failure', { type: rule ?? verdict, message: sentence ?? reason });
+  for (const { finding, replay } of saved) {
+    const text = `${stripVTControlCharacters(raceText(finding))}\nReplay it:  ${replay}`;
+    test(`${finding.name}, ${finding.race.kind}`).ele(
+      'failure',
+      { type: 'RACE', message: finding.headline },
+      text,
+    );
+  }
+  for (const { name, kind, reason: message } of notTried)
+    test(`${name}, ${kind}`).ele('skipped', { message });
+  return `${root.end({ pretty: true })}\n`;
+}
