@@ -83,6 +83,7 @@ const tests: readonly (readonly [name: string, title: string, ...args: string[]]
   ['libraries', 'services with third-party libraries', libraries],
   ['servers', 'bugs on real PostgreSQL and Redis, and their fixes, each seed twice', servers],
   ['server-bugs', 'public bug reports of libraries for these servers', serverBugs],
+  ['races', 'the known races of public applications', path.join(ROOT, 'test/dist/soak/races.js')],
   ['mutants', 'every planted bug', mutants],
   ['flips', '500 changed bytes in each database of real members', flips, '--flips', '500'],
   ['damage', 'one bit on one disk, or in one record of several, 1,000 times', damage],

@@ -1,0 +1,131 @@
+/** Proves what `seedraft races` prints and saves, and that it never passes without having checked. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { inflateRawSync } from 'node:zlib';
+import { scenarioTests } from 'seedraft';
+import { describe, expect, test } from 'vitest';
+import { hasServer } from '../servers/installed.ts';
+import { runSeedraft } from '../tools/command.ts';
+import { configOf, findingsIn, search, shopWith } from './shop.ts';
+
+const clientOf = (body) => `import { operation } from 'seedraft/programs';
+  const post = async (route, input) =>
+    (await fetch('http://shop/' + route, { method: 'POST', body: JSON.stringify(input) })).json();
+  export default async ({ client, iteration }) => { ${body} };`;
+const DEPOSIT = clientOf(
+  `await operation("Ann's <b>", () => post('deposit', { account: 'account 1', amount: 5 }));`,
+);
+
+describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
+  test('saves a finding that replays, is explained, and is allowed by the line that it prints', async () => {
+    const shop = shopWith(DEPOSIT);
+    const { code, stdout } = await runSeedraft(
+      { cwd: shop.path },
+      'races',
+      '--json',
+      '--junit',
+      'races.xml',
+    );
+    const { findings, exit } = JSON.parse(stdout);
+    expect([code, exit, findings.length]).toEqual([10, 10, 1]);
+    const [{ folder, hash, allow }] = findings;
+    const read = (file) => readFileSync(path.join(shop.path, file), 'utf8');
+    expect(read('races.xml')).toMatch(
+      /<failure type="RACE" message="&quot;Ann's &lt;b>?.*wrong data/,
+    );
+    const [, packed] = /id="seedraft-report">([^<]+)/.exec(read(`${folder}/report.html`));
+    expect(String(inflateRawSync(Buffer.from(packed, 'base64')))).toContain(
+      'accounts.balance: +5 instead of +10',
+    );
+
+    const replayed = await shop.seedraft(['replay', folder]);
+    expect(replayed).toEqual({ code: 10, text: expect.stringContaining(`hash ${hash} agrees`) });
+    const explained = await shop.seedraft(['explain', folder], { COLUMNS: '300' });
+    expect(explained.text).toMatch(
+      /first Ann's <b>, at routes.js:11: SELECT balance[\s\S]*second .* UPDATE accounts/,
+    );
+    expect(await shop.seedraft(['shrink', folder])).toMatchObject({
+      code: 64,
+      text: expect.stringContaining('explain'),
+    });
+
+    const [{ run }] = scenarioTests('races', { config: await configOf(shop) });
+    expect(run).toThrow(/accounts.balance: \+5 instead of \+10[\s\S]*\| second Ann's/);
+
+    const { races } = new Function(`return { ${allow} }`)();
+    const allowed = await shopWith(DEPOSIT, { races }).seedraft(['races']);
+    expect(allowed).toEqual({ code: 13, text: expect.stringContaining('races.allow names it') });
+  });
+
+  test.each([
+    [
+      'a client without steps',
+      clientOf("await post('count', {});"),
+      {},
+      'mistake',
+      'the client has no steps',
+    ],
+    [
+      'a misspelled step to retry',
+      DEPOSIT,
+      { retry: ['pay'] },
+      'mistake',
+      'races.retry names "pay"',
+    ],
+    [
+      'steps that only read',
+      clientOf("await operation('count', () => post('count', {}));"),
+      {},
+      'inconclusive',
+      'it changes nothing',
+    ],
+    [
+      'steps that always fail',
+      clientOf("await operation('lost', () => post('nowhere', {}));"),
+      {},
+      'inconclusive',
+      'HTTP 500',
+    ],
+  ])('does not pass with %s', async (_, client, races, verdict, text) => {
+    const result = await search(client, { races });
+    expect([result.verdict, result.sentence ?? result.reason]).toEqual([
+      verdict,
+      expect.stringContaining(text),
+    ]);
+  });
+
+  test('sends the same request in turn, although the first answer changes the state of the client', async () => {
+    const client = clientOf(`let email = 'user-' + client + '-' + iteration;
+      await operation('sign up', async () => { await post('signUp', { email }); email += ' again'; });`);
+    expect(findingsIn(await search(client))).toEqual({
+      'sign up': expect.stringContaining('succeeds twice'),
+    });
+  });
+
+  test('reports a service that dies of a race, and goes on to the next step', async () => {
+    const app = `import { createServer } from 'node:http';
+      import pg from 'pg';
+      const db = new pg.Pool({ host: 'db', user: 'postgres' });
+      createServer(async ({ url }, response) => {
+        const [, route, name] = url.split('/');
+        const { rows } = await db.query('SELECT stock FROM items WHERE name = $1', [name]);
+        if (route === 'add') await db.query('UPDATE items SET stock = $2 WHERE name = $1', [name, rows[0].stock + 1]);
+        else if (rows.length === 0) await db.query('INSERT INTO items VALUES ($1, 0)', [name]);
+        response.end('{}');
+      }).listen(80);`;
+    const client = clientOf(`for (const route of ['create', 'add'])
+      await operation(route, () => post(route + '/' + client + '-' + iteration));`);
+    expect(findingsIn(await search(client, { files: { 'app.js': app } }))).toEqual({
+      create: expect.stringMatching(/crashes shop-1[\s\S]*duplicate key/),
+      add: expect.stringContaining('items.stock: +1 instead of +2'),
+    });
+  });
+});
+
+test.each([
+  [{ allow: 'pay' }, "races.allow must be a list of names: allow: ['pay']"],
+  [{ orders: 0 }, 'races.orders must be a whole number'],
+  [{ exempt: [] }, 'races.exempt is not a known key'],
+])('wrong options are refused: %j', async (races, message) => {
+  await expect(configOf(shopWith('queue', { races }))).rejects.toThrow(message);
+});

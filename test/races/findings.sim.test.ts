@@ -1,0 +1,77 @@
+/** Proves that each kind of race is found in a small shop, and that its corrected version passes. */
+import { describe, expect, test } from 'vitest';
+import { hasServer } from '../servers/installed.ts';
+import { findingsIn, search } from './shop.ts';
+
+const like = (pattern) => expect.stringMatching(pattern);
+const races = { retry: ['charge'] };
+
+describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
+  test('shows all its races, once each and the gravest first', async () => {
+    const result = await search('everything', { races });
+    expect(result).toMatchObject({ verdict: 'violation', rule: 'RACE' });
+    expect(Object.entries(findingsIn(result))).toEqual([
+      ['sign up', like(/succeeds twice[\s\S]*users: 2 new rows instead of 1/)],
+      ['log in', like(/second is refused: HTTP 409\nsessions: 2 new rows instead of 1/)],
+      ['ann leaves + bob leaves', like(/both succeed[\s\S]*doctors.on_call: false and false/)],
+      ['deposit', like(/accounts.balance: \+10 instead of \+20$/)],
+      ['bill', like(/invoices.number: new rows have the same value$/)],
+      ['charge', like(/after its answer was lost[\s\S]*charges: 2 new rows instead of 1/)],
+      ['vote', like(/poll:\*.votes: 1 instead of 2$/)],
+    ]);
+
+    const { statements } = result.races.findings.find(({ name }) => name === 'deposit');
+    const shown = statements.map(
+      ({ request, line, text }) => `${request} ${line} ${text.slice(0, 6)}`,
+    );
+    expect(shown.filter((one) => one.includes('routes'))).toEqual([
+      like(/^0 routes.js:11 SELECT/),
+      like(/^1 routes.js:11 SELECT/),
+      like(/^1 routes.js:13 UPDATE/),
+      like(/^0 routes.js:13 UPDATE/),
+    ]);
+  });
+
+  test('passes with its locks, despite serial ids, now() and UUIDs, and names what it left out', async () => {
+    const result = await search('everything', { races, isFixed: true });
+    expect(result).toMatchObject({ verdict: 'pass', races: { notes: [], ordersLeftOut: 0 } });
+    expect(result.races.tried).toMatchObject({ twice: 9, users: 2, retry: 1 });
+    expect(result.races.notTried).toEqual(
+      expect.arrayContaining([
+        { kind: 'twice', name: 'count', reason: 'it changes nothing' },
+        { kind: 'pair', name: 'send link + log in', reason: 'the second step needs the first' },
+        { kind: 'users', name: 'sign up', reason: 'they share no data' },
+      ]),
+    );
+  });
+});
+
+describe.skipIf(!hasServer('postgres'))('a shop', () => {
+  test.each([
+    ['painting', /if two users send it at once\n[\s\S]*items.stock: -2 instead of -1/],
+    ['print', /at once for the last item\n[\s\S]*items.stock: -2 instead of -1/],
+  ])('sells its last %s to two users, unless it locks the row', async (flow, text) => {
+    expect(findingsIn(await search(flow))).toEqual({ buy: like(text) });
+    const fixed = await search(flow, { isFixed: true });
+    expect(fixed).toMatchObject({ verdict: 'pass', races: { tried: { users: 1 } } });
+  });
+
+  test('may have a queue with SKIP LOCKED, if the config exempts its step or its table', async () => {
+    expect(Object.keys(findingsIn(await search('queue')))).toEqual(['work']);
+    const allowed = await search('queue', { races: { allow: ['work'] } });
+    expect(allowed.verdict).toBe('pass');
+    expect(allowed.races.notTried).toContainEqual({
+      kind: 'twice',
+      name: 'work',
+      reason: 'races.allow names it',
+    });
+    expect((await search('queue', { races: { ignore: ['jobs.worker'] } })).verdict).toBe('pass');
+  });
+
+  test('loses a deposit of a client that draws its steps and amounts', async () => {
+    const [, found, expected] = /balance: \+(\d+) instead of \+(\d+)/.exec(
+      findingsIn(await search('random')).deposit,
+    );
+    expect(Number(expected)).toBe(2 * found);
+  });
+});

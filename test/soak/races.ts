@@ -1,0 +1,68 @@
+/**
+ * `npm run soak -- races [NAME]`: installs public applications, unmodified, and runs `seedraft races`
+ * on each. It fails unless exactly the known races are found, and each replays to its hash.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { ROOT } from '../mutants/root.ts';
+import { runSeedraft } from '../tools/command.ts';
+
+interface Application {
+  /** Its folder in `races`. */
+  readonly name: string;
+  readonly packages: readonly string[];
+  /** By the name of a finding, a pattern for its text. */
+  readonly races: Readonly<Record<string, RegExp>>;
+}
+
+interface Finding {
+  readonly name: string;
+  readonly headline: string;
+  readonly differences: readonly string[];
+  readonly folder: string | null;
+  readonly hash: string | null;
+}
+
+const APPLICATIONS: readonly Application[] = [];
+
+async function problemsOf({ name, packages, races }: Application, cwd: string): Promise<string[]> {
+  cpSync(path.join(ROOT, 'test/soak/races', name), cwd, { recursive: true });
+  writeFileSync(path.join(cwd, 'package.json'), '{ "type": "module", "private": true }');
+  const install = ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages];
+  execFileSync('npm', install, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
+  symlinkSync(ROOT, path.join(cwd, 'node_modules/seedraft'));
+
+  const began = performance.now();
+  const { stdout, stderr } = await runSeedraft({ cwd }, 'races', '--json');
+  if (stdout === '') return [stderr];
+  const { findings, orders } = JSON.parse(stdout) as { findings: Finding[]; orders: number };
+  const seconds = ((performance.now() - began) / 1000).toFixed(0);
+  console.log(`${packages[0]}: ${findings.length} findings in ${orders} orders, ${seconds} s`);
+
+  const problems = Object.keys(races)
+    .filter((race) => !findings.some((one) => one.name === race))
+    .map((race) => `"${race}" was not found`);
+  for (const { name: race, headline, differences, folder, hash } of findings) {
+    console.log(`  ${headline}`);
+    const text = [headline, ...differences].join('\n');
+    if (races[race]?.test(text) !== true) problems.push(`unexpected: ${text}`);
+    const replayed = await runSeedraft({ cwd }, 'replay', String(folder));
+    if (!replayed.stdout.includes(`hash ${hash} agrees`))
+      problems.push(`"${race}" does not replay`);
+  }
+  return problems;
+}
+
+const [only] = process.argv.slice(2);
+const wanted = APPLICATIONS.filter(({ name }) => only === undefined || name === only);
+if (wanted.length === 0)
+  throw new Error(`use one of ${APPLICATIONS.map(({ name }) => name).join(', ')}`);
+for (const application of wanted) {
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-races-'));
+  const problems = await problemsOf(application, folder);
+  rmSync(folder, { recursive: true });
+  for (const problem of problems) console.error(`FAIL ${application.packages[0]}: ${problem}`);
+  if (problems.length > 0) process.exitCode = 1;
+}

@@ -1,0 +1,1 @@
+void require('@vendure/core').bootstrap(require('./config.cjs'));
