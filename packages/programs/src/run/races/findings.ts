@@ -30,10 +30,10 @@ export function tellingOf(all: readonly Difference[]): readonly Difference[] {
     .sort((one, other) => order.indexOf(one.aspect) - order.indexOf(other.aspect));
 }
 
-function rowsText([count = '0']: readonly string[]): string {
-  const rows = Math.abs(Number(count));
-  if (rows === 0) return 'no new row';
-  return `${rows} ${count.startsWith('-') ? 'removed' : 'new'} row${rows === 1 ? '' : 's'}`;
+function rowsText([count]: readonly string[], [other]: readonly string[]): string {
+  const rows = Math.abs(Number(count ?? 0));
+  const change = (count ?? other)?.startsWith('-') ? 'removed' : 'new';
+  return `${rows || 'no'} ${change} row${rows > 1 ? 's' : ''}`;
 }
 
 function valuesText(values: readonly string[], others: readonly string[], none: string): string {
@@ -61,8 +61,11 @@ function linesOf({ path, aspect, found, expected }: Difference, { changes }: Tri
     .filter(({ table, before }) => table === path && before === null)
     .map(({ after }) => `  ${shortened(JSON.stringify(after![''] ?? after), MAX_ROW)}`);
   const isAlike = Number(found[0]) * Number(expected[0]) > 0;
-  const instead = isAlike ? Math.abs(Number(expected[0])) : rowsText(expected);
-  return [`${path}: ${rowsText(found)} instead of ${instead}`, ...rows.slice(0, MAX_ROWS)];
+  const instead = isAlike ? Math.abs(Number(expected[0])) : rowsText(expected, found);
+  return [
+    `${path}: ${rowsText(found, expected)} instead of ${instead}`,
+    ...rows.slice(0, MAX_ROWS),
+  ];
 }
 
 function headlineOf({ kind, steps }: Race, { cause }: Failure, { crash }: Trial): string {

@@ -1,0 +1,42 @@
+/** Proves that races of two neighbouring steps are found and described, in a service with Redis. */
+import { expect, test } from 'vitest';
+import { hasServer } from '../servers/installed.ts';
+import { findingsIn, search } from './shop.ts';
+
+/** Each route is a step of the client. The commands of one turn are written together. */
+const searchRoutes = (routes) =>
+  search(
+    `import { operation } from 'seedraft/programs';
+    export default async ({ client, iteration }) => {
+      for (const step of ${JSON.stringify(Object.keys(routes))})
+        await operation(step, async () =>
+          (await fetch(\`http://shop/\${step}/order:\${client}-\${iteration}\`)).text());
+    };`,
+    {
+      files: {
+        'app.js': `import { createServer } from 'node:http';
+          import { createClient } from 'redis';
+          const db = await createClient({ url: 'redis://cache' }).connect();
+          const routes = { ${Object.entries(routes).map(([name, body]) => `async ${name}(key) { ${body} }`)} };
+          createServer(({ url }, response) => {
+            const [, step, key] = url.split('/');
+            routes[step](key).then(() => response.end());
+          }).listen(80);`,
+        'seedraft.config.ts': `import { defineConfig, program, redis } from 'seedraft/programs';
+          export default defineConfig({
+            programs: { cache: redis(), shop: program('./app.js') },
+            client: './client.js',
+          });`,
+      },
+    },
+  );
+const withRedis = test.skipIf(!hasServer('redis'));
+
+withRedis('a key that comes back is named as one that was not removed', async () => {
+  const result = await searchRoutes({
+    open: `await db.set(key, 'open');`,
+    edit: `if (await db.get(key)) await db.set(key, 'edited');`,
+    close: 'await db.del(key);',
+  });
+  expect(findingsIn(result)['edit + close']).toMatch(/no removed row instead of 1 removed row/);
+});
