@@ -40,3 +40,11 @@ withRedis('a key that comes back is named as one that was not removed', async ()
   });
   expect(findingsIn(result)['edit + close']).toMatch(/no removed row instead of 1 removed row/);
 });
+
+withRedis('commands that are written together are shown for their own requests', async () => {
+  const { races } = await searchRoutes({
+    add: 'await db.set(key, Number(await db.get(key)) + 1);',
+  });
+  const sent = races.findings[0].statements.map(({ request, text }) => request + text.slice(0, 3));
+  expect(sent.sort()).toEqual(['0GET', '0SET', '1GET', '1SET']);
+});

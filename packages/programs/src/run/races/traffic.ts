@@ -45,6 +45,8 @@ export class Exchange {
   readonly #unanswered = new Map<Statement, { executed: Executed; connection: number }>();
   /** By request: the connections on which its bytes wait. */
   readonly #held = [new Map<Connection, Host>(), new Map<Connection, Host>()] as const;
+  /** By request: the connection of its last statement. */
+  readonly #lastUsed: (number | null)[] = [null, null];
   #isSecondWithheld = true;
   #answered = 0;
 
@@ -80,8 +82,11 @@ export class Exchange {
     const origin = this.origins.current();
     this.#senders.set(connection.id, origin);
     if (origin === null) return;
-    for (const statement of statements) {
-      const executed = { ...origin, statement, answer: null, hasWaited: false };
+    const other = this.#sharerOf(origin, connection, statements);
+    for (const [at, statement] of statements.entries()) {
+      const sender = other !== null && at >= statements.length / 2 ? other : origin;
+      const executed = { ...sender, statement, answer: null, hasWaited: false };
+      this.#lastUsed[sender.request] = connection.id;
       this.statements.push(executed);
       this.#unanswered.set(statement, { executed, connection: connection.id });
     }
@@ -92,6 +97,20 @@ export class Exchange {
       this.isEntangled = true;
       this.release(1);
     }
+  }
+
+  /**
+   * A client such as node-redis writes all commands of one turn together, for whoever came first.
+   * If they are the same commands twice and the other request was due, the second half is its own.
+   */
+  #sharerOf({ request }: Origin, { id }: Connection, sent: readonly Statement[]): Origin | null {
+    const other = request === 0 ? 1 : 0;
+    const isWaiting = this.statements.some((one) => one.request === other && one.answer === null);
+    if (isWaiting || this.#lastUsed[other] !== id || this.statuses[other] !== null) return null;
+    const commands = sent.map(({ text }) => text.split(' ')[0]);
+    const half = Math.floor(commands.length / 2);
+    const isDouble = String(commands.slice(0, half)) === String(commands.slice(half));
+    return isDouble ? { request: other, lines: [] } : null;
   }
 
   onResponse(host: Host, connection: Connection, status: number | null): void {
