@@ -48,3 +48,9 @@ withRedis('commands that are written together are shown for their own requests',
   const sent = races.findings[0].statements.map(({ request, text }) => request + text.slice(0, 3));
   expect(sent.sort()).toEqual(['0GET', '0SET', '1GET', '1SET']);
 });
+
+withRedis('a step that changes nothing after its neighbour is still sent with it', async () => {
+  const settle = (as) => `if (!(await db.hLen(key))) await db.hSet(key, '${as}', 'yes');`;
+  const result = await searchRoutes({ ship: settle('shipped'), cancel: settle('cancelled') });
+  expect(Object.keys(findingsIn(result))).toEqual(['ship + cancel']);
+});

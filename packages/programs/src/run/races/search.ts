@@ -14,7 +14,7 @@ import type { Startup } from '../startup.ts';
 import type { ProgramWorld } from '../world.ts';
 import { findingOf, nameOfRace, tellingOf } from './findings.ts';
 import { type Flow, Flows, keyOf, type Step } from './flows.ts';
-import { shapeOf } from './orders.ts';
+import { isWrite, shapeOf } from './orders.ts';
 import { ChangesNothing, type Failed, type Tried, tryRace } from './race.ts';
 import { Services } from './services.ts';
 import { factsOf } from './state.ts';
@@ -186,7 +186,9 @@ export class RaceSearch {
     const steps = kind === 'pair' ? [step, next!] : [step];
     const name = nameOfRace({ steps });
     if (kind === 'last' && !this.#exhausted.has(name)) return;
-    if (kind !== 'retry' && steps.some((one) => this.#reads.has(keyOf(one)))) return;
+    if (kind !== 'retry' && this.#reads.has(keyOf(step))) return;
+    const isNextIdle = kind === 'pair' && this.#reads.has(keyOf(next!));
+    if (isNextIdle && !(yield* this.#writesIfFirst({ kind, steps, choices }))) return;
 
     try {
       if (this.#given.options.allow?.includes(name)) {
@@ -207,6 +209,19 @@ export class RaceSearch {
       if (!(thrown instanceof NotTried)) throw thrown;
       if (thrown instanceof ChangesNothing) this.#reads.add(keyOf(step));
       this.#notTried.push({ kind, name, reason: thrown.message });
+    }
+  }
+
+  /** The second step of a pair may change nothing only because it comes late, as a cancellation. */
+  *#writesIfFirst(race: Race): Phase<boolean> {
+    if (this.#given.options.allow?.includes(nameOfRace(race))) return false;
+    try {
+      const { statements } = yield* this.#trials.run(race, { order: [1, 0], overlap: null });
+      return statements.some((one) => one.request === 0 && isWrite(one));
+    } catch (thrown) {
+      this.#traffic.end();
+      if (thrown instanceof NotTried) return false;
+      throw thrown;
     }
   }
 
