@@ -43,6 +43,11 @@ test('a cut whose message never comes is reported as such', () => {
   expect(() => cut({ nth: 5 })).toThrow(/never struck.*waiting/);
 });
 
+test('a cut spares the servers that are not its target', () => {
+  expect(cut({ target: 'app-1', how: 'close' }).outputs[0]).toBe('a part');
+  expect(() => cut({ target: 'client-1' })).toThrow(/never struck/);
+});
+
 test('random faults find a client that hangs when a response breaks, and explain it', async () => {
   const { planOf, system } = await recorderOf('cuts/careless.config.js');
   const plans = Array.from({ length: 20 }, (_, at) => planOf({ swarm: 'all' }, at + 1));
