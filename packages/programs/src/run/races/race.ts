@@ -1,7 +1,7 @@
 /** Tries one race: in turn, for what may happen, and then at once in each promising order. */
 import type { Phase } from '#simulator';
 import { tellingOf } from './findings.ts';
-import { commitsOf, holdsOf, mayConflict } from './orders.ts';
+import { commitsOf, holdsOf, isWrite, mayConflict } from './orders.ts';
 import { NotTried, type Race, type Schedule, type Trials } from './trials.ts';
 import { type Failure, rankOf, Sequences, type Trial } from './verdict.ts';
 
@@ -61,6 +61,13 @@ export function* tryRace(trials: Trials, race: Race, limits: Limits): Phase<Trie
     }
   }
   yield* inTurn(whole.slice(0, 1));
+  const [first] = sequences.trials;
+  if (whole.length === 1 && first!.facts.size === 0) {
+    // The second request may have undone the first, as with a toggle.
+    if (first!.statements.some(isWrite)) yield* inTurn(single);
+    if (sequences.trials.every(({ facts }) => facts.size === 0))
+      throw new ChangesNothing('it changes nothing');
+  }
   const isOfTwo = whole.length === 2;
   if (isOfTwo && !mayConflict(sequences.trials[0]!, race.kind !== 'pair')) return null;
   yield* inTurn(whole.slice(1));
@@ -139,7 +146,7 @@ function isAlike(one: Failure, other: Failure): boolean {
 }
 
 /** Throws NotTried unless the trial shows what the race's requests do in turn. */
-function assertSequence({ kind }: Race, { order, replies, facts, crash }: Trial): void {
+function assertSequence({ kind }: Race, { order, replies, crash }: Trial): void {
   const [first] = replies;
   if (crash !== null) throw new NotTried(`even in turn, ${crash.split('\n')[0]}`);
   const lost = replies.find(({ outcome }) => outcome === 'unknown');
@@ -150,8 +157,6 @@ function assertSequence({ kind }: Race, { order, replies, facts, crash }: Trial)
     throw new NotTried(
       `${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${first!.reason}`,
     );
-  if (facts.size === 0 && (kind === 'twice' ? order.length === 2 : kind === 'retry'))
-    throw new ChangesNothing('it changes nothing');
 }
 
 function schedulesOf(

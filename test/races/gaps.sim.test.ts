@@ -1,0 +1,25 @@
+/** Proves that the search does not pass over a step that it ought to try, or else says so. */
+import { describe, expect, test } from 'vitest';
+import { hasServer } from '../servers/installed.ts';
+import { findingsIn, search } from './shop.ts';
+
+const clientOf = (body) => `import { operation } from 'seedraft/programs';
+  const step = (route, input) => operation(route, async () =>
+    (await fetch('http://shop/' + route, { method: 'POST', body: JSON.stringify(input) })).json());
+  export default async ({ client, iteration }) => { const user = client + '-' + iteration; ${body} };`;
+
+describe.skipIf(!hasServer('postgres'))('the search tries', () => {
+  test('a toggle, which changes nothing if it is sent twice in turn', async () => {
+    const routes = (lock) => `export const routes = { async like(sql, { user }) {
+      await sql('SELECT ${lock}');
+      const gone = await sql('DELETE FROM users WHERE email = $1 RETURNING id', user);
+      if (gone.length === 0) await sql('INSERT INTO users (email) VALUES ($1)', user);
+    } };`;
+    const like = (lock) =>
+      search(clientOf("await step('like', { user });"), { files: { 'routes.js': routes(lock) } });
+    expect(findingsIn(await like('1'))).toEqual({
+      like: expect.stringContaining('users: 2 new rows instead of no new row'),
+    });
+    expect((await like('pg_advisory_xact_lock(1)')).verdict).toBe('pass');
+  });
+});
