@@ -22,4 +22,10 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     });
     expect((await like('pg_advisory_xact_lock(1)')).verdict).toBe('pass');
   });
+
+  test('the retry of a step that may race', async () => {
+    const races = { allow: ['charge'], retry: ['charge'] };
+    const result = await search(clientOf("await step('charge', { key: user });"), { races });
+    expect(findingsIn(result)).toEqual({ charge: expect.stringContaining('answer was lost') });
+  });
 });

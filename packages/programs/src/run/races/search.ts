@@ -191,7 +191,7 @@ export class RaceSearch {
     if (isNextIdle && !(yield* this.#writesIfFirst({ kind, steps, choices }))) return;
 
     try {
-      if (this.#given.options.allow?.includes(name)) {
+      if (kind !== 'retry' && this.#given.options.allow?.includes(name)) {
         if (kind === 'twice' || kind === 'pair') throw new NotTried('races.allow names it');
         return;
       }
