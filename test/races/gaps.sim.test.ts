@@ -28,4 +28,10 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     const result = await search(clientOf("await step('charge', { key: user });"), { races });
     expect(findingsIn(result)).toEqual({ charge: expect.stringContaining('answer was lost') });
   });
+
+  test('a rare step of a random client whose first iterations are alike', async () => {
+    const client = clientOf(`if (Math.random() > 1 || iteration % 8 > 0) await step('count', {});
+      else await step('deposit', { account: 'account 1', amount: 5 });`);
+    expect(Object.keys(findingsIn(await search(client)))).toEqual(['deposit']);
+  });
 });

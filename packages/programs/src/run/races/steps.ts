@@ -58,7 +58,7 @@ export function* learnSteps(
     const flow = yield* trials.iterate(choices);
     learn(flow, choices);
     const hasFailed = flow.performed.some(({ error }) => error !== null);
-    isUniform = count === 1 || isUniform ? hasFailed || names(flow) === names(first) : false;
+    isUniform &&= hasFailed || names(flow) === names(first);
   }
   return [...known.values()];
 }
