@@ -34,4 +34,20 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
       else await step('deposit', { account: 'account 1', amount: 5 });`);
     expect(Object.keys(findingsIn(await search(client)))).toEqual(['deposit']);
   });
+
+  test('a retry, and tells if the service has died before it', async () => {
+    const app = `import { createServer } from 'node:http';
+      import pg from 'pg';
+      const db = new pg.Client({ host: 'db', user: 'postgres' });
+      await db.connect();
+      createServer(async ({ url }, response) => {
+        await db.query('INSERT INTO items VALUES ($1, 0) ON CONFLICT DO NOTHING', [url]);
+        response.end('{}');
+      }).listen(80);`;
+    const client = clientOf(
+      "await operation('add', async () => (await fetch('http://shop/' + user)).json());",
+    );
+    const { races } = await search(client, { races: { retry: ['add'] }, files: { 'app.js': app } });
+    expect(races.notes).toEqual([expect.stringMatching(/^"add": a retry met no service.*shop-1/)]);
+  });
 });

@@ -198,7 +198,9 @@ function notesOf(sequences: Sequences, atOnce: readonly Trial[]): string[] {
   const hasSingles = sequences.trials.every(({ order }) => order.length === 1);
   const error = hasSingles || errorIn(sequences.trials) !== undefined ? undefined : errorIn(atOnce);
   const { blindSpots } = sequences;
+  const crash = hasSingles ? atOnce.find((one) => one.crash !== null)?.crash : undefined;
   return [
+    ...(crash ? [`a retry met no service, since ${crash.split('\n')[0]}`] : []),
     ...(error === undefined ? [] : [`a request fails with a server error only at once: ${error}`]),
     ...(blindSpots.length === 0
       ? []
