@@ -50,4 +50,25 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     const { races } = await search(client, { races: { retry: ['add'] }, files: { 'app.js': app } });
     expect(races.notes).toEqual([expect.stringMatching(/^"add": a retry met no service.*shop-1/)]);
   });
+
+  test('no retry if it sees no commit, and says so', async () => {
+    const files = {
+      'schema.sql': `CREATE TABLE charges (id serial);
+        CREATE FUNCTION charge() RETURNS int AS 'INSERT INTO charges DEFAULT VALUES RETURNING id' LANGUAGE sql;
+        CREATE VIEW charging AS SELECT charge();`,
+      'app.js': `import { createServer } from 'node:http';
+        import pg from 'pg';
+        const db = new pg.Pool({ host: 'db', user: 'postgres' }).on('error', () => {});
+        createServer((_, response) => db.query('SELECT * FROM charging').catch(() => {}).then(() => response.end('{}'))).listen(80);`,
+    };
+    const { races } = await search(clientOf("await step('charge', {});"), {
+      races: { retry: ['charge'] },
+      files,
+    });
+    expect(races.notTried).toContainEqual({
+      kind: 'retry',
+      name: 'charge',
+      reason: expect.stringContaining('no commit'),
+    });
+  });
 });

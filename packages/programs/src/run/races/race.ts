@@ -92,6 +92,8 @@ export function* tryRace(trials: Trials, race: Race, limits: Limits): Phase<Trie
     const isAsPlanned = trial.hasStruck || (schedule.holdAfter ?? schedule.cutAfter) === undefined;
     if (isAsPlanned) all.push({ order: at + 1, schedule, trial });
   }
+  if (all.length === 0 && race.kind === 'retry')
+    throw new NotTried('no commit was seen, after which its connection could break');
 
   const judge = (trial: Trial): Failure | null =>
     race.kind === 'retry' ? sequences.judgeRetry(trial) : sequences.judge(trial);
