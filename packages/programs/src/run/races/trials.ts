@@ -191,7 +191,7 @@ function replyOf(
     const isRefused = (status ?? 0) >= 400;
     return { outcome: isRefused ? 'refused' : 'ok', status, reason: `HTTP ${status}`, duration };
   }
-  const reason = reasonOf(failure.error);
+  const reason = reasonOf(failure.error) || `HTTP ${status}`;
   const hasGivenUp = (status ?? 0) < 400 && GAVE_UP.test(reason);
   return { outcome: hasGivenUp ? 'unknown' : 'refused', status, reason, duration };
 }
