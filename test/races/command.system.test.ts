@@ -1,4 +1,6 @@
-/** Proves what `seedraft races` prints and saves, and that it never passes without having checked. */
+/**
+ * Proves what `seedraft races` prints and saves, and that it never passes without having checked.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { inflateRawSync } from 'node:zlib';

@@ -1,4 +1,6 @@
-/** Proves that each kind of race is found in a small shop, and that its corrected version passes. */
+/**
+ * Proves that each kind of race is found in a small shop, and that its corrected version passes.
+ */
 import { describe, expect, test } from 'vitest';
 import { hasServer } from '../servers/installed.ts';
 import { findingsIn, search } from './shop.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run soak -- races [NAME]`: installs public applications, unmodified, and runs `seedraft races`
- * on each. It fails unless exactly the known races are found, and each replays to its hash.
+ * `npm run soak -- races [NAME]`: installs public applications, unmodified, and runs `seedraft
+ * races` on each. It fails unless exactly the known races are found, and each replays to its hash.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -315,7 +315,9 @@ export class RaceSearch {
   }
 }
 
-/** The same data differs, and the races share a step, or the statements that the first one sends. */
+/**
+ * The same data differs, and the races share a step, or the statements that the first one sends.
+ */
 function isSameBug(graver: Found, other: Found): boolean {
   if ((graver.race.kind === 'retry') !== (other.race.kind === 'retry')) return false;
   const pathsOf = ({ failure }: Found): string[] =>

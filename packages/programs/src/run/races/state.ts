@@ -6,8 +6,9 @@ import { patternOf, type Row, type RowChange } from '../../servers/changes/chang
 import { EPOCH_MS } from '../../shims/realm/date.ts';
 
 /**
- * `rows`: added less removed. `amount`: by how much a number has changed. `value`: what was written.
- * `removed`: elements that a list or an object has lost. `repeats`: new rows share a short value.
+ * `rows`: added less removed. `amount`: by how much a number has changed. `value`: what was
+ * written. `removed`: elements that a list or an object has lost. `repeats`: new rows share a short
+ * value.
  */
 export type Aspect = 'rows' | 'amount' | 'value' | 'removed' | 'repeats';
 

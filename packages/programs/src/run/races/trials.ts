@@ -25,7 +25,9 @@ export interface Race {
 
 export interface Schedule extends Interference {
   readonly order: Trial['order'];
-  /** In µs: how long the second request may run while the first is held. Null sends them in turn. */
+  /**
+   * In µs: how long the second request may run while the first is held. Null sends them in turn.
+   */
   readonly overlap: number | null;
 }
 

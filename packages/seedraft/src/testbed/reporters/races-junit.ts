@@ -1,4 +1,6 @@
-/** Reports a search for races as JUnit XML: a failed test for each finding, and one for the rest. */
+/**
+ * Reports a search for races as JUnit XML: a failed test for each finding, and one for the rest.
+ */
 import { stripVTControlCharacters } from 'node:util';
 import type { RunResult } from 'seedraft/sim';
 import type { SavedRace } from '../programs/saved-races.ts';
