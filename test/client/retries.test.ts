@@ -523,6 +523,22 @@ describe('watches', () => {
     expect(asked.outcome).toMatchObject({ code: 'WATCH_LOST', outcome: 'not applied' });
   });
 
+  test('begin at once at a member that had no leader, and has answered a read since', () => {
+    const s = new Script({ endpoints: ['a:1'] });
+    const connection = s.withSession();
+    const needsLeader = { ...watch([]), needsLeader: true };
+    const first = s.ask(needsLeader);
+    s.tell(connection, { type: 'event', requestId: s.next().requestId, index: 4, value: null });
+    s.status = { leader: 0 };
+    while (first.outcome === null && s.now < 5000) s.wait(10);
+    expect(first.outcome).toMatchObject({ code: 'WATCH_LOST' });
+
+    s.ask({ type: 'query', mode: 'linearizable', query: 1 });
+    s.ok(s.next(), null);
+    s.ask(needsLeader);
+    expect(s.next().request.type).toBe('Watch');
+  });
+
   test('are asked for again if their connection ends before they begin', () => {
     const s = new Script();
     const connection = s.withSession();

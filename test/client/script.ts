@@ -28,6 +28,8 @@ export class Script {
   readonly others: ClientFrame[] = [];
   /** Connections on which probes are not answered automatically. */
   readonly silent = new Set<number>();
+  /** What members answer to a probe. */
+  status: unknown = null;
   readonly #probes: Sent[] = [];
   readonly #welcomed = new Set<number>();
   #seen = 0;
@@ -84,7 +86,7 @@ export class Script {
     this.engine.flush(this.now);
     for (const { connection, requestId } of this.#probes.splice(0)) {
       if (!this.silent.has(connection))
-        this.reply(connection, requestId, { type: 'Ok', index: 1, value: null });
+        this.reply(connection, requestId, { type: 'Ok', index: 1, value: this.status });
     }
   }
 

@@ -298,6 +298,8 @@ export class Engine {
     else if (reply.type === 'Ok') {
       const isFromLeader = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
       if (isLatest && isFromLeader) this.#links.progress();
+      // A member that was left for having no leader has one again.
+      if (isFromLeader && unit.kind === 'query') connection.unfitUntil = -Infinity;
       this.#onOk(at, unit, reply.index, reply.value);
       if (unit.kind === 'probe' && knowsNoLeader(reply.value)) this.#onLeaderless(at, connection);
     }
