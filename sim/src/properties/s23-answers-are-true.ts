@@ -150,7 +150,10 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (target !== 0 || code !== 'LAGGING' || role !== 'leader') return;
     const { configuration, followers } = raft.status();
     const voters = incomingVoters(configuration);
-    const heard = followers.find(({ id, silentFor }) => silentFor === 0 && voters.includes(id));
+    // A voter that needs a snapshot does lag, however recently it has answered.
+    const heard = followers.find(
+      ({ id, silentFor, state }) => silentFor === 0 && state !== 'snapshot' && voters.includes(id),
+    );
     if (heard === undefined) return;
     throw violated(
       'S23.transfer',
