@@ -28,6 +28,9 @@ export interface Cell extends Throughput {
   /** Of each member: the most that was seen, and its mean, the leader first. */
   readonly residentMegabytes: readonly number[];
   readonly memberCores: readonly number[];
+  /** Of all members together; the wake-ups are per second. */
+  readonly kernelCores: number;
+  readonly wakeUps: number;
 }
 
 export interface Measure {
@@ -129,7 +132,7 @@ export class Cluster {
         peaks[at] = Math.max(peaks[at]!, one.residentMegabytes());
       }
     }, SAMPLE_MS);
-    const cpu: number[][] = [];
+    const used: { cpu: number[]; kernel: number; wakeUps: number }[] = [];
     const order: Order = {
       ...this.#everywhere,
       do: operation,
@@ -140,11 +143,22 @@ export class Cluster {
       measureMs,
     };
     const throughput = await this.#load.ask<Throughput>(order, () => {
-      cpu.push(members.map((one) => one.cpuSeconds()));
+      used.push({
+        cpu: members.map((one) => one.cpuSeconds()),
+        kernel: members.reduce((sum, one) => sum + one.kernelSeconds(), 0),
+        wakeUps: members.reduce((sum, one) => sum + one.wakeUps(), 0),
+      });
     });
     clearInterval(sampling);
-    const memberCores = cpu[1]!.map((after, at) => ((after - cpu[0]![at]!) * 1000) / measureMs);
-    return { ...throughput, residentMegabytes: peaks, memberCores };
+    const perSecond = (read: (one: (typeof used)[number]) => number): number =>
+      ((read(used[1]!) - read(used[0]!)) * 1000) / measureMs;
+    return {
+      ...throughput,
+      residentMegabytes: peaks,
+      memberCores: members.map((_, at) => perSecond(({ cpu }) => cpu[at]!)),
+      kernelCores: perSecond(({ kernel }) => kernel),
+      wakeUps: perSecond(({ wakeUps }) => wakeUps),
+    };
   }
 
   /** Sends the leader `signal`, measures how long writes are unavailable, and restarts it. */

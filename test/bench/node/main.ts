@@ -16,6 +16,7 @@ import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts'
 import { APT, etcd, ON_DISK, ours } from './contestants.ts';
 import { GROWTH, growth, growthMinutes, writeGrowth } from './growth.ts';
 import type { FailureSignal, Operation } from './load.ts';
+import { oneClient } from './one-client.ts';
 import { spin } from './processes.ts';
 import { type Failover, type Measured, type Report, write } from './report.ts';
 
@@ -23,6 +24,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     growth: { type: 'boolean', default: false },
+    'one-client': { type: 'boolean', default: false },
     quick: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     alone: { type: 'boolean', default: false },
@@ -175,6 +177,10 @@ if (values.growth) {
 }
 const peer = values.alone ? null : etcd(say);
 const contestants = [ours(values.profile ?? null), ...(peer === null ? [] : [peer])];
+if (values['one-client']) {
+  await oneClient(contestants, folder, rounds);
+  process.exit();
+}
 const measured = await throughput(contestants, folder);
 const outages: Failover[] = [];
 for (const [name, signal] of [

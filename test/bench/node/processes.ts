@@ -2,7 +2,7 @@
  * Starts, kills and restarts member processes of both systems, and reads their memory and CPU use.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** Linux counts CPU time in these, whatever the kernel's own tick is. */
@@ -75,10 +75,29 @@ export class MemberProcess {
 
   /** CPU seconds it has used. */
   cpuSeconds(): number {
+    const { user, kernel } = this.#times();
+    return user + kernel;
+  }
+
+  kernelSeconds(): number {
+    return this.#times().kernel;
+  }
+
+  /** How often its threads have waited for something. */
+  wakeUps(): number {
+    const threads = `/proc/${this.pid}/task`;
+    return readdirSync(threads).reduce((sum, thread) => {
+      const status = readFileSync(`${threads}/${thread}/status`, 'utf8');
+      return sum + Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]);
+    }, 0);
+  }
+
+  #times(): { user: number; kernel: number } {
     const stat = readFileSync(`/proc/${this.pid}/stat`, 'utf8');
     // The name, in parentheses, may hold spaces; user and system time are fields 14 and 15.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+    const seconds = (field: number): number => Number(fields[field]) / TICKS_PER_SECOND;
+    return { user: seconds(11), kernel: seconds(12) };
   }
 
   residentMegabytes(): number {

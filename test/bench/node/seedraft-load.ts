@@ -4,6 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { type Client, connect } from 'seedraft/client';
+import { measure, respond } from './closed-loop.ts';
 import type { Operation, Order, Outage, Throughput } from './load.ts';
 
 /** A disk that is filled may pause for a while. */
@@ -13,7 +14,6 @@ const OUTAGE_WITHIN_MS = 30_000;
 
 const keyOf = (n: number): string => `key${String(n).padStart(6, '0')}`;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-const answer = (value: object): void => console.log(JSON.stringify(value));
 
 /**
  * Each loop draws other keys, also in a later measurement: otherwise a cache would have them all.
@@ -22,7 +22,7 @@ let loopsBegun = 0;
 
 for await (const line of createInterface({ input: process.stdin })) {
   const order = JSON.parse(line) as Order;
-  answer(await carryOut(order));
+  respond(await carryOut(order));
 }
 
 async function carryOut(order: Order): Promise<object> {
@@ -84,47 +84,22 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
   );
   const clients = await Promise.all(dialling);
   const value = new Uint8Array(order.bytes);
-  const latencies: number[] = [];
-  let failed = 0;
-  let isMeasured = false;
-  let isOver = false;
-  const loop = async (client: Client, seed: number): Promise<void> => {
-    const kv = client.kv();
-    for (let state = seed; !isOver; ) {
+  const operations = Array.from({ length: order.clients }, (_, n) => {
+    const kv = clients[n % clients.length]!.kv();
+    let state = loopsBegun++;
+    const nextKey = (): string => {
       state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-      const key = keyOf(Math.floor((state / 2 ** 32) * order.keys));
-      const began = performance.now();
-      try {
-        if (order.do !== 'gets') await kv.put(key, value);
-        else if ((await kv.get(key)) === null) throw new Error(`${key} is not there`);
-        if (isMeasured && !isOver) latencies.push(performance.now() - began);
-      } catch {
-        failed += 1;
-      }
-    }
-  };
-  const loops = Array.from({ length: order.clients }, (_, n) =>
-    loop(clients[n % clients.length]!, loopsBegun++),
-  );
-  await pause(order.warmMs);
-  answer({ event: 'begin' });
-  const [cpuBefore, began] = [process.cpuUsage(), performance.now()];
-  isMeasured = true;
-  await pause(order.measureMs);
-  isOver = true;
-  const seconds = (performance.now() - began) / 1000;
-  const { user, system } = process.cpuUsage(cpuBefore);
-  answer({ event: 'end' });
-  await Promise.all(loops);
+      return keyOf(Math.floor((state / 2 ** 32) * order.keys));
+    };
+    if (order.do !== 'gets') return () => kv.put(nextKey(), value);
+    return async () => {
+      const key = nextKey();
+      if ((await kv.get(key)) === null) throw new Error(`${key} is not there`);
+    };
+  });
+  const measured = await measure(order, operations);
   await Promise.all(clients.map((client) => client.close()));
-  latencies.sort((a, b) => a - b);
-  return {
-    perSecond: latencies.length / seconds,
-    p50: quantile(latencies, 0.5),
-    p99: quantile(latencies, 0.99),
-    cores: (user + system) / 1e6 / seconds,
-    failed,
-  };
+  return measured;
 }
 
 /**
@@ -165,8 +140,4 @@ async function failover(
       kv.put(keyOf(n++ % keys), value).then(done, () => {});
     }, OUTAGE_PROBE_MS);
   });
-}
-
-function quantile(sorted: readonly number[], q: number): number {
-  return sorted[Math.floor(q * (sorted.length - 1))] ?? 0;
 }
