@@ -53,6 +53,44 @@ test('new ids may differ, but a reference to an old row in place of the new one 
   ]);
 });
 
+test('a request without an answer may have taken effect, or not', () => {
+  const payment = added('payments', { state: 'paid' });
+  const inTurn = [trial('ok ok', [payment, payment]), { ...trial('ok', [payment]), order: [0] }];
+  expect(judge(inTurn, trial('ok unknown', [payment, payment]))).toBeNull();
+  expect(judge(inTurn, trial('ok unknown', [payment]))).toBeNull();
+  expect(judge(inTurn, trial('ok refused', [payment, payment]))).not.toBeNull();
+});
+
+test('a table whose number of rows varies in turn is not compared at all', () => {
+  const logged = (...rows) =>
+    trial(
+      'ok ok',
+      rows.map((row) => added('log', row)),
+    );
+  const inTurn = [logged({ job: 'mail' }), logged({ job: 'mail' }, { job: 'mail' })];
+  expect(judge(inTurn, logged({ error: 'late' }))).toBeNull();
+});
+
+test.each([
+  ['as large as a time in seconds', (more) => 1_500_000_000 + more],
+  ['kept as text', (more) => (10 + more).toFixed(2)],
+  ['of the type money', (more) => `$1,0${10 + more}.00`],
+])('a lost update shows in a balance that is %s', (_, balanceOf) => {
+  const deposit = (from, to) =>
+    trial('ok ok', [updated('accounts', { balance: balanceOf(from) }, { balance: balanceOf(to) })]);
+  expect(judge([deposit(0, 10), deposit(10, 20)], deposit(20, 25))?.differences).toMatchObject([
+    { path: 'accounts.balance', found: ['+5'], expected: ['+10'] },
+  ]);
+});
+
+test.each([
+  ['seen', 1_798_761_700],
+  ['expiresAt', 1_950_000_000],
+])('a time that moves is no change: %s', (column, time) => {
+  const change = updated('sessions', { [column]: time }, { [column]: time + 2 });
+  expect(trial('ok', [change]).facts.size).toBe(0);
+});
+
 test('a finding leaves out the columns of a row too many, and the value beside an amount', () => {
   const payment = added('payments', { state: 'paid' });
   const stock = (left) => updated('items', { left: 9 }, { left });

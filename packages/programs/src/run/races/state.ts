@@ -27,16 +27,29 @@ export type Facts = ReadonlyMap<string, Fact>;
 export const TIME = 'a time';
 export const NULL = 'null';
 const ISO_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
-const YEARS_MS = 10 * 365 * 86_400_000;
+const DAY_MS = 86_400_000;
+const NAME_OF_TIME = /[tT]ime|[dD]ate|[eE]xp|[uU]ntil|(_at|At)$/;
+/** A number as text: a decimal in JSON, or the type `money`. */
+const NUMBER = /^-?\$?\d{1,19}(,\d{3})*(\.\d+)?$/;
 /** Shorter strings may equal an id by chance. */
 const MIN_ID_LENGTH = 8;
 /** A number, or a text with one at its end, such as that of an invoice. */
 const SEQUENCE_NUMBER = /^"?\D{0,12}\d[\d/-]{0,11}"?$/;
 
-function isTime(value: unknown): boolean {
+/** A balance may be as large as a time in seconds, so a distant time needs the name of one. */
+function isTime(value: unknown, path: string): boolean {
   if (typeof value === 'string' && ISO_TIME.test(value)) return true;
   const number = typeof value === 'string' || typeof value === 'number' ? Number(value) : 0;
-  return [1000, 1, 0.001].some((unit) => Math.abs(number * unit - EPOCH_MS) < YEARS_MS);
+  const within = (NAME_OF_TIME.test(path) ? 3650 : 400) * DAY_MS;
+  return [1000, 1, 0.001].some((unit) => Math.abs(number * unit - EPOCH_MS) < within);
+}
+
+/** NaN for anything else. */
+function numberIn(value: unknown): number {
+  if (typeof value === 'number') return value;
+  return typeof value === 'string' && NUMBER.test(value)
+    ? Number(value.replaceAll(/[$,]/g, ''))
+    : NaN;
 }
 
 function parsed(value: unknown): unknown {
@@ -132,13 +145,13 @@ export function factsOf(
     for (const { column, place, path, value } of without(later, earlier)) {
       const old = replaced.get(place)?.value;
       replaced.delete(place);
-      if (isTime(value) && isTime(old)) continue;
+      if (isTime(value, path) && isTime(old, path)) continue;
       const id = Object.hasOwn(ids, column) ? `${ids[column]} ${JSON.stringify(value)}` : null;
       const name = names.get(id ?? '') ?? names.get(value as string);
-      const text = name ?? (isTime(value) ? TIME : JSON.stringify(value));
+      const text = name ?? (isTime(value, path) ? TIME : JSON.stringify(value));
       add(table, path, 'value', text);
-      if (typeof value === 'number' && typeof old === 'number' && id === null)
-        add(table, path, 'amount', signed(value - old));
+      const amount = numberIn(value) - numberIn(old);
+      if (!Number.isNaN(amount) && id === null) add(table, path, 'amount', signed(amount));
       if (before !== null || id !== null || !SEQUENCE_NUMBER.test(text)) continue;
       if (numbers.has(`${path} ${text}`)) add(table, path, 'repeats', '');
       numbers.add(`${path} ${text}`);
