@@ -68,6 +68,13 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
       'the client has no steps',
     ],
     [
+      'a client that never loads',
+      `${DEPOSIT} await new Promise(() => setInterval(() => {}, 60_000));`,
+      {},
+      'mistake',
+      'has not loaded after 300 s',
+    ],
+    [
       'a misspelled step to retry',
       DEPOSIT,
       { retry: ['pay'] },

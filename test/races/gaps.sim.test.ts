@@ -23,6 +23,22 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     expect((await like('pg_advisory_xact_lock(1)')).verdict).toBe('pass');
   });
 
+  test('a step around another, which replaces a table and writes after its answer', async () => {
+    const routes = `import pg from 'pg';
+    const db = new pg.Pool({ host: 'db', user: 'postgres' });
+    export const routes = { async buy(sql) {
+      const [{ stock }] = await sql("SELECT stock FROM items WHERE name = 'print'");
+      await db.query('SELECT pg_advisory_xact_lock(1); DROP TABLE jobs; CREATE TABLE jobs ()');
+      setTimeout(() => db.query("UPDATE items SET stock = $1 WHERE name = 'print'", [stock - 1]), 10);
+    } };`;
+    const client = clientOf("await operation('visit', () => step('buy', {}));");
+    // An entry of `ignore` is a whole name.
+    const races = { allow: ['buy', 'visit + buy'], ignore: ['item'] };
+    expect(findingsIn(await search(client, { races, files: { 'routes.js': routes } }))).toEqual({
+      visit: expect.stringContaining('items.stock: -1 instead of -2'),
+    });
+  });
+
   test('the retry of a step that may race', async () => {
     const races = { allow: ['charge'], retry: ['charge'] };
     const result = await search(clientOf("await step('charge', { key: user });"), { races });

@@ -124,7 +124,9 @@ export class Flows {
   intercept(host: Host, plain: ProgramFunctions): ProgramFunctions {
     const operation: ProgramFunctions['operation'] = (name, ...given) => {
       const [flow, action] = [this.#current.get(host), given.at(-1)];
-      if (flow === undefined || typeof name !== 'string' || typeof action !== 'function')
+      // An operation within a step that is being sent is a part of that step.
+      const isStep = flow !== undefined && !this.#traffic.isWithinRequest;
+      if (!isStep || typeof name !== 'string' || typeof action !== 'function')
         return plain.operation(name, ...given);
       const perform: Perform = (wrapped) => plain.operation(name, ...given.slice(0, -1), wrapped);
       return flow.operation(name, action as Action, perform);

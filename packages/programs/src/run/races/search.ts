@@ -26,6 +26,8 @@ import { rankOf } from './verdict.ts';
 export const RACE = 'RACE';
 
 const DEFAULT_ORDERS = 12;
+/** In µs. */
+const MAX_LOADING = 300_000_000;
 /** If something is used up within so many iterations, each trial gets the data of the setup. */
 const SOON = 20;
 /** Each trial for the last item repeats the steps that use up the others. */
@@ -104,10 +106,12 @@ export class RaceSearch {
     }
     if (this.#clients.length === 0)
       throw new UserMistake("races needs a client, whose steps it sends: client: './client.js'");
-    yield {
-      until: world.now + 300e6,
-      isMet: () => this.#clients.every((host) => this.flows.has(host)),
-    };
+    const haveLoaded = (): boolean => this.#clients.every((host) => this.flows.has(host));
+    if (!(yield { until: world.now + MAX_LOADING, isMet: haveLoaded })) {
+      throw new UserMistake(
+        `the client's file has not loaded after ${MAX_LOADING / 1e6} s. Let its top level end, and send requests in its default export`,
+      );
+    }
     onProgress?.('learning the steps of the client');
     this.#steps = yield* learnSteps(this.#trials, (choices) => this.#measured(choices));
     this.#assertKnownNames();

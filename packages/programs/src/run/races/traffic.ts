@@ -187,6 +187,11 @@ export class Traffic {
     return status;
   }
 
+  /** Whether the running code belongs to one of the two requests of a trial. */
+  get isWithinRequest(): boolean {
+    return Boolean(this.#exchange?.origins.current());
+  }
+
   begin(interference: Interference, wantsLines: boolean): Exchange {
     this.#exchange = new Exchange(this.#world, this.#clients, interference, wantsLines);
     return this.#exchange;

@@ -12,7 +12,9 @@ const PROTOCOL_3 = 3 << 16;
 const SETTINGS = ['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout'];
 
 const DATABASES = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate';
-const IS_TABLE = `relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384`;
+/** The earlier snapshot also lists tables that were dropped since, whose name is now a number. */
+const IS_TABLE = `relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384
+  AND c.oid::regclass::text <> c.oid::text`;
 const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;
   SELECT pg_snapshot_xmin(pg_current_snapshot())::text::xid`;
 const TABLE_IDS = `SELECT string_agg(oid::text, ',' ORDER BY oid) FROM pg_class c WHERE ${IS_TABLE}`;
