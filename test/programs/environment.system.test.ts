@@ -323,6 +323,19 @@ test('seeds explore what Node leaves open: timers against immediates, and work o
   expect([...outcomes].sort()).toEqual(['immediate a', 'immediate b', 'timer a', 'timer b']);
 });
 
+test('a derived key depends on every argument, also if it was derived before', () =>
+  expectLikeNode(`import crypto from 'node:crypto';
+    import { promisify } from 'node:util';
+    const [password, options] = [Buffer.from('a'), { N: 2 }];
+    const print = async (name, ...rest) =>
+      console.log((await promisify(crypto[name])(password, 'salt', ...rest)).toString('hex'));
+    await print('pbkdf2', 1, 8, 'sha1');
+    await print('pbkdf2', 2, 8, 'sha1');
+    for (const change of [() => {}, () => (options.N = 4), () => password.fill('b')]) {
+      change();
+      await print('scrypt', 8, options);
+    }`));
+
 test.each([
   [
     `class Ledger extends EventEmitter {}

@@ -62,8 +62,10 @@ describe('clients and faults wait', () => {
     expect(await waited('ready: false')).toEqual(['pass', 2, undefined]);
   });
 
-  test('not for ever', async () => {
-    const { play } = await configOf(`app: ${app('quick', "ready: { log: 'never' }")}`);
+  test('not for ever, and the line of another program does not count', async () => {
+    const { play } = await configOf(
+      `app: ${app('quick', "ready: { log: 'is warm' }")}, other: ${app('cold')}`,
+    );
     expect(play({ workload }).result).toMatchObject({
       rule: 'ALIVE',
       sentence: expect.stringContaining('app-1 is not ready after 300 s'),

@@ -34,7 +34,7 @@ const withRedis = test.skipIf(!hasServer('redis'));
 
 withRedis('a key that comes back is named as one that was not removed', async () => {
   const result = await searchRoutes({
-    open: `await db.set(key, 'open');`,
+    open: `await db.set(key, 'open', { EX: 3600 });`,
     edit: `if (await db.get(key)) await db.set(key, 'edited');`,
     close: 'await db.del(key);',
   });
