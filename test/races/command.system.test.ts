@@ -111,7 +111,7 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
     });
   });
 
-  test('reports a service that dies of a race, and goes on to the next step', async () => {
+  test('reports a service that dies of a race or of a repetition, and goes on to the next step', async () => {
     const app = `import { createServer } from 'node:http';
       import pg from 'pg';
       const db = new pg.Pool({ host: 'db', user: 'postgres' });
@@ -119,13 +119,15 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
         const [, route, name] = url.split('/');
         const { rows } = await db.query('SELECT stock FROM items WHERE name = $1', [name]);
         if (route === 'add') await db.query('UPDATE items SET stock = $2 WHERE name = $1', [name, rows[0].stock + 1]);
+        else if (route === 'copy') await db.query('INSERT INTO items (name, stock) SELECT $1, 0', [name + 'c']);
         else if (rows.length === 0) await db.query('INSERT INTO items VALUES ($1, 0)', [name]);
         response.end('{}');
       }).listen(80);`;
-    const client = clientOf(`for (const route of ['create', 'add'])
+    const client = clientOf(`for (const route of ['create', 'copy', 'add'])
       await operation(route, () => post(route + '/' + client + '-' + iteration));`);
     expect(findingsIn(await search(client, { files: { 'app.js': app } }))).toEqual({
       create: expect.stringMatching(/crashes shop-1[\s\S]*duplicate key/),
+      copy: expect.stringContaining('"copy" crashes shop-1 if it is sent twice in turn'),
       add: expect.stringContaining('items.stock: +1 instead of +2'),
     });
   });

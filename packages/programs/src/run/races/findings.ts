@@ -68,16 +68,21 @@ function linesOf({ path, aspect, found, expected }: Difference, { changes }: Tri
   ];
 }
 
-function headlineOf({ kind, steps }: Race, { cause }: Failure, { crash }: Trial): string {
+function headlineOf(
+  { kind, steps }: Race,
+  { cause }: Failure,
+  { crash }: Trial,
+  { overlap }: Schedule,
+): string {
   const [one, other] = steps.map(({ name }) => `"${name}"`);
   if (kind === 'retry')
     return `${one} takes effect again if it is repeated after its answer was lost`;
-  const last = kind === 'last' ? ' for the last item' : '';
+  const how = overlap === null ? 'in turn' : 'at once';
   const when = {
-    twice: 'if it is sent twice at once',
-    pair: 'if they are sent at once',
-    users: 'if two users send it at once',
-    last: `if two users send it at once${last}`,
+    twice: `if it is sent twice ${how}`,
+    pair: `if they are sent ${how}`,
+    users: `if two users send it ${how}`,
+    last: `if two users send it ${how} for the last item`,
   }[kind];
   const subject = kind === 'pair' ? `${one} and ${other}` : one;
   const verb = (plural: string, singular = `${plural}s`): string =>
@@ -196,7 +201,7 @@ export function findingOf(
   return {
     race: plan,
     name: nameOfRace(race),
-    headline: headlineOf(race, failure, trial),
+    headline: headlineOf(race, failure, trial, schedule),
     differences: [
       ...contextOf(race, failure, trial, schedule),
       ...telling.slice(0, MAX_DIFFERENCES).flatMap((one) => linesOf(one, trial)),

@@ -49,13 +49,36 @@ function ordersOf({ kind }: Race): { readonly whole: Order[]; readonly single: O
   };
 }
 
+class CrashesInTurn extends Error {
+  readonly trial: Trial;
+
+  constructor(trial: Trial) {
+    super(trial.crash!);
+    this.trial = trial;
+  }
+}
+
 /** Returns null if the two requests share no data. Throws NotTried. */
 export function* tryRace(trials: Trials, race: Race, limits: Limits): Phase<Tried | null> {
+  try {
+    return yield* tryOrders(trials, race, limits);
+  } catch (thrown) {
+    if (!(thrown instanceof CrashesInTurn)) throw thrown;
+    const { trial } = thrown;
+    const schedule = { order: trial.order, overlap: null };
+    const failure: Failure = { cause: 'crash', differences: [], nearest: trial };
+    const failed = { order: 1, schedule, trial, failure };
+    return { failed, orders: 1, ordersLeftOut: 0, notes: [], wasRefused: false };
+  }
+}
+
+function* tryOrders(trials: Trials, race: Race, limits: Limits): Phase<Tried | null> {
   const sequences = new Sequences(race.kind === 'twice');
   const { whole, single } = ordersOf(race);
   function* inTurn(orders: readonly Order[]): Phase<void> {
     for (const order of orders) {
       const trial = yield* trials.run(race, { order, overlap: null });
+      if (trial.crash !== null && order.length === 2) throw new CrashesInTurn(trial);
       assertSequence(race, trial);
       sequences.add(trial);
     }
