@@ -25,12 +25,43 @@ interface Finding {
   readonly hash: string | null;
 }
 
-const APPLICATIONS: readonly Application[] = [];
+const TWICE = /succeeds twice/;
+const OF_BOTH_VERSIONS = {
+  invite: /invitation: 2 new rows instead of 1/,
+  'accept + leave': /session\.activeOrganizationId/,
+};
+
+const APPLICATIONS: readonly Application[] = [
+  {
+    name: 'better-auth',
+    packages: ['better-auth@1.6.9', 'pg@8.23.1'],
+    races: {
+      'open the link': TWICE,
+      'enter the code': TWICE,
+      'reset the password': TWICE,
+      accept: TWICE,
+      ...OF_BOTH_VERSIONS,
+    },
+  },
+  { name: 'better-auth', packages: ['better-auth@1.7.30', 'pg@8.23.1'], races: OF_BOTH_VERSIONS },
+  { name: 'vendure', packages: ['@vendure/core@3.8.2', 'pg@8.23.1'], races: {} },
+  {
+    name: 'authjs',
+    packages: ['@auth/express@0.12.3', '@auth/pg-adapter@1.11.3', 'express@5.3.0', 'pg@8.23.1'],
+    races: { 'open the link + open the other link': /users: 2 new rows instead of 1/ },
+  },
+  {
+    name: 'express-session',
+    packages: ['express-session@1.19.0', 'connect-redis@9.0.0', 'express@5.3.0', 'redis@6.4.0'],
+    races: { 'add a pen + log out': /no removed row/, 'add a book': /cart\[\]: "book" instead of/ },
+  },
+  { name: 'pg-boss', packages: ['pg-boss@10.4.2', 'express@5.3.0'], races: {} },
+];
 
 async function problemsOf({ name, packages, races }: Application, cwd: string): Promise<string[]> {
   cpSync(path.join(ROOT, 'test/soak/races', name), cwd, { recursive: true });
   writeFileSync(path.join(cwd, 'package.json'), '{ "type": "module", "private": true }');
-  const install = ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages];
+  const install = ['install', '--ignore-scripts', '--no-audit', '--loglevel=error', ...packages];
   execFileSync('npm', install, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
   symlinkSync(ROOT, path.join(cwd, 'node_modules/seedraft'));
 
