@@ -93,7 +93,8 @@ export class PeerLink implements SocketOwner, Flushable {
   #isStopped = false;
   #pause = FIRST_PAUSE_MS;
   /**
-   * True if the connection has just broken. The next attempt shows whether the process has ended.
+   * True from when a connection breaks until an attempt is refused. That may not be the first one:
+   * a dying process closes its sockets one by one, and its port may still accept and then reset.
    */
   #isSuspect = false;
   #cancel: Cancel | null = null;
@@ -340,8 +341,9 @@ export class PeerLink implements SocketOwner, Flushable {
 
     // A refused reconnection means that the process has ended, so an election can start early. A
     // host that vanishes refuses nothing, and the election timeout applies.
-    if (this.#isSuspect && error === 'ECONNREFUSED') this.#context.down(this.id);
-    this.#isSuspect = wasOpen;
+    const isDown = this.#isSuspect && error === 'ECONNREFUSED';
+    if (isDown) this.#context.down(this.id);
+    this.#isSuspect = wasOpen || (this.#isSuspect && !isDown);
     if (wasOpen) {
       const address = this.#address;
       this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason: cause.reason });
