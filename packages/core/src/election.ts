@@ -14,13 +14,13 @@ import type {
   Term,
 } from './message.ts';
 import { hold, send } from './outbox.ts';
-import { PURPOSE_ELECTION, uniform } from './random.ts';
 import {
   becomeCandidate,
   becomeFollower,
   becomeLeader,
   becomePreCandidate,
   resetElectionTimer,
+  turnBetween,
   waitForElection,
 } from './role.ts';
 import type { RaftState } from './state.ts';
@@ -61,8 +61,8 @@ export function handleCampaign(raft: RaftState): void {
 
 /**
  * A leader whose process has ended will send nothing more, so followers do not have to wait for
- * the full election timeout. Each waits for about a heartbeat, so that the others can notice it too
- * and the candidacies are spread out. The evidence may be false (a firewall that answers for a
+ * the full election timeout. They wait half a heartbeat, so that the others can notice it too,
+ * and then take turns. The evidence may be false (a firewall that answers for a
  * leader behind it). Therefore it does not override a lease, and is ignored without PreVote, which
  * lets a majority object. The next message of the leader cancels it (hearLeader).
  */
@@ -72,14 +72,7 @@ export function handlePeerDown(raft: RaftState, id: MemberId): void {
   if (raft.now < raft.refuseVotesUntil) return;
   raft.lastLeaderContact = -Infinity;
   const longest = Math.min(2 * heartbeatInterval, raft.config.electionTimeoutMin);
-  const wait = uniform(
-    raft.seed,
-    PURPOSE_ELECTION,
-    raft.drawOrdinal,
-    heartbeatInterval >> 1,
-    longest,
-  );
-  raft.drawOrdinal += 1;
+  const wait = turnBetween(raft, heartbeatInterval >> 1, longest);
   raft.electionDeadline = Math.min(raft.electionDeadline, raft.now + wait);
 }
 
@@ -242,7 +235,7 @@ export function handleRequestVote(raft: RaftState, rpc: RequestVote): void {
 }
 
 /** Whether the candidate's log is ahead of this member's. */
-function hasMore(raft: RaftState, { lastLogIndex, lastLogTerm }: RequestVote): boolean {
+function hasMore(raft: RaftState, { lastLogIndex, lastLogTerm }: RequestVote | PreVote): boolean {
   const { lastIndex, lastTerm } = raft.log;
   return lastLogTerm > lastTerm || (lastLogTerm === lastTerm && lastLogIndex > lastIndex);
 }
@@ -316,8 +309,8 @@ export function handleRequestVoteReply(raft: RaftState, rpc: RequestVoteReply): 
 }
 
 /**
- * Dissertation 9.6: would this member vote for `from` in `rpc.term`? The request does not change
- * any state here.
+ * Dissertation 9.6: would this member vote for `from` in `rpc.term`? The request changes neither
+ * term nor vote here.
  */
 export function handlePreVote(raft: RaftState, rpc: PreVote): void {
   const voteGranted =
@@ -332,7 +325,20 @@ export function handlePreVote(raft: RaftState, rpc: PreVote): void {
     term: voteGranted ? rpc.term : raft.currentTerm,
     voteGranted,
   });
+  if (voteGranted && shouldWithdrawFor(raft, rpc)) {
+    becomeFollower(raft, raft.currentTerm, 0, 'another member stands at the same time');
+  }
   if (isInTheWay(raft, rpc)) preCampaign(raft, 'a voter with an older log asked for its vote');
+}
+
+/**
+ * Two pre-candidates whose requests cross would grant each other's, and then split the vote. So the
+ * one with the shorter log, or else the higher id, withdraws. It does so only in its first attempt,
+ * since the other may be unable to win.
+ */
+function shouldWithdrawFor(raft: RaftState, rpc: PreVote): boolean {
+  if (raft.role !== 'pre-candidate' || raft.leaderlessTimeouts !== 1) return false;
+  return hasMore(raft, rpc) || rpc.from < raft.id;
 }
 
 export function handlePreVoteReply(raft: RaftState, rpc: PreVoteReply): void {

@@ -9,7 +9,10 @@ import type { Entry, HardState, Index, SnapshotMetadata } from './message.ts';
  * `defaultConfig` contains safe values.
  */
 export interface RaftConfig {
-  /** A timeout is drawn once per wait, uniformly from [min, max]. */
+  /**
+   * A timeout is drawn once per wait, uniformly from [min, max]. With PreVote and CheckQuorum, the
+   * followers of a leader take turns in that range instead, the first just after min.
+   */
   readonly electionTimeoutMin: number;
   readonly electionTimeoutMax: number;
   readonly heartbeatInterval: number;

@@ -125,8 +125,38 @@ export function hearLeader(raft: RaftState, from: MemberId): boolean {
   }
   raft.lastLeaderContact = raft.now;
   raft.leaderlessTimeouts = 0;
-  waitForElection(raft);
+  waitForElection(raft, timeoutForLeader(raft));
   return true;
+}
+
+/**
+ * How long a follower waits for its leader. Taking turns, the first one stands right after the
+ * shortest timeout. That needs voters who object while they still hear the leader, or one bad link
+ * would depose it sooner. Elections that follow a failed one always use drawn timeouts.
+ */
+function timeoutForLeader(raft: RaftState): number {
+  const { preVote, checkQuorum, electionTimeoutMin, electionTimeoutMax } = raft.config;
+  if (!preVote || !checkQuorum || priorityHandicap(raft) > 0) return raft.electionTimeout;
+  return turnBetween(raft, electionTimeoutMin, electionTimeoutMax);
+}
+
+/**
+ * The part of a turn that passes first, since the others may have heard the leader a little later.
+ */
+const GRACE = 1 / 16;
+
+/**
+ * This follower's wait, between `shortest` and `longest` ms. The voters after the leader take turns
+ * in the cyclic order of their ids, so that they do not split the vote.
+ */
+export function turnBetween(raft: RaftState, shortest: number, longest: number): number {
+  const { id, leader, incomingVoters } = raft;
+  let ahead = 0;
+  for (const voter of incomingVoters) {
+    if (leader < id ? leader < voter && voter < id : leader < voter || voter < id) ahead += 1;
+  }
+  const turn = (longest - shortest) / (incomingVoters.length + 1);
+  return shortest + Math.floor((ahead + GRACE) * turn);
 }
 
 /** Draws a new timeout, once per wait, so that reading the timer never changes it. */
@@ -148,8 +178,8 @@ export function resetElectionTimer(raft: RaftState): void {
  * Restarts the election timer. It does not fire before the promises of earlier boots expire, since
  * this member's own election would break them.
  */
-export function waitForElection(raft: RaftState): void {
-  raft.electionDeadline = Math.max(raft.now + raft.electionTimeout, raft.refuseVotesUntil);
+export function waitForElection(raft: RaftState, timeout = raft.electionTimeout): void {
+  raft.electionDeadline = Math.max(raft.now + timeout, raft.refuseVotesUntil);
 }
 
 /**

@@ -1,0 +1,101 @@
+/**
+ * Proves: the followers of a silent or dead leader stand one after the other, the first right after
+ * the shortest timeout and none before it. Pre-candidates whose requests cross do not split the
+ * vote. Every other wait is drawn.
+ */
+import { Raft } from 'seedraft/core';
+import { describe, expect, it } from 'vitest';
+import { append, type LooseRpc, only, Subject } from './subject.ts';
+
+const CONFIG = {
+  electionTimeoutMin: 1000,
+  electionTimeoutMax: 2000,
+  heartbeatInterval: 200,
+  preVote: true,
+  checkQuorum: true,
+} as const;
+
+/** Member 1 in term 3, which has just heard from `leader`. */
+function follower(leader: number, voters = [1, 2, 3], config: object = {}): Subject {
+  const subject = new Subject({ term: 3, log: [3], voters, config: { ...CONFIG, ...config } });
+  subject.ask(append([1, 3], [], { from: leader }));
+  return subject;
+}
+
+const waitOf = ({ raft, now }: Subject): number => raft.electionDeadline - now;
+const FIVE = [1, 2, 3, 4, 5];
+
+describe('followers take turns', () => {
+  it.each([{}, { leaseReads: true }])('after a silent leader (%o)', (config) => {
+    const waits = [5, 4, 3, 2].map((leader) => waitOf(follower(leader, FIVE, config)));
+    expect(waits).toEqual([1010, 1177, 1343, 1510]);
+  });
+
+  it('after a dead leader', () => {
+    const waits = [5, 4, 3, 2].map((leader) => {
+      const subject = follower(leader, FIVE);
+      subject.step({ type: 'PeerDown', id: leader });
+      return waitOf(subject);
+    });
+    expect(waits).toEqual([103, 153, 203, 253]);
+  });
+
+  it.each([{ preVote: false }, { checkQuorum: false }])('only if others can object (%o)', (off) => {
+    const drawn = waitOf(new Subject({ config: CONFIG }));
+    for (const leader of [2, 3]) expect(waitOf(follower(leader, [1, 2, 3], off))).toBe(drawn);
+  });
+
+  it('only in the first attempt', () => {
+    const subject = follower(3);
+    const waits = Array.from({ length: 4 }, () => {
+      expect(only(subject.wait(waitOf(subject)), 'PreVote')).toHaveLength(2);
+      return waitOf(subject);
+    });
+    expect(new Set(waits).size).toBe(4);
+  });
+});
+
+describe('when pre-votes cross', () => {
+  const request = (lastLogIndex: number): LooseRpc => ({
+    type: 'PreVote',
+    term: 4,
+    lastLogIndex,
+    lastLogTerm: 3,
+  });
+
+  /** The role of member 1 after it has granted member 2's request, and member 2 its own. */
+  function roleAfterCrossing(attempts: number, rivalsLastIndex: number): string {
+    const subject = follower(3);
+    for (let n = 0; n < attempts; n += 1) subject.wait(waitOf(subject));
+    expect(only(subject.ask(request(rivalsLastIndex)), 'PreVoteReply')[0]!.voteGranted).toBe(true);
+    subject.ask({ type: 'PreVoteReply', term: 4, voteGranted: true });
+    return subject.raft.role;
+  }
+
+  it('the shorter log withdraws', () => {
+    expect(roleAfterCrossing(1, 2)).toBe('follower');
+  });
+
+  it('of equal logs, the lower id goes on and the higher one withdraws', () => {
+    expect(roleAfterCrossing(1, 1)).toBe('candidate');
+
+    const raft = Raft.create({ id: 2, voters: [1, 2, 3], config: CONFIG, at: 0 });
+    const at = raft.electionDeadline;
+    raft.step({ type: 'Tick', at });
+    expect(raft.role).toBe('pre-candidate');
+    const rpc = {
+      type: 'PreVote',
+      from: 1,
+      to: 2,
+      term: 1,
+      lastLogIndex: 0,
+      lastLogTerm: 0,
+    } as const;
+    raft.step({ type: 'Receive', at, rpc });
+    expect(raft.role).toBe('follower');
+  });
+
+  it('nobody withdraws in a later attempt', () => {
+    expect(roleAfterCrossing(2, 2)).toBe('candidate');
+  });
+});
