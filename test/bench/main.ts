@@ -1,17 +1,19 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `tables` and `live` take minutes, and run only if they are
- * named.
+ * fails for being slow. `campaigns`, `tables`, `live` and `failover` take minutes, and run only if
+ * they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { benchCampaigns } from './campaigns/report.ts';
 import { benchClient } from './client.ts';
 import { benchCore } from './core.ts';
+import { benchFailover } from './failover.ts';
 import { benchCheck } from './linearizability.ts';
 import { benchCounters, benchPauses } from './machine.ts';
 import { benchPrograms } from './programs.ts';
+import { percentile } from './rounds.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
@@ -27,6 +29,7 @@ const { values, positionals } = parseArgs({
     only: { type: 'string' },
     scale: { type: 'string' },
     jobs: { type: 'string' },
+    trials: { type: 'string', default: '1000' },
   },
 });
 const wants = (part: string): boolean => positionals.length === 0 || positionals.includes(part);
@@ -37,12 +40,26 @@ const say = (line: string): void => {
 };
 const report: Record<string, unknown> = { node: process.version, cpu: cpus()[0]?.model ?? '' };
 
-const method =
-  positionals.join() === 'campaigns' ? '' : `; medians of ${rounds} interleaved rounds`;
+const method = ['campaigns', 'failover'].includes(positionals.join())
+  ? ''
+  : `; medians of ${rounds} interleaved rounds`;
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
 if (positionals.includes('tables')) report.tables = await benchTransfers(rounds, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
+if (positionals.includes('failover')) {
+  say(`\nsimulated ms until writes resume, election timeout 1 s, ${values.trials} trials each`);
+  const all: Record<string, number[]> = {};
+  for (const how of ['killed', 'silent'] as const) {
+    const outages = await benchFailover(how, Number(values.trials));
+    const at = (percent: number): string => whole(percentile(outages, percent));
+    say(
+      `  leader ${how}: least ${at(0)}, median ${at(50)}, p75 ${at(75)}, p95 ${at(95)}, p99 ${at(99)}, most ${at(100)}`,
+    );
+    all[how] = outages;
+  }
+  report.failover = all;
+}
 if (wants('core')) {
   say('\ncore, 3 members in memory, 64-byte proposals, against @coaty/consensus.raft 1.0.0');
   report.core = [1, 64].map((batch) => {

@@ -29,11 +29,14 @@ export type RunMembers = (
 
 /**
  * Bundles the members and returns a function that runs them. Only one run may be active at a time,
- * because programs replace the globals of the process.
+ * because programs replace the globals of the process. `client` is the source file that stands for
+ * `members.client` in a config.
  */
-export async function membersWith(bug: Planted | null): Promise<RunMembers> {
+export async function membersWith(
+  bug: Planted | null,
+  client = path.join(ROOT, SOURCE, 'client.ts'),
+): Promise<RunMembers> {
   const plugins = [sourceWith(bug)];
-  const client = path.join(ROOT, SOURCE, 'client.ts');
   const contents = `import * as client from ${JSON.stringify(client)}; SEEDRAFT.began(client);`;
   const stdin = { contents, resolveDir: path.dirname(client) };
   const texts = {

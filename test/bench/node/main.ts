@@ -2,10 +2,10 @@
  * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
  * of etcd, in interleaved rounds, with a target for each metric. Prints; never fails for speed.
  * `--only puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000`
- * (election timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the
- * leader only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where
- * data is kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our
- * processes. `--growth [KEYS...]`: see growth.ts.
+ * (election timeouts of those two), `--trials N` (of each), `--levels 1,64`, `--rounds N`;
+ * `--leader`: both are told of the leader only; `--alone`: without etcd; `--spin N`: beside N busy
+ * processes; `--directory`: where data is kept (a new folder in it, removed at the end); `--profile
+ * FOLDER`: CPU profiles of our processes. `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,6 +32,7 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string' },
     only: { type: 'string', default: 'puts,lone puts,gets,failover,silence' },
     timeouts: { type: 'string', default: '1000,200' },
+    trials: { type: 'string' },
     levels: { type: 'string', default: LEVELS.join(',') },
     directory: { type: 'string', default: tmpdir() },
     profile: { type: 'string' },
@@ -190,7 +191,9 @@ for (const [name, signal] of [
   if (!wanted.includes(name)) continue;
   for (const { timeout, repetitions } of failovers) {
     if (!values.timeouts.split(',').includes(`${timeout}`)) continue;
-    outages.push(await failover(contestants, folder, signal, timeout, repetitions));
+    outages.push(
+      await failover(contestants, folder, signal, timeout, Number(values.trials ?? repetitions)),
+    );
   }
 }
 const report: Report = { rounds, ...measure, folder, measured, outages };

@@ -1,6 +1,6 @@
 /** Prints the results as a table with a verdict on each target, or as JSON. */
 import { cpus } from 'node:os';
-import { median } from '../rounds.ts';
+import { median, percentile } from '../rounds.ts';
 import {
   type Bar,
   barsOf,
@@ -177,7 +177,7 @@ function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   const of = (all: readonly number[]): string =>
     all.length === 0
       ? 'not measured'
-      : `${median(all).toFixed(0)} ms (${all.map((one) => one.toFixed(0)).join(' ')})`;
+      : `median ${median(all).toFixed(0)} ms, p95 ${percentile(all, 95).toFixed(0)} ms (${all.map((one) => one.toFixed(0)).join(' ')})`;
   console.log(
     `\nfailover, election timeout ${timeout} ms, from ${signal} of the leader to the first write: ours ${of(milliseconds.ours)}; etcd ${of(milliseconds.etcd)}`,
   );
