@@ -18,6 +18,8 @@ const CONFIG = {
 /** Member 1 in term 3, which has just heard from `leader`. */
 function follower(leader: number, voters = [1, 2, 3], config: object = {}): Subject {
   const subject = new Subject({ term: 3, log: [3], voters, config: { ...CONFIG, ...config } });
+  // With leases, the promises of earlier boots must have expired.
+  subject.now += CONFIG.electionTimeoutMax;
   subject.ask(append([1, 3], [], { from: leader }));
   return subject;
 }
