@@ -111,22 +111,22 @@ function stepsOf(machine, scenario, seed) {
 const QUICK = { name: 'quick', swarm: 'machine', workload: { for: '2s', clients: 6 } };
 
 test('a payment without its key is found, with the story of its two runs', () => {
-  const [result, steps] = stepsOf(tickets({ run: (sale) => never(sale) }), QUICK, 1);
+  const [result, steps] = stepsOf(tickets({ run: (sale) => never(sale) }), QUICK, 2);
   expect(result.check).toBe('MACHINE.idempotent');
   expect(steps).toMatch(
     /buy\(\d+\) by \{"id":.* emits the effect (\w{8}).*runs the effect \1, and reaches.*runs the effect \1 again/s,
   );
-  expect(simulate(tickets({ run: never, idempotent: true }), QUICK, 1)).toMatchObject(PASS);
+  expect(simulate(tickets({ run: never, idempotent: true }), QUICK, 2)).toMatchObject(PASS);
 });
 
 test('a seat that is sold twice after a late result is found, and its correction passes', () => {
-  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 6);
+  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 5);
   expect(result).toMatchObject({
     check: 'MACHINE.invariant',
     sentence: expect.stringMatching(/^charged\(/),
   });
   expect(steps).toMatch(/emits the effect.*the timer expire.*charged\(/s);
-  expect(simulate(tickets(), QUICK, 6)).toMatchObject({ ...PASS, untested: [] });
+  expect(simulate(tickets(), QUICK, 5)).toMatchObject({ ...PASS, untested: [] });
 });
 
 test.each([
