@@ -39,7 +39,9 @@ async function carryOut(order: Order): Promise<object> {
 }
 
 async function withClient<T>(order: Order, use: (client: Client) => Promise<T>): Promise<T> {
-  const client = await connect({ endpoints: order.endpoints, timeouts: { call: FILL_MS } });
+  // On a busy machine, members take longer to start than a client waits by default.
+  const timeouts = { call: FILL_MS, connect: FILL_MS };
+  const client = await connect({ endpoints: order.endpoints, timeouts });
   try {
     return await use(client);
   } finally {
