@@ -34,7 +34,7 @@ const WAITS_WITHOUT_TIMEOUT = `await new Promise((resolve) => open().on('data', 
 const IDLE = "{ 'election-timeout': '100s', 'heartbeat-interval': '30s' }";
 const crash = (at: number) => [{ at: `${at}ms`, crash: 'db-1', restart: '10ms' }];
 
-/** `db` and `client` replace the correct ones. SAME has its bugs below. */
+/** `db` and `client` replace the correct ones. SAME has its bugs below, RACE in test/races. */
 const BUGS = {
   programs: {
     ALIVE: { client: "open().write('UNKNOWN\\r\\n')" },
@@ -75,7 +75,7 @@ describe.each(Object.keys(KINDS))('in a run of %s', (kind) => {
     expect(await play({})).toEqual({ rule: null, why: null });
   });
 
-  const rules = [...PROGRAM_RULES.keys(), 'LIN'].filter((rule) => rule !== 'SAME');
+  const rules = [...PROGRAM_RULES.keys(), 'LIN'].filter((rule) => !/^(SAME|RACE)$/.test(rule));
   test.each(rules)('%s catches its bug', async (rule) => {
     expect(BUGS[kind]).toHaveProperty(rule);
     const found = await play(BUGS[kind][rule]);

@@ -29,6 +29,7 @@ const CONFIGS = {
       eventually: {},
       sometimes: {},
       replace: {},
+      races: {},
       addons: [],
     },
   ],
