@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { planToScenario, readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import { validatePrograms } from '#programs';
+import { validatePrograms } from '#programs/config';
 import { program } from '../../packages/programs/src/define.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';

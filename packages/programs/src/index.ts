@@ -1,14 +1,13 @@
 export { bundleProgram } from './loader/bundle.ts';
-export { machinePathOf, realPathOf } from './loader/paths.ts';
+export { realPathOf } from './loader/paths.ts';
 export { Program, type ProjectProgram } from './loader/program.ts';
-export { Project, type SavedProject } from './loader/project.ts';
+export { Project } from './loader/project.ts';
 export { repeatable } from './loader/repeatable.ts';
 export { ProjectCode } from './loader/sources.ts';
 export { withProjectPaths } from './loader/stack-traces.ts';
 export { drive } from './run/drive.ts';
 export { Host, type HostOptions } from './run/host.ts';
-export type { Copies } from './run/installed-files.ts';
-export { impossibleFaults, MEMBER, machinesOf, validatePrograms } from './run/machines.ts';
+export { MEMBER } from './run/machines.ts';
 export { ProgramNemesis } from './run/nemesis.ts';
 export { RealServers } from './run/real-servers.ts';
 export { ProgramRecorder } from './run/recording/recorder.ts';

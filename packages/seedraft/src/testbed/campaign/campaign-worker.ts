@@ -1,24 +1,22 @@
 /** One worker thread of a campaign, as the main thread sees it. It has one task at a time. */
-import { Piscina } from 'piscina';
 import { failedUnit } from './runner.ts';
-import type { CampaignTask, WorkerData } from './task.ts';
+import type { CampaignTask, CampaignWork } from './task.ts';
+import type { TaskThread } from './threads.ts';
 import { ENDLESS, type MeasuredResult } from './unit.ts';
 import type { UnitWatch, WatchedRun } from './watch.ts';
 
 export class CampaignWorker {
-  /** A pool of one, which replaces its thread if that dies or is aborted. */
-  readonly #pool: Piscina<CampaignTask | null, MeasuredResult | null>;
-  readonly #data: WorkerData;
+  readonly #thread: TaskThread;
+  readonly #work: CampaignWork;
   readonly #watch: UnitWatch;
   #isLoaded = false;
   isClosed = false;
   /** The duration of the last task. */
   milliseconds = 0;
 
-  constructor(data: WorkerData, watch: UnitWatch) {
-    const filename = new URL('./worker.js', import.meta.url).href;
-    this.#pool = new Piscina({ filename, minThreads: 1, maxThreads: 1, workerData: data });
-    this.#data = data;
+  constructor(thread: TaskThread, work: CampaignWork, watch: UnitWatch) {
+    this.#thread = thread;
+    this.#work = work;
     this.#watch = watch;
   }
 
@@ -30,17 +28,17 @@ export class CampaignWorker {
     let watched: WatchedRun | undefined;
     try {
       // The time to load code is not that of a run.
-      if (!this.#isLoaded && !this.isClosed) await this.#pool.run(null);
+      if (!this.#isLoaded && !this.isClosed) await this.#thread.load();
       if (this.isClosed) return null;
       this.#isLoaded = true;
 
-      watched = this.#watch.begin(task.unit, this.#pool.threads[0]?.threadId);
-      return await this.#pool.run(task, { signal: watched.overdue.signal });
+      watched = this.#watch.begin(task.unit, this.#thread.id);
+      return await this.#thread.run(task, watched.overdue.signal);
     } catch (error) {
       if (this.isClosed) return null;
       this.#isLoaded = false;
 
-      const { campaign } = this.#data;
+      const campaign = this.#work;
       if (!watched?.overdue.signal.aborted) {
         return failedUnit(campaign, task, `its worker died: ${String(error)}`);
       }
@@ -58,6 +56,6 @@ export class CampaignWorker {
   /** Ends the thread, and abandons its run. */
   close(): Promise<void> {
     this.isClosed = true;
-    return this.#pool.destroy();
+    return this.#thread.close();
   }
 }

@@ -4,8 +4,10 @@
  */
 import { availableParallelism } from 'node:os';
 import { type PlanOptions, scenarioToPlan } from 'seedraft/sim';
-import { planOptions } from '../config/define.ts';
+import type { Bundle } from '../../support/bundle.ts';
+import { planOptions, systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';
+import type { RemotePrograms } from '../programs/remote.ts';
 import { loadScenario } from '../scenarios.ts';
 import { CampaignWorker } from './campaign-worker.ts';
 import type { Coverage } from './coverage.ts';
@@ -15,6 +17,7 @@ import { type Job, Scheduler, type SchedulerAction, type SchedulerEvent } from '
 import type { SeedRange } from './seeds.ts';
 import type { CampaignTally } from './tally.ts';
 import type { CampaignTask, CampaignWork, ParsedWork, ScenarioSource } from './task.ts';
+import { programsThread, simulatorThread, type TaskThread } from './threads.ts';
 import type { UnitResult } from './unit.ts';
 import { UnitWatch, type WatchOptions } from './watch.ts';
 
@@ -114,7 +117,8 @@ class Driver {
   readonly #work: ParsedWork;
   readonly #scheduler: Scheduler;
   readonly #watch: UnitWatch;
-  readonly #workers: readonly CampaignWorker[];
+  readonly #planned: PlanOptions;
+  readonly #workers: CampaignWorker[] = [];
   /** They settle the wait of `run`. */
   #stop = (): void => {};
   #fail = (_error: unknown): void => {};
@@ -143,17 +147,32 @@ class Driver {
       hasHandlers: planned.own === true || planned.protocol !== undefined,
       isOver: () => this.#scheduler.isOutOfTime,
     });
-    const data = { campaign: work, measures: guide?.take !== undefined };
-    const length = this.#scheduler.workers;
-    this.#workers = Array.from({ length }, () => new CampaignWorker(data, this.#watch));
+    this.#planned = planned;
+  }
+
+  async #startThread(index: number): Promise<TaskThread> {
+    const { config, guide } = this.#options;
+    const measures = guide?.take !== undefined;
+    if (this.#planned.programs === undefined || measures) {
+      return await simulatorThread({ campaign: this.#work, measures });
+    }
+    // The thread that has set the servers up has already loaded its code.
+    const prepared = index === 0 ? (config as Bundle).attachments : undefined;
+    const programs = prepared ?? systemOf(await runBundle(config!));
+    return programsThread(this.#work, this.#planned, programs as RemotePrograms);
   }
 
   async run(): Promise<CampaignResult> {
     const { signal, seeds, scenarios } = this.#options;
     const tick = (): void => this.#send({ type: 'tick', seemsToHang: this.#watch.hasSuspect });
     const interrupt = (): void => this.#send({ type: 'interrupt' });
-    const clock = setInterval(tick, TICK_MILLISECONDS);
+    let clock: NodeJS.Timeout | undefined;
     try {
+      for (let index = 0; index < this.#scheduler.workers; index += 1) {
+        const thread = await this.#startThread(index);
+        this.#workers.push(new CampaignWorker(thread, this.#work, this.#watch));
+      }
+      clock = setInterval(tick, TICK_MILLISECONDS);
       await new Promise<void>((resolve, reject) => {
         [this.#stop, this.#fail] = [resolve, reject];
         signal.addEventListener('abort', interrupt);

@@ -17,7 +17,7 @@ import {
 import { NO_SUCCESS } from '#simulator';
 import type { CoverageMeter } from './coverage.ts';
 import { seedText } from './seeds.ts';
-import type { CampaignWork, ParsedWork } from './task.ts';
+import type { CampaignTask, CampaignWork, ParsedWork } from './task.ts';
 import {
   type MeasuredResult,
   notReproduced,
@@ -31,6 +31,8 @@ import { exercisedBy } from './untested.ts';
 const SHORT_RUN = 3_000_000;
 
 type Execute = (plan: Plan, options?: RunOptions) => RunResult;
+/** Yields each plan to run, and takes its result or its error. */
+type Steps<T> = Generator<Plan, T, RunResult>;
 
 export class UnitRunner {
   readonly #work: ParsedWork;
@@ -55,9 +57,39 @@ export class UnitRunner {
   }
 
   run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
+    return this.complete(this.#once(unit, seed));
+  }
+
+  /** Runs a unit for the second time, and compares the results. */
+  again(first: UnitResult): UnitResult {
+    return this.complete(this.#again(first));
+  }
+
+  stepsOf({ unit, seed, first, isWithoutFaults }: CampaignTask): Steps<MeasuredResult | null> {
+    if (isWithoutFaults) return this.#withoutFaults(unit, seed);
+    return first === undefined ? this.#once(unit, seed) : this.#again(first);
+  }
+
+  /** Runs the plans in this thread. */
+  complete<T>(steps: Steps<T>): T {
+    let step = steps.next();
+    while (!step.done) {
+      let result: RunResult;
+      try {
+        result = this.#execute(step.value);
+      } catch (error) {
+        step = steps.throw(error);
+        continue;
+      }
+      step = steps.next(result);
+    }
+    return step.value;
+  }
+
+  *#once(unit: number, seed: string): Steps<MeasuredResult> {
     try {
       const plan = this.#planOf(unit, seed);
-      const ran = this.#execute(plan);
+      const ran = yield plan;
       const exercised = exercisedBy(this.#scenarioOf(unit), plan, ran);
       const result = { ...unitResultOf(unit, plan, ran), ...exercised };
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
@@ -71,22 +103,22 @@ export class UnitRunner {
    * Runs the programs under the workload of a unit, but without faults. Returns null for a scenario
    * that expects a violation.
    */
-  withoutFaults(unit: number, seed: string): UnitResult | null {
+  *#withoutFaults(unit: number, seed: string): Steps<UnitResult | null> {
     const scenario = this.#scenarioOf(unit);
     if (scenario.expect !== 'pass') return null;
 
     const calm = { ...scenario, swarm: [], faults: [], network: {}, disk: {}, clocks: {} };
     const plan = scenarioToPlan({ ...calm, liveness: false }, seed, this.#options);
-    const short = this.#execute({ ...plan, duration: Math.min(plan.duration, SHORT_RUN) });
+    const short = yield { ...plan, duration: Math.min(plan.duration, SHORT_RUN) };
     // A service may need longer to start.
-    const result = short.reason === NO_SUCCESS ? this.#execute({ ...plan, liveness: true }) : short;
+    const result = short.reason === NO_SUCCESS ? yield { ...plan, liveness: true } : short;
     this.#meter?.reset();
     return unitResultOf(unit, plan, result);
   }
 
-  /** Runs a unit for the second time, and compares the results. */
-  again(first: UnitResult): UnitResult {
-    const second = this.run(first.unit, first.seed);
+  /** The search for a divergence is rare, and blocks this thread. */
+  *#again(first: UnitResult): Steps<UnitResult> {
+    const second = yield* this.#once(first.unit, first.seed);
     if (second.hash === first.hash && second.verdict === first.verdict) {
       return { ...first, twice: true };
     }

@@ -34,7 +34,5 @@ meter?.reset();
 
 /** Answers null with null, which shows that the code has been loaded. */
 export default function work(task: CampaignTask | null): MeasuredResult | null {
-  if (task === null) return null;
-  if (task.isWithoutFaults) return runner.withoutFaults(task.unit, task.seed);
-  return task.first === undefined ? runner.run(task.unit, task.seed) : runner.again(task.first);
+  return task && runner.complete(runner.stepsOf(task));
 }

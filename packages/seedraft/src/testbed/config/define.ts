@@ -166,7 +166,7 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const config = value as Record<string, unknown>;
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
-  if ('programs' in config) return (await import('#programs')).validatePrograms(config);
+  if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
   const problem =
     'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
   if (problem !== null) return problem;

@@ -5,11 +5,10 @@
 import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { type Copies, machinesOf } from '#programs';
+import { type Copies, machinesOf } from '#programs/config';
 import type { Bundle } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { sha256 } from '../run-folder/record.ts';
-import { bundleEarlierMember, bundleMember } from './member-bundle.ts';
 import { type Layout, type Location, layoutOf, locationOf } from './project.ts';
 
 /** The exports that `withPrograms` adds to a bundle. */
@@ -44,6 +43,7 @@ export async function withPrograms(
   const texts: Record<string, string> = {};
   for (const { file: name, before, member } of machinesOf(config)) {
     if (member === undefined) continue;
+    const { bundleEarlierMember, bundleMember } = await import('./member-bundle.ts');
     texts[name] ??= await bundleMember();
     if (before === undefined) continue;
     texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(

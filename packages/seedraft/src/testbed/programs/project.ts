@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { ProgramsConfig } from 'seedraft/programs';
-import { machinePathOf, machinesOf, Project, ProjectCode, type SavedProject } from '#programs';
+import { machinePathOf, machinesOf, Project, Resolver, type SavedProject } from '#programs/config';
 import { UsageError } from '../../support/exit-codes.ts';
 import { PROJECT_FILE } from '../run-folder/record.ts';
 
@@ -40,7 +40,7 @@ export function locationOf(configFolder: string, isRunFolder: boolean): Location
   return { root, runFolder: isRunFolder ? folder : null };
 }
 
-function isFound(resolver: ProjectCode['resolver'], specifier: string, folder: string): boolean {
+function isFound(resolver: Resolver, specifier: string, folder: string): boolean {
   return (['import', 'require'] as const).some((kind) => {
     try {
       return resolver.resolve(specifier, folder, kind) !== null;
@@ -59,7 +59,7 @@ export function layoutOf(
   configFile: string,
 ): Layout {
   const base = realpathSync(folder);
-  const { resolver } = new ProjectCode(new Project({ root }));
+  const resolver = new Resolver(new Project({ root }));
   const missing = (name: string): UsageError =>
     new UsageError(
       `${name}, named in ${configFile}, does not exist. Paths are relative to the config.`,

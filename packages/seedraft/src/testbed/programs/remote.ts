@@ -2,7 +2,7 @@
  * Runs programs in a separate thread and blocks until the result arrives. Programs need an event
  * loop between two events, while campaigns, replays and shrinking run plans synchronously.
  */
-import { isMainThread, MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { isMainThread } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type {
   Plan,
@@ -12,18 +12,13 @@ import type {
   RunResult,
   WorldView,
 } from 'seedraft/sim';
-import { impossibleFaults, machinesOf } from '#programs';
+import { impossibleFaults, machinesOf } from '#programs/config';
 import type { Attachments } from '../../support/bundle.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Answer, Progress, Request, RunAnswer, RunRequest, Work } from './work.ts';
-
-/** The real time after which a callback of a program counts as an endless loop. */
-const STUCK_MS = 120_000;
-/** Compiling and making templates count no steps, and are slow on a busy machine. */
-const PREPARING_MS = 1_800_000;
+import { ProgramsThread } from './programs-thread.ts';
+import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
 
 type OnProgress = PlayOptions['onProgress'];
-type Send = (request: Request, onProgress: OnProgress) => Answer;
 
 export class RemotePrograms implements RecordingPrograms, Attachments {
   readonly machines: readonly string[];
@@ -36,7 +31,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   /** The recorded replies of real servers, by `keyOf` a plan. */
   readonly #replies = new Map<string, Uint8Array>();
   #needsPreparing: boolean;
-  #send: Send | null = null;
+  #started: ProgramsThread | null = null;
 
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
@@ -62,6 +57,22 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
       for (const observer of listeners) observer.onFault?.(...fault);
     }
     return answer.result;
+  }
+
+  /** Starts the thread and its servers, without blocking. What fails here fails again in a run. */
+  async load(): Promise<void> {
+    await this.#thread().askLater({ prepare: true });
+  }
+
+  /** Runs a plan of a campaign, without blocking. The campaign reports what there is to warn of. */
+  async playLater(plan: Plan): Promise<RunResult> {
+    const answer = await this.#thread().askLater({ plan, options: {}, isRecorded: false });
+    return valueOf<RunAnswer>(answer).result;
+  }
+
+  /** Ends the thread. The next request starts one that has run nothing. */
+  async close(): Promise<void> {
+    await this.#started?.close();
   }
 
   record(plan: Plan): Recorded {
@@ -100,12 +111,18 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   #request<T>(request: Request, onProgress?: OnProgress): T {
-    this.#send ??= startThread(this.#bundle);
-    const answer = this.#send(request, onProgress);
-    if ('error' in answer || answer.isLast) this.#send = null;
-    if (!('error' in answer)) return answer.value as T;
-    throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
+    return valueOf(this.#thread().ask(request, onProgress));
   }
+
+  #thread(): ProgramsThread {
+    if (this.#started?.isClosed !== false) this.#started = new ProgramsThread(this.#bundle);
+    return this.#started;
+  }
+}
+
+function valueOf<T>(answer: Answer): T {
+  if (!('error' in answer)) return answer.value as T;
+  throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
 }
 
 /** What a plan expects changes only the verdict of its run. */
@@ -114,35 +131,4 @@ const keyOf = (plan: Plan): string => JSON.stringify({ ...plan, expect: null });
 /** The workers of a campaign would only repeat what its main thread says. */
 function warn(message: string): void {
   if (isMainThread) process.stderr.write(`Warning: ${message}.\n`);
-}
-
-function startThread(bundle: Work['bundle']): Send {
-  const [work, errors] = [new MessageChannel(), new MessageChannel()];
-  const signal = new Int32Array(new SharedArrayBuffer(8));
-  const workerData = { bundle, signal, port: work.port2, errorPort: errors.port2 };
-  const thread = new Worker(new URL('./guard.js', import.meta.url), {
-    workerData,
-    transferList: [work.port2, errors.port2],
-  });
-  for (const handle of [thread, work.port1, errors.port1]) handle.unref();
-
-  const receive = (limit: number): Answer | Progress => {
-    for (let steps = signal[1]; ; steps = signal[1]) {
-      Atomics.store(signal, 0, 0);
-      const received = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(errors.port1);
-      if (received !== undefined) return received.message as Answer | Progress;
-      if (Atomics.wait(signal, 0, 0, limit) !== 'timed-out' || signal[1] !== steps) continue;
-      const error = `a program has run for over ${limit / 1000} s without returning to the event loop. Look for an endless loop.`;
-      return { error, isUsage: true };
-    }
-  };
-
-  return (request, onProgress) => {
-    work.port1.postMessage(request);
-    const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
-    let answer = receive(limit);
-    for (; 'progress' in answer; answer = receive(limit)) onProgress?.(answer.progress);
-    if ('error' in answer || answer.isLast) void thread.terminate();
-    return answer;
-  };
 }
