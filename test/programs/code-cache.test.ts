@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   truncateSync,
   utimesSync,
@@ -16,7 +17,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { cachedCode } from '../../packages/programs/src/loader/code-cache.ts';
-import { compileScript } from '../../packages/programs/src/loader/compiler.ts';
+import { MODULE_FORM, SCRIPT_FORM } from '../../packages/programs/src/loader/module-syntax.ts';
+import { ScriptCache } from '../../packages/programs/src/loader/script-cache.ts';
 
 let [home, folder] = ['', ''];
 beforeEach(() => {
@@ -43,10 +45,58 @@ test('code is made once for each key', () => {
   ]);
 });
 
-test('a script from the cache is the same as a compiled one', () => {
-  const texts = [1, 2].map(() => String(compileScript('/a.js', 'import("b")', null).run));
-  expect(texts).toEqual([expect.stringContaining('$mport("b")'), texts[0]]);
-  expect(entries()).toHaveLength(1);
+/** Does what a command does with one script, and tells whether that had to be compiled. */
+function command(source: string) {
+  const rewrite = vi.fn(SCRIPT_FORM.rewrite);
+  const scripts = new ScriptCache('project');
+  const [run] = scripts.compile('/a.js', source, { ...SCRIPT_FORM, rewrite });
+  const value = (run as () => unknown)();
+  scripts.save();
+  return [value, rewrite.mock.calls.length === 0 ? 'cached' : 'compiled'];
+}
+
+test('bytecode is written once, and keeps no value', () => {
+  const source = 'const list = [0]; list[0] += 1; return list;';
+  expect(command(source)).toEqual([[1], 'compiled']);
+  const { ino } = statSync(entries()[0]);
+  expect(command(source)).toEqual([[1], 'cached']);
+  expect(entries().map((file) => statSync(file).ino)).toEqual([ino]);
+});
+
+test('bytecode is stale after an edit of the same length, which V8 would not notice', () => {
+  expect(['return 1', 'return 2', 'return 2', 'return 1'].map(command)).toEqual([
+    [1, 'compiled'],
+    [2, 'compiled'],
+    [2, 'cached'],
+    [1, 'compiled'],
+  ]);
+});
+
+test('a module from the cache is the same as a compiled one', () => {
+  const [cold, warm] = [1, 2].map(() => {
+    const scripts = new ScriptCache('project');
+    const source = 'import a from "a"; export const b = import("b"); export * from "c";';
+    const [run, syntax] = scripts.compile('file:///a.js', source, MODULE_FORM);
+    scripts.save();
+    return [String(run), syntax];
+  });
+  expect(cold[0]).toContain('$mport("b")');
+  expect(warm).toEqual(cold);
+});
+
+test('scripts do without bytecode that is damaged or cannot be written', () => {
+  command('return 1');
+  const [file] = entries();
+  const bytes = readFileSync(file);
+  bytes[bytes.length - 20] ^= 1;
+  writeFileSync(file, bytes);
+  expect(command('return 1')).toEqual([1, 'compiled']);
+
+  vi.stubEnv('XDG_CACHE_HOME', file);
+  expect(['return 1', 'return 1'].map(command)).toEqual([
+    [1, 'compiled'],
+    [1, 'compiled'],
+  ]);
 });
 
 test('an error is not kept', () => {

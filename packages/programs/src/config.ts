@@ -2,5 +2,5 @@
 export { machinePathOf } from './loader/paths.ts';
 export { Project, type SavedProject } from './loader/project.ts';
 export { Resolver } from './loader/resolver.ts';
-export { impossibleFaults, machinesOf, validatePrograms } from './run/machines.ts';
 export type { Copies } from './run/installed-files.ts';
+export { impossibleFaults, machinesOf, validatePrograms } from './run/machines.ts';

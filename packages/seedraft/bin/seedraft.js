@@ -3,7 +3,7 @@
 // taken for a test result.
 import { existsSync } from 'node:fs';
 
-const main = new URL('../dist/main.js', import.meta.url);
+const main = new URL('../dist/start.js', import.meta.url);
 
 function fail(message) {
   console.error(message);

@@ -25,7 +25,7 @@ import { cacheFolder, PARTIAL, prune } from './cache-folder.ts';
 const MAX_BYTES = 256 * 1024 ** 2;
 const DIGEST_BYTES = 32;
 /** The files of this folder that make the code. */
-const MAKERS = ['code-cache', 'compiler', 'module-syntax', 'shared'];
+const MAKERS = ['code-cache', 'compiler', 'module-syntax', 'script-cache', 'shared'];
 
 export interface Made<T> {
   readonly code: T;
@@ -66,15 +66,23 @@ function isPrivate({ uid, mode }: Stats): boolean {
 /** Returns the code for `key`, from the cache or else from `make`, whose errors are not kept. */
 export function cachedCode<T>(key: readonly string[], make: () => Made<T>): T {
   return outside(() => {
-    const file = attempt(() => fileOf(key));
-    const known = file === null ? null : attempt(() => read<T>(file));
+    const known = attempt(() => read<T>(fileOf(key)));
     if (known !== null) return known.code;
 
     const began = Date.now();
     const made = make();
-    if (file !== null) attempt(() => write(file, made, began));
+    attempt(() => write(fileOf(key), made, began));
     return made.code;
   });
+}
+
+/** Returns what `keepCode` has kept for `key`, or null. */
+export function knownCode<T>(key: readonly string[]): T | null {
+  return outside(() => attempt(() => read<T>(fileOf(key)))?.code ?? null);
+}
+
+export function keepCode(key: readonly string[], code: unknown): void {
+  outside(() => attempt(() => write(fileOf(key), { code }, Date.now())));
 }
 
 function attempt<T>(action: () => T | null): T | null {
@@ -85,10 +93,11 @@ function attempt<T>(action: () => T | null): T | null {
   }
 }
 
-function fileOf(key: readonly string[]): string | null {
+/** Throws if the folder cannot be used. */
+function fileOf(key: readonly string[]): string {
   const folder = cacheFolder('code');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  if (!isPrivate(statSync(folder))) return null;
+  if (!isPrivate(statSync(folder))) throw new Error(`others may write to ${folder}`);
 
   tools ??= toolsOf();
   return path.join(

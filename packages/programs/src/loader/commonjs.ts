@@ -6,6 +6,7 @@ import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assertType, codedError, invalidValue } from '../kernel/errors.ts';
 import type { Compiled } from './compiler.ts';
+import { folderOf } from './paths.ts';
 
 export interface CommonModule {
   id: string;
@@ -64,8 +65,13 @@ export interface CommonHost {
 
 export function moduleClassOf(host: CommonHost): ModuleClass {
   function construct(this: CommonModule, id = '', parent?: CommonModule | null): void {
-    Object.assign(this, { id, path: posix.dirname(id), exports: {}, filename: null });
-    Object.assign(this, { loaded: false, children: [], paths: [] });
+    this.id = id;
+    this.path = folderOf(id);
+    this.exports = {};
+    this.filename = null;
+    this.loaded = false;
+    this.children = [];
+    this.paths = [];
     Object.defineProperty(this, 'parent', { value: parent, writable: true, configurable: true });
     parent?.children?.push(this);
   }
@@ -82,7 +88,7 @@ export function moduleClassOf(host: CommonHost): ModuleClass {
 
     load(this: CommonModule, file: string): void {
       this.filename = file;
-      this.paths = host.modulePaths(posix.dirname(file));
+      this.paths = host.modulePaths(folderOf(file));
       const { [posix.extname(file)]: own, '.js': asScript } = Module._extensions;
       host.loading(() => (own ?? asScript!)(this, file), file);
       this.loaded = true;
@@ -96,7 +102,7 @@ export function moduleClassOf(host: CommonHost): ModuleClass {
       }
       const { exports } = this;
       const require = requireOf(Module, host, this);
-      const folder = posix.dirname(file);
+      const folder = folderOf(file);
       return code.run.call(exports, exports, require, this, file, folder, host.importer(file));
     },
   });
@@ -205,7 +211,7 @@ function resolveFilename(
   const replacement = host.replaced(specifier, parent?.filename ?? host.cwd(), 'require');
   if (replacement !== null) return replacement;
   if (host.isProvided(specifier)) return specifier;
-  const own = parent?.filename ? posix.dirname(parent.filename) : host.cwd();
+  const own = parent?.filename ? folderOf(parent.filename) : host.cwd();
   for (const folder of options?.paths?.map((one) => posix.resolve(host.cwd(), one)) ?? [own]) {
     const file = host.resolve(specifier, folder);
     if (file !== null) return file;
@@ -235,8 +241,11 @@ function requireOf(Module: ModuleClass, host: CommonHost, module: CommonModule) 
   function require(specifier: string): unknown {
     return module.require(specifier);
   }
-  const { _cache: cache, _extensions: extensions } = Module;
-  return Object.assign(require, { resolve, main: host.main, cache, extensions });
+  require.resolve = resolve;
+  require.main = host.main;
+  require.cache = Module._cache;
+  require.extensions = Module._extensions;
+  return require;
 }
 
 export function asyncModuleError(file: string): Error {

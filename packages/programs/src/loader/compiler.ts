@@ -3,19 +3,14 @@
 import { createRequire } from 'node:module';
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { compileFunction } from 'node:vm';
 import type { Message, TransformOptions } from 'esbuild';
 import { outside } from '../kernel/context.ts';
 import { cachedCode } from './code-cache.ts';
-import {
-  IMPORT,
-  type ModuleSyntax,
-  mayImport,
-  rewriteModule,
-  rewriteScript,
-} from './module-syntax.ts';
+import { type CompiledModule, CompileError } from './es-modules.ts';
+import { MODULE_FORM, SCRIPT_FORM } from './module-syntax.ts';
 import { notSimulated } from './refusal.ts';
 import type { Resolver } from './resolver.ts';
+import { ScriptCache } from './script-cache.ts';
 import { registerScript } from './stack-traces.ts';
 
 export interface CompiledScript {
@@ -25,17 +20,8 @@ export interface CompiledScript {
   readonly run: (...values: unknown[]) => unknown;
 }
 
-export interface CompiledModule extends Omit<ModuleSyntax, 'body'> {
-  readonly format: 'module';
-  readonly run: (api: unknown) => () => Generator | AsyncGenerator;
-}
-
 export type Compiled = CompiledScript | CompiledModule;
 
-/** A SyntaxError whose message begins with the file and position. */
-export class CompileError extends SyntaxError {}
-
-const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', IMPORT];
 /** The options of tsconfig.json that change the emitted code. */
 const EMITTING = `alwaysStrict experimentalDecorators jsx jsxFactory jsxFragmentFactory
   jsxImportSource preserveValueImports strict target useDefineForClassFields
@@ -50,19 +36,25 @@ export function esbuild(): typeof import('esbuild') {
 export const urlOf = (file: string): string => pathToFileURL(file, { windows: false }).href;
 
 /** Throws CompileError. */
-export function compile(file: string, source: string, resolver: Resolver, tsc: Tsc): Compiled {
+export function compile(
+  file: string,
+  source: string,
+  resolver: Resolver,
+  tsc: Tsc,
+  scripts: ScriptCache,
+): Compiled {
   const folder = posix.dirname(file);
   const [, explicit, language] = /\.([cm]?)([jt]sx?)$/i.exec(file) ?? [];
   const byExtension = { c: 'commonjs', m: 'module' }[explicit?.toLowerCase() ?? ''];
   const type = byExtension ?? resolver.packageOf(folder)?.manifest.type;
 
   if (language === undefined || language.toLowerCase() === 'js') {
-    if (type === 'module') return compileModule(file, source, null);
+    if (type === 'module') return compileModule(file, source, null, scripts);
     try {
-      return compileScript(file, source, null);
+      return compileScript(file, source, null, scripts);
     } catch (error) {
       if (byExtension !== undefined || !/\b(import|export|await)\b/.test(source)) throw error;
-      return compileModule(file, source, null);
+      return compileModule(file, source, null, scripts);
     }
   }
 
@@ -71,13 +63,13 @@ export function compile(file: string, source: string, resolver: Resolver, tsc: T
     transpileFile(file, source, { format, options, tsc, loader: language.toLowerCase() as 'ts' });
   if (type !== 'module' && !source.includes('import.meta')) {
     try {
-      return compileScript(file, ...transpile('cjs'));
+      return compileScript(file, ...transpile('cjs'), scripts);
     } catch (error) {
       // Only a module may await at its top level.
       if (!(error instanceof SyntaxError) || !source.includes('await')) throw error;
     }
   }
-  return compileModule(file, ...transpile('esm'));
+  return compileModule(file, ...transpile('esm'), scripts);
 }
 
 /** The part of TypeScript's API that is needed. Version 7 lacks it. */
@@ -160,15 +152,16 @@ function syntaxError(
   return new CompileError(`${at}: ${message}`);
 }
 
-export function compileScript(file: string, source: string, map: string | null): CompiledScript {
-  const rewritten = mayImport(source)
-    ? cachedCode(['script', source], () => ({ code: rewriteScript(source) }))
-    : source;
-  const code = rewritten.replace(/^#!/, '//');
+export function compileScript(
+  file: string,
+  source: string,
+  map: string | null,
+  scripts = new ScriptCache(),
+): CompiledScript {
   try {
-    const run = compileFunction(code, PARAMETERS, { filename: file }) as CompiledScript['run'];
+    const [run] = scripts.compile(file, source, SCRIPT_FORM);
     registerScript(file, map);
-    return { format: 'commonjs', isTranspiled: map !== null, run };
+    return { format: 'commonjs', isTranspiled: map !== null, run: run as CompiledScript['run'] };
   } catch (error) {
     // Node puts the position before the stack trace.
     const { stack = '', message } = error as Error;
@@ -177,15 +170,17 @@ export function compileScript(file: string, source: string, map: string | null):
   }
 }
 
-function compileModule(file: string, source: string, map: string | null): CompiledModule {
+function compileModule(
+  file: string,
+  source: string,
+  map: string | null,
+  scripts: ScriptCache,
+): CompiledModule {
   const filename = urlOf(file);
   try {
-    const { body, ...syntax } = cachedCode(['module', source], () => ({
-      code: rewriteModule(source),
-    }));
-    const run = compileFunction(body, [IMPORT], { filename, lineOffset: -1 });
+    const [run, syntax] = scripts.compile(filename, source, MODULE_FORM);
     registerScript(filename, map);
-    return { ...syntax, format: 'module', run: run as CompiledModule['run'] };
+    return { format: 'module', run: run as CompiledModule['run'], ...syntax };
   } catch (error) {
     const { message, loc } = error as Error & { loc?: { line: number; column: number } };
     throw syntaxError(file, message.replace(/ \(\d+:\d+\)$/, ''), loc);

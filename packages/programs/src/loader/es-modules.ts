@@ -1,6 +1,13 @@
 /** Links and evaluates ES modules, which module-syntax.ts has rewritten. */
-import { type CompiledModule, CompileError } from './compiler.ts';
-import type { Import } from './module-syntax.ts';
+import type { Import, ModuleSyntax } from './module-syntax.ts';
+
+export interface CompiledModule extends Omit<ModuleSyntax, 'body'> {
+  readonly format: 'module';
+  readonly run: (api: unknown) => () => Generator | AsyncGenerator;
+}
+
+/** A SyntaxError whose message begins with the file and position. */
+export class CompileError extends SyntaxError {}
 
 type Setter = (value: unknown) => void;
 type Namespace = Record<string, unknown>;
@@ -154,7 +161,8 @@ export class EsRecord implements ModuleRecord {
     if (typeof own === 'number') {
       this.#subscribers[own] ??= [];
       this.#subscribers[own].push(set);
-      this.#publish(own, [set]);
+      // The error of a variable without a value is slow to make.
+      if (this.#state === 'started' || !this.#code.lexical.has(own)) this.#publish(own, [set]);
       return true;
     }
     if (own !== undefined) return this.#follow(own, set);

@@ -11,9 +11,10 @@ import {
   type ModuleClass,
   moduleClassOf,
 } from './commonjs.ts';
-import { type Compiled, CompileError, urlOf } from './compiler.ts';
-import { EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
+import { type Compiled, urlOf } from './compiler.ts';
+import { CompileError, EsRecord, ForeignRecord, type ModuleRecord } from './es-modules.ts';
 import { type Addons, LEFT_OUT, Packages, standInFor } from './packages.ts';
+import { folderOf } from './paths.ts';
 import { notSimulated } from './refusal.ts';
 import type { ImportKind } from './resolver.ts';
 import { isOwnModule, loadOwnModule, OWN_FOLDER } from './shared.ts';
@@ -148,7 +149,7 @@ export class Loader implements CommonHost {
     const name = isUrl
       ? fileURLToPath(specifier, { windows: false })
       : querystring.unescape(specifier);
-    const file = this.#sources?.resolve(name, posix.dirname(parent), 'import') ?? null;
+    const file = this.#sources?.resolve(name, folderOf(parent), 'import') ?? null;
     if (file !== null) return file;
     const what = /^[./]/.test(name) ? 'module' : 'package';
     const message = `Cannot find ${what} '${name}' imported from ${parent}`;
@@ -172,6 +173,7 @@ export class Loader implements CommonHost {
   }
 
   isProvided(specifier: string): boolean {
+    if (specifier[0] === '.' || specifier[0] === '/') return false;
     const isOwn = isOwnModule(specifier) || specifier.startsWith(LEFT_OUT);
     return isOwn || isBuiltin(specifier) || REPLACED.has(specifier);
   }
@@ -223,7 +225,7 @@ export class Loader implements CommonHost {
   }
 
   modulePaths(folder: string): string[] {
-    return this.#sources?.project.resolver.modulePaths(folder) ?? [];
+    return this.#sources?.project.resolver.modulePaths(folder).slice() ?? [];
   }
 
   text(file: string): string {

@@ -17,6 +17,7 @@ import {
   type Program,
   parse,
 } from 'acorn';
+import type { Form } from './script-cache.ts';
 
 /** Replaces the keyword in `import()` and `import.meta`. It has the same length. */
 export const IMPORT = '$mport';
@@ -37,6 +38,8 @@ export interface ModuleSyntax {
   readonly imports: readonly Import[];
   /** Each export is the index of a getter that the body passes to `declare`, or a re-export. */
   readonly exports: ReadonlyMap<string, number | Import>;
+  /** The indexes of the getters that throw until the module runs. */
+  readonly lexical: ReadonlySet<number>;
   /** The specifiers of `export * from`. */
   readonly stars: readonly string[];
   /** Whether the module awaits at its top level. */
@@ -116,6 +119,17 @@ function variablesOf(node: AnyNode | null | undefined): string[] {
   }
 }
 
+/** Lists the variables that `let`, `const` and `class` declare at the top level. */
+function lexicalNames({ body }: Program): string[] {
+  return body.flatMap((statement) => {
+    const node = 'declaration' in statement ? (statement.declaration as AnyNode) : statement;
+    const isLexical =
+      node?.type === 'ClassDeclaration' ||
+      (node?.type === 'VariableDeclaration' && node.kind !== 'var');
+    return isLexical ? variablesOf(node) : [];
+  });
+}
+
 const nameOf = (node: Identifier | Literal): string =>
   node.type === 'Identifier' ? node.name : String(node.value);
 
@@ -164,6 +178,7 @@ class ModuleRewriter {
       requests: [...this.#requests],
       imports: [...this.#imports.values()],
       exports,
+      lexical: new Set(lexicalNames(program).flatMap((name) => this.#locals.get(name) ?? [])),
       stars: this.#stars,
       isAsync,
     };
@@ -270,7 +285,7 @@ class ModuleRewriter {
 }
 
 /** Throws a SyntaxError with `loc` if the source is not a valid module. */
-export function rewriteModule(source: string): ModuleSyntax {
+function rewriteModule(source: string): ModuleSyntax {
   const program = parse(source, { ecmaVersion: 'latest', sourceType: 'module' });
   return new ModuleRewriter(source).rewrite(program);
 }
@@ -279,7 +294,7 @@ export function rewriteModule(source: string): ModuleSyntax {
 const DYNAMIC_IMPORT = /^(?![ \t]*(?:\*|\/\/|\/\*\*[^\n]*\*\/[ \t]*$))[^\n]*?\bimport\s*\(/m;
 
 /** False if `rewriteScript`, which is slow, would change nothing. */
-export const mayImport = (source: string): boolean =>
+const mayImport = (source: string): boolean =>
   source.includes('import') && DYNAMIC_IMPORT.test(source);
 
 /** Rewrites `import()` in a script. V8 reports syntax errors later. */
@@ -300,3 +315,15 @@ export function rewriteScript(source: string): string {
   }
   return edits.apply();
 }
+
+export const MODULE_FORM: Form<ModuleSyntax> = {
+  parameters: [IMPORT],
+  addedLines: 1,
+  rewrite: rewriteModule,
+};
+
+export const SCRIPT_FORM: Form<{ readonly body: string }> = {
+  parameters: ['exports', 'require', 'module', '__filename', '__dirname', IMPORT],
+  addedLines: 0,
+  rewrite: (source) => ({ body: rewriteScript(source).replace(/^#!/, '//') }),
+};

@@ -46,11 +46,13 @@ export class Packages {
 
   /** Notes an import. Returns the specifier to load from the config's folder instead, or null. */
   replacementOf(specifier: string, importer: string): string | null {
+    if (specifier.startsWith('.')) return null;
     const [, name, subpath = ''] = PACKAGE_NAME.exec(specifier) ?? [];
     if (name === undefined) return null;
     if (!this.#importers.has(name)) this.#importers.set(name, importer);
 
     const { replace = {}, configFolder } = this.#project.packages;
+    if (Object.keys(replace).length === 0) return null;
     const key = [name + subpath, name]
       .flatMap((one) => [one, `node:${one}`])
       .find((one) => Object.hasOwn(replace, one));

@@ -42,3 +42,17 @@ export function resolvePath(folder: string, relative: string): string {
   }
   return at;
 }
+
+const folders = new Map<string, string>();
+/** Programs can make up any number of file names. */
+const MAX_FOLDERS = 100_000;
+
+/** Like `dirname`, but gives the same string each time, which maps then need not hash again. */
+export function folderOf(file: string): string {
+  const known = folders.get(file);
+  if (known !== undefined) return known;
+  if (folders.size >= MAX_FOLDERS) folders.clear();
+  const folder = path.posix.dirname(file);
+  folders.set(file, folder);
+  return folder;
+}

@@ -28,16 +28,18 @@ export interface Package {
 const EXTENSIONS = ['.js', '.json', '.node', '.ts', '.tsx', '.mjs', '.cjs', '.mts', '.cts', '.jsx'];
 const RELATIVE = /^(\.\.?(\/|$)|\/)/;
 const PACKAGE_NAME = /^((?:@[^/]+\/)?[^/]+)(.*)$/;
+const UTF_8 = new TextDecoder();
 
 /** Decodes a text file, which some editors save with a byte order mark or as UTF-16. */
 export function textOf(bytes: Uint8Array): string {
   const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
   const encoding = mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
+  return (encoding === 'utf-8' ? UTF_8 : new TextDecoder(encoding)).decode(bytes);
 }
 
 function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
-  if (cache.has(key)) return cache.get(key)!;
+  const known = cache.get(key);
+  if (known !== undefined) return known;
   const value = compute();
   cache.set(key, value);
   return value;
@@ -46,7 +48,13 @@ function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
 /** Keeps its results, so the files must not change. */
 export class Resolver {
   readonly #image: Image;
-  readonly #found = new Map<string, string | null>();
+  /** By folder, and then by specifier. */
+  readonly #found: Record<ImportKind, Map<string, Map<string, string | null>>> = {
+    import: new Map(),
+    require: new Map(),
+  };
+  readonly #modulePaths = new Map<string, readonly string[]>();
+  readonly #packages = new Map<string, Package | null>();
   readonly #realPaths = new Map<string, string>();
   readonly #manifests = new Map<string, Manifest | null>();
   readonly #tsconfigs = new Map<string, Tsconfig | null>();
@@ -57,7 +65,8 @@ export class Resolver {
 
   /** Returns the real path of a module that a file in `folder` names, or null if there is none. */
   resolve(specifier: string, folder: string, kind: ImportKind): string | null {
-    return cached(this.#found, `${kind} ${folder}\0${specifier}`, () => {
+    const found = cached(this.#found[kind], folder, () => new Map());
+    return cached(found, specifier, () => {
       const file = this.#find(specifier, folder, kind);
       return file === null ? null : this.#realPath(file);
     });
@@ -65,12 +74,14 @@ export class Resolver {
 
   /** Returns the package that contains a folder. */
   packageOf(folder: string): Package | null {
-    for (const at of this.#ancestors(folder)) {
-      if (posix.basename(at) === 'node_modules') break;
-      const manifest = this.#manifest(at);
-      if (manifest !== null) return { folder: at, manifest };
-    }
-    return null;
+    return cached(this.#packages, folder, () => {
+      for (const at of this.#ancestors(folder)) {
+        if (posix.basename(at) === 'node_modules') break;
+        const manifest = this.#manifest(at);
+        if (manifest !== null) return { folder: at, manifest };
+      }
+      return null;
+    });
   }
 
   /** Returns the nearest tsconfig.json. Those of dependencies do not apply. */
@@ -92,10 +103,12 @@ export class Resolver {
   }
 
   /** Lists the folders in which packages are looked up. */
-  modulePaths(folder: string): string[] {
-    return this.#ancestors(folder)
-      .filter((at) => posix.basename(at) !== 'node_modules')
-      .map((at) => posix.join(at, 'node_modules'));
+  modulePaths(folder: string): readonly string[] {
+    return cached(this.#modulePaths, folder, () =>
+      this.#ancestors(folder)
+        .filter((at) => posix.basename(at) !== 'node_modules')
+        .map((at) => posix.join(at, 'node_modules')),
+    );
   }
 
   #ancestors(folder: string): string[] {
@@ -175,8 +188,9 @@ export class Resolver {
   }
 
   #asFile(path: string): string | null {
+    if (this.#kindOf(path) === 'file') return path;
     const source = path.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');
-    const names = [path, ...EXTENSIONS.map((extension) => path + extension), source, `${source}x`];
+    const names = [...EXTENSIONS.map((extension) => path + extension), source, `${source}x`];
     return names.find((name) => this.#kindOf(name) === 'file') ?? null;
   }
 

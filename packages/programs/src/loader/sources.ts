@@ -10,6 +10,7 @@ import type { PackageSettings } from './packages.ts';
 import { isOutside, PROJECT } from './paths.ts';
 import type { Project } from './project.ts';
 import { type ImportKind, Resolver, textOf } from './resolver.ts';
+import { ScriptCache } from './script-cache.ts';
 
 type Files = Image & Partial<Pick<Project, 'tool' | 'realPath'>>;
 
@@ -20,6 +21,7 @@ export class ProjectCode {
   /** The real files of modules that seedraft does not export, such as `seedraft` for programs. */
   readonly ownModules: Readonly<Record<string, string>>;
   readonly packages: PackageSettings;
+  readonly scripts: ScriptCache;
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
   readonly #texts = new Map<string, string>();
 
@@ -27,7 +29,9 @@ export class ProjectCode {
     image: Files,
     ownModules: ProjectCode['ownModules'] = {},
     packages: PackageSettings = { configFolder: PROJECT },
+    scripts = new ScriptCache(),
   ) {
+    this.scripts = scripts;
     this.image = image;
     this.resolver = new Resolver(image);
     this.ownModules = ownModules;
@@ -40,7 +44,7 @@ export class ProjectCode {
       tool: (from, name) => this.image.tool?.(from, name) ?? null,
       realPath: (path) => this.image.realPath?.(path) ?? null,
     };
-    return new ProjectCode({ ...tools, ...image }, this.ownModules, this.packages);
+    return new ProjectCode({ ...tools, ...image }, this.ownModules, this.packages, this.scripts);
   }
 
   text(file: string): string {
@@ -58,6 +62,10 @@ export class ProjectCode {
       source,
       resolver,
       (path) => this.image.tool?.(path, 'typescript') ?? null,
+      // What a program generates may differ in every run.
+      resolver === this.resolver && source === this.#texts.get(file)
+        ? this.scripts
+        : new ScriptCache(),
     );
     this.#compiled.set(file, { source, code });
     return code;

@@ -2,6 +2,7 @@
 import { version } from '../support/installation.ts';
 import { preload } from '../support/preload.ts';
 import { commandLine } from '../support/shell.ts';
+import { SIMULATING, SIMULATOR_FLAGS } from '../support/simulator-flags.ts';
 import { terminalWidth } from '../testbed/reporters/layout.ts';
 import { CliCommand } from './command.ts';
 
@@ -113,19 +114,6 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Commands that need all other commands to be loaded. */
 const NEED_ALL_COMMANDS = ['completion', 'help'];
 
-/** Commands that spend their time in the simulator or the checker. */
-const SIMULATING = [
-  'fuzz',
-  'races',
-  'explain',
-  'run',
-  'replay',
-  'shrink',
-  'report',
-  'explore',
-  'check',
-];
-
 /** Builds the program for the first word of the command line. Without one, loads all commands. */
 export async function program(requested: string | undefined): Promise<CliCommand> {
   const root = new CliCommand('seedraft')
@@ -160,10 +148,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
   }
 
   // After the imports, since a changed flag makes Node compile its own modules anew.
-  if (isSimulating) {
-    const { SIMULATOR_FLAGS } = await import('../support/simulator-flags.ts');
-    (await import('../support/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
-  }
+  if (isSimulating) (await import('../support/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
 
   for (const command of root.commands) {
     command.allowExcessArguments(false);

@@ -1,8 +1,8 @@
 /** Imports a user's bundled code, and describes errors in it with file and position. */
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { Bundle } from './bundle.ts';
 import { UsageError } from './exit-codes.ts';
+import { importBundle } from './link-bundle.ts';
 
 /** Returns the default export of a bundle. Throws UsageError if its code throws. */
 export async function importDefault(
@@ -11,7 +11,7 @@ export async function importDefault(
 ): Promise<unknown> {
   process.setSourceMapsEnabled(true);
   try {
-    return defaultOf(await import(pathToFileURL(module).href + (instance && `?${instance}`)));
+    return defaultOf(await importBundle(module, instance));
   } catch (error) {
     throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
   }

@@ -1,6 +1,19 @@
 /** V8 flags of a process that simulates. Members have others: server/serve/v8-flags.ts. */
 import type { V8Flags } from './v8-flags.ts';
 
+/** Commands that spend their time in the simulator or the checker. */
+export const SIMULATING = [
+  'fuzz',
+  'races',
+  'explain',
+  'run',
+  'replay',
+  'shrink',
+  'report',
+  'explore',
+  'check',
+];
+
 /**
  * The simulator has thousands of lukewarm functions, and with V8's defaults the optimising compiler
  * takes a third of a short campaign. These only change when and how much it optimises.

@@ -82,7 +82,12 @@ export class Tree {
   isChanged(path: string): boolean {
     let at = this.root;
     let origin = '';
-    for (const name of namesOf(path)) {
+    // Every `require` asks this, and most paths end at a folder that nobody has looked into.
+    for (let start = 0, end = 0; start < path.length; start = end + 1) {
+      end = path.indexOf('/', start);
+      if (end === -1) end = path.length;
+      if (end === start) continue;
+      const name = path.slice(start, end);
       const inode = at.entries.get(name);
       if (inode === undefined) return false;
       origin += `/${name}`;

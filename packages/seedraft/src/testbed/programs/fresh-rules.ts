@@ -2,12 +2,11 @@
  * Gives each run its own evaluation of the config. A rule that keeps a variable would otherwise
  * see what earlier runs left in it, and a failure would not replay.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
-import { threadId } from 'node:worker_threads';
+import { readFileSync } from 'node:fs';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { repeatable } from '#programs';
 import { defaultOf } from '../../support/import-bundle.ts';
+import { importBundle } from '../../support/link-bundle.ts';
 
 /** What `withPrograms` has appended to the module. */
 const ADDED = /\nexport const seedraftLocation = (?![\s\S]*\n\/\/# sourceMappingURL=)[\s\S]*$/;
@@ -20,11 +19,9 @@ export async function freshRules(
     return () => Promise.resolve(first);
   }
 
-  const file = `${module}.${threadId}.mjs`;
-  writeFileSync(file, repeatable(readFileSync(module, 'utf8').replace(ADDED, '\n')));
-  const { default: evaluate } = (await import(pathToFileURL(file).href)) as {
+  const text = repeatable(readFileSync(module, 'utf8').replace(ADDED, '\n'));
+  const { default: evaluate } = (await importBundle(module, 'rules', text)) as {
     readonly default: () => Promise<{ readonly default: unknown }>;
   };
-  rmSync(file);
   return async () => defaultOf(await evaluate()) as ProgramsConfig;
 }

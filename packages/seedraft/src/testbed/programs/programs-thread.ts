@@ -1,5 +1,6 @@
 /** The thread in which programs run, as its caller sees it. It has one request at a time. */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { ownCode } from '../../support/own-code.ts';
 import type { Answer, Progress, Request, Work } from './work.ts';
 
 /** The real time after which a callback of a program counts as an endless loop. */
@@ -12,7 +13,13 @@ type Woken = ReturnType<typeof Atomics.wait>;
 type Exchange = Generator<number, Answer, Woken>;
 
 const { waitAsync } = Atomics as unknown as {
-  waitAsync(this: void, array: Int32Array, index: number, value: number, ms: number): { readonly value: Woken | Promise<Woken> };
+  waitAsync(
+    this: void,
+    array: Int32Array,
+    index: number,
+    value: number,
+    ms: number,
+  ): { readonly value: Woken | Promise<Woken> };
 };
 
 export class ProgramsThread {
@@ -23,6 +30,8 @@ export class ProgramsThread {
   isClosed = false;
 
   constructor(bundle: Work['bundle']) {
+    // The thread needs most of the same modules.
+    ownCode?.scripts.save({ isEarly: true });
     const [port, errorPort] = [this.#work.port2, this.#errors.port2];
     this.#guard = new Worker(new URL('./guard.js', import.meta.url), {
       workerData: { bundle, signal: this.#signal, port, errorPort },
@@ -60,7 +69,8 @@ export class ProgramsThread {
     this.#work.port1.postMessage(request);
     const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
     let answer = yield* this.#receive(limit);
-    for (; 'progress' in answer; answer = yield* this.#receive(limit)) onProgress?.(answer.progress);
+    for (; 'progress' in answer; answer = yield* this.#receive(limit))
+      onProgress?.(answer.progress);
     if ('error' in answer || answer.isLast) void this.close();
     return answer;
   }

@@ -67,7 +67,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   /** Runs a plan of a campaign, without blocking. The campaign reports what there is to warn of. */
   async playLater(plan: Plan): Promise<RunResult> {
     const answer = await this.#thread().askLater({ plan, options: {}, isRecorded: false });
-    return valueOf<RunAnswer>(answer).result;
+    return unwrap<RunAnswer>(answer).result;
   }
 
   /** Ends the thread. The next request starts one that has run nothing. */
@@ -111,7 +111,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 
   #request<T>(request: Request, onProgress?: OnProgress): T {
-    return valueOf(this.#thread().ask(request, onProgress));
+    return unwrap(this.#thread().ask(request, onProgress));
   }
 
   #thread(): ProgramsThread {
@@ -120,7 +120,7 @@ export class RemotePrograms implements RecordingPrograms, Attachments {
   }
 }
 
-function valueOf<T>(answer: Answer): T {
+function unwrap<T>(answer: Answer): T {
   if (!('error' in answer)) return answer.value as T;
   throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
 }

@@ -1,5 +1,4 @@
 /** The entry point of the thread in which programs run. */
-import { preload } from '../../support/preload.ts';
+import { importCached } from '../../support/import-cached.ts';
 
-preload(new URL('./thread.js', import.meta.url));
-await import('./thread.ts');
+await importCached(new URL('./thread.js', import.meta.url));

@@ -1,8 +1,7 @@
 /**
- * The entry point of the thread in which programs run. It runs only as compiled code. The caller is
- * in remote.ts.
+ * The thread in which programs run. It runs only as compiled code. The caller is in remote.ts.
  */
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
 import type { RecordedEvent, RunResult } from 'seedraft/sim';
@@ -17,11 +16,14 @@ import {
   playReplies,
   RealServers,
   realPathOf,
+  ScriptCache,
   ServerError,
   withProjectPaths,
 } from '#programs';
 import { Run, rangeOf } from '#simulator';
 import { UsageError } from '../../support/exit-codes.ts';
+import { importBundle } from '../../support/link-bundle.ts';
+import { ownCode } from '../../support/own-code.ts';
 import { runBundle } from '../config/load.ts';
 import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
 import type { Added } from './bundle.ts';
@@ -53,7 +55,7 @@ const VERIFIED_EVERY = 16;
 
 async function load() {
   const config = (await runBundle(bundle)) as ProgramsConfig;
-  const added = (await import(pathToFileURL(bundle.module).href)) as Added;
+  const added = (await importBundle(bundle.module, '')) as Added;
   const { seedraftPrograms, seedraftFiles: copies, seedraftLayout: layout } = added;
   const programs = new Map(
     Object.entries(seedraftPrograms).map(([file, text]) => [
@@ -68,7 +70,8 @@ async function load() {
   const files = projectOf(added.seedraftLocation, layout);
   const { replace = {}, addons = [] } = config;
   const packages = { replace, addons, configFolder: layout.configFolder };
-  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES, packages) };
+  const scripts = new ScriptCache(added.seedraftLocation.root);
+  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES, packages, scripts) };
   const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
   const servers = new RealServers(config, { ...project, realFolder });
   return { loaded: { config, programs, copies, hidesMembers, project }, files, servers };
@@ -111,6 +114,9 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
     return run.step();
   }).finally(() => system.races?.stop());
   runs += 1;
+  // Before the answer, since the process may end right after it.
+  ownCode?.scripts.save();
+  if ('project' in first) first.project?.code.scripts.save();
   const isSampled =
     plan.races === undefined && (runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0);
   const isVerified = isSampled || (options.record?.choices && !isRecorded);
