@@ -1,12 +1,12 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `tables`, `live` and `failover` take minutes, and run only if
+ * fails for being slow. `campaigns`, `services`, `tables`, `live` and `failover` take minutes, and run only if
  * they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
-import { benchCampaigns } from './campaigns/report.ts';
+import { benchCampaigns, reportServices } from './campaigns/report.ts';
 import { benchClient } from './client.ts';
 import { benchCore } from './core.ts';
 import { benchFailover } from './failover.ts';
@@ -40,11 +40,12 @@ const say = (line: string): void => {
 };
 const report: Record<string, unknown> = { node: process.version, cpu: cpus()[0]?.model ?? '' };
 
-const method = ['campaigns', 'failover'].includes(positionals.join())
+const method = ['campaigns', 'services', 'failover'].includes(positionals.join())
   ? ''
   : `; medians of ${rounds} interleaved rounds`;
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
+if (positionals.includes('services')) report.services = await reportServices(values, say);
 if (positionals.includes('tables')) report.tables = await benchTransfers(rounds, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
 if (positionals.includes('failover')) {

@@ -1,4 +1,4 @@
-/** Runs `seedraft fuzz` of a build as a user would, in a new project and with empty caches. */
+/** Runs `seedraft fuzz` of a build as a user would. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -25,6 +25,7 @@ export interface Fuzz {
 export interface Fuzzed {
   /** The last reading. Its figures are NaN if there was none. */
   readonly reading: Reading;
+  readonly wallSeconds: number;
   readonly runs: number;
   readonly events: number;
   /** Operations that a cluster acknowledged. */
@@ -45,44 +46,55 @@ export async function inTemporaryFolder<T>(action: (folder: string) => Promise<T
   }
 }
 
-export function fuzz({ build, args, project, isEnough }: Fuzz): Promise<Fuzzed> {
-  return inTemporaryFolder(async (folder) => {
+/** Runs in a new project, with empty caches. */
+export function fuzz(command: Fuzz): Promise<Fuzzed> {
+  const { build, project } = command;
+  return inTemporaryFolder((folder) => {
     if (project !== undefined) cpSync(project, folder, { recursive: true });
     writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
-    for (const name of ['node_modules', '.cache']) mkdirSync(path.join(folder, name));
+    mkdirSync(path.join(folder, 'node_modules'));
     symlinkSync(build, path.join(folder, 'node_modules/seedraft'));
-
-    const cache = path.join(folder, '.cache');
-    const bin = path.join(build, 'packages/seedraft/bin/seedraft.js');
-    const words = [
-      '--require',
-      fileURLToPath(PROBE),
-      bin,
-      'fuzz',
-      ...args,
-      '--workers',
-      '1',
-      '--json',
-    ];
-    const child = spawn(process.execPath, words, {
-      cwd: folder,
-      env: { PATH: process.env.PATH, XDG_CACHE_HOME: cache, TMPDIR: cache },
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
-    });
-    const ended = Promise.all([text(child.stdout!), text(child.stderr!), once(child, 'close')]);
-
-    let reading: Reading = { seconds: NaN, megabytes: NaN };
-    for await (const line of createInterface(child.stdio[3] as Readable)) {
-      if (child.killed) continue;
-      reading = JSON.parse(line) as Reading;
-      if (isEnough?.(reading)) child.kill('SIGKILL');
-    }
-
-    const [stdout, stderr, [code]] = await ended;
-    const json = (stdout.startsWith('{') ? JSON.parse(stdout) : {}) as Record<string, number>;
-    const { runs = 0, events = 0, ops = 0, verdict, error } = json;
-    const why = verdict ?? error ?? stderr.trim().split('\n')[0];
-    const problem = GOOD_EXITS.includes(code) && runs > 0 ? null : `exit ${code}: ${why}`;
-    return { reading, runs, events, ops, problem };
+    return fuzzIn(folder, path.join(folder, '.cache'), command);
   });
+}
+
+export async function fuzzIn(
+  folder: string,
+  cache: string,
+  { build, args, isEnough }: Fuzz,
+): Promise<Fuzzed> {
+  mkdirSync(cache, { recursive: true });
+  const began = performance.now();
+  const bin = path.join(build, 'packages/seedraft/bin/seedraft.js');
+  const words = [
+    '--require',
+    fileURLToPath(PROBE),
+    bin,
+    'fuzz',
+    ...args,
+    '--workers',
+    '1',
+    '--json',
+  ];
+  const child = spawn(process.execPath, words, {
+    cwd: folder,
+    env: { PATH: process.env.PATH, XDG_CACHE_HOME: cache, TMPDIR: cache },
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  });
+  const ended = Promise.all([text(child.stdout!), text(child.stderr!), once(child, 'close')]);
+
+  let reading: Reading = { seconds: NaN, megabytes: NaN };
+  for await (const line of createInterface(child.stdio[3] as Readable)) {
+    if (child.killed) continue;
+    reading = JSON.parse(line) as Reading;
+    if (isEnough?.(reading)) child.kill('SIGKILL');
+  }
+
+  const [stdout, stderr, [code]] = await ended;
+  const json = (stdout.startsWith('{') ? JSON.parse(stdout) : {}) as Record<string, number>;
+  const { runs = 0, events = 0, ops = 0, verdict, error } = json;
+  const why = verdict ?? error ?? stderr.trim().split('\n')[0];
+  const problem = GOOD_EXITS.includes(code) && runs > 0 ? null : `exit ${code}: ${why}`;
+  const wallSeconds = (performance.now() - began) / 1000;
+  return { reading, wallSeconds, runs, events, ops, problem };
 }

@@ -6,6 +6,7 @@ import { ROOT } from '../../mutants/root.ts';
 import { median } from '../rounds.ts';
 import { BUGS, type BugTimes, benchBug, CAP, ROOTS, type Search } from './bugs.ts';
 import { benchGrowth, type Growth } from './growth.ts';
+import { benchServices, type Pair } from './services.ts';
 import { benchThroughput, type Speed, SUBJECTS, type Throughput } from './throughput.ts';
 
 export interface CampaignFlags {
@@ -16,6 +17,7 @@ export interface CampaignFlags {
 }
 
 const BASELINE = '0.2.0';
+const SERVICES_BASELINE = '0.3.0';
 const PARTS = [...SUBJECTS, 'bugs', 'growth'];
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en');
@@ -75,6 +77,23 @@ export async function benchCampaigns(
     report.growth = all;
   }
   return report;
+}
+
+/** `npm run bench -- services`. */
+export async function reportServices(
+  { build }: CampaignFlags,
+  say: (line: string) => void,
+): Promise<Pair[]> {
+  const builds = { baseline: folderOf(SERVICES_BASELINE), measured: folderOf(build ?? ROOT) };
+  say(`\nservices of ${build ?? 'this build'} against ${SERVICES_BASELINE}: warm, one worker`);
+  const pairs: Pair[] = [];
+  await benchServices(builds, (pair) => {
+    const { what, measured, baseline } = pair;
+    const [ours, theirs] = [measured, baseline].map((value) => value.toPrecision(3));
+    say(`  ${what}: ${ours} against ${theirs}, ${(measured / baseline).toFixed(2)}x`);
+    pairs.push(pair);
+  });
+  return pairs;
 }
 
 function throughputLines(subject: string, { baseline, measured, ratios }: Throughput): string {

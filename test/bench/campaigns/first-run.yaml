@@ -1,0 +1,2 @@
+name: first-run
+workload: { for: 1s, clients: 1, rate: 10 }
