@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- --json] [core|simulator|programs|servers|check|store|client|machine]` measures
  * each speed beside another implementation or a baseline in the same run. It only prints, and never
- * fails for being slow. `campaigns`, `services`, `tables`, `live` and `failover` take minutes, and run only if
- * they are named.
+ * fails for being slow. `campaigns`, `services`, `tables`, `live` and `failover` take minutes, and
+ * run only if they are named.
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
