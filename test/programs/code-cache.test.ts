@@ -63,6 +63,18 @@ test('bytecode is written once, and keeps no value', () => {
   expect(entries().map((file) => statSync(file).ino)).toEqual([ino]);
 });
 
+test('bytecode from before any run is written once, and again after a run', () => {
+  const scripts = new ScriptCache('project');
+  scripts.compile('/a.js', 'return 1', SCRIPT_FORM);
+  const inodeAfter = (action: () => unknown): number => {
+    action();
+    return statSync(entries()[0]).ino;
+  };
+  const early = inodeAfter(() => scripts.save({ isEarly: true }));
+  expect(inodeAfter(() => scripts.save({ isEarly: true }))).toBe(early);
+  expect(inodeAfter(() => command('return 1'))).not.toBe(early);
+});
+
 test('bytecode is stale after an edit of the same length, which V8 would not notice', () => {
   expect(['return 1', 'return 2', 'return 2', 'return 1'].map(command)).toEqual([
     [1, 'compiled'],

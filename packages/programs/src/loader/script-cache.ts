@@ -41,6 +41,7 @@ export class ScriptCache {
   #entries: Map<string, Entry> | null = null;
   readonly #used = new Set<string>();
   readonly #unsaved = new Map<string, Unsaved>();
+  #isSavedEarly = false;
 
   /** Without a name, nothing is kept. V8 refuses bytecode that was made under other flags. */
   constructor(name?: string) {
@@ -70,7 +71,9 @@ export class ScriptCache {
 
   /** Adds what had to be compiled to the cache, which other threads may have added to as well. */
   save({ isEarly = false } = {}): void {
-    if (this.#unsaved.size === 0) return;
+    // Every new thread asks for an early save, which takes long and would add little.
+    if (this.#unsaved.size === 0 || (isEarly && this.#isSavedEarly)) return;
+    this.#isSavedEarly ||= isEarly;
     const entries = this.#read();
     for (const [filename, { script, ...rest }] of this.#unsaved) {
       const [other, bytecode] = [entries.get(filename), script.createCachedData()];
