@@ -3,9 +3,10 @@
  * the shortest timeout and none before it. Pre-candidates whose requests cross do not split the
  * vote. Every other wait is drawn.
  */
-import { Raft } from 'seedraft/core';
+import { firstConfiguration, Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, Subject } from './subject.ts';
+import { member } from './world.ts';
 
 const CONFIG = {
   electionTimeoutMin: 1000,
@@ -31,6 +32,23 @@ describe('followers take turns', () => {
   it.each([{}, { leaseReads: true }])('after a silent leader (%o)', (config) => {
     const waits = [5, 4, 3, 2].map((leader) => waitOf(follower(leader, FIVE, config)));
     expect(waits).toEqual([1010, 1177, 1343, 1510]);
+  });
+
+  it('beginning with the id after that of the leader', () => {
+    const waits = [3, 4, 5, 1].map((id) => {
+      const raft = Raft.create({ id, voters: FIVE, config: CONFIG, at: 0 });
+      const rpc = { ...append([0, 0], []), from: 2, to: id, term: 1 };
+      raft.step({ type: 'Receive', at: 0, rpc });
+      return raft.electionDeadline;
+    });
+    expect(waits).toEqual([1010, 1177, 1343, 1510]);
+  });
+
+  it('unless another voter has a higher priority', () => {
+    const configuration = firstConfiguration([member(1), member(2, 'voter', 5), member(3)]);
+    const subject = new Subject({ term: 3, log: [3], configuration, config: CONFIG });
+    subject.ask(append([1, 3], [], { from: 3 }));
+    expect(waitOf(subject)).toBeGreaterThanOrEqual(CONFIG.electionTimeoutMax);
   });
 
   it('after a dead leader', () => {
@@ -95,6 +113,13 @@ describe('when pre-votes cross', () => {
     } as const;
     raft.step({ type: 'Receive', at, rpc });
     expect(raft.role).toBe('follower');
+  });
+
+  it('nobody withdraws for a rival whom it refuses', () => {
+    const subject = follower(3);
+    subject.wait(waitOf(subject));
+    const [reply] = only(subject.ask({ ...request(2), term: 3 }), 'PreVoteReply');
+    expect([reply!.voteGranted, subject.raft.role]).toEqual([false, 'pre-candidate']);
   });
 
   it('nobody withdraws in a later attempt', () => {

@@ -191,6 +191,13 @@ test('a package above the project loads with its files, and nothing else there i
   expect((await inSimulator(files, { root: 'app' })).lines).toEqual(['beside false']);
 });
 
+test('a change to `module.paths` stays in its process', async () => {
+  const files = {
+    'main.cjs': "console.log(module.paths.includes('/x')); module.paths.push('/x');",
+  };
+  expect((await inSimulator(files, { machines: 2 })).lines).toEqual(['false', 'false']);
+});
+
 test('files saved with a byte order mark, as UTF-16 or with CRLF load', async () => {
   const { lines } = await inSimulator({
     'main.mjs': '\ufeffimport a from "./a.cjs";\r\nconsole.log(a);\r\n',
