@@ -1,5 +1,5 @@
 /** Proves: a command that starts from cached bytecode does what one does that Node loads. */
-import { readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { runSeedraft } from '../tools/command.ts';
@@ -59,6 +59,13 @@ test('a run is the same cold and warm, and sees an upgrade of a package', async 
   writeFileSync(file, "module.exports = 'new';");
   utimesSync(file, mtime, mtime);
   expect((await run()).sentence).toBe(cold.sentence.replace('old', 'new'));
+});
+
+test('a config may import seedraft/vitest, which only Node can load', async () => {
+  const cwd = projectWith("console.log('up');");
+  appendFileSync(path.join(cwd, 'seedraft.config.js'), "import 'seedraft/vitest';");
+  const { stdout, stderr } = await runSeedraft({ cwd }, 'run', 'calm', '--seed', '1');
+  expect(stdout, stderr).toContain('one copy up');
 });
 
 test('a campaign ends a program that never returns', async () => {

@@ -10,6 +10,8 @@ import { ownCode } from './own-code.ts';
 
 const INSTALLATION = new URL('../../../..', import.meta.url).href;
 const IMPORTED = /(?<=\b(?:from |import[ (]))"(file:[^"]+\.js)"/g;
+/** It imports vitest, which cannot be required. Its matchers keep no state. */
+const NEEDS_NODE = new URL('../subpaths/vitest.js', import.meta.url).href;
 const EXPORTS = 'seedraft.exports';
 
 /** By URL, for the modules below. */
@@ -37,7 +39,7 @@ export async function importBundle(
 
   let linked = text ?? readFileSync(module, 'utf8');
   for (const [, url = ''] of ownCode === undefined ? [] : linked.matchAll(IMPORTED)) {
-    if (!url.startsWith(INSTALLATION)) continue;
+    if (!url.startsWith(INSTALLATION) || url === NEEDS_NODE) continue;
     const passing = JSON.stringify(await passingOn(url, ownCode!));
     linked = linked.replaceAll(IMPORTED, (whole, one) => (one === url ? passing : whole));
   }
