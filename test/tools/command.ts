@@ -1,10 +1,9 @@
 /** Runs `seedraft`, or another program, until it exits. */
 import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import path from 'node:path';
+import { ROOT } from '../mutants/root.ts';
 
-export const BIN = fileURLToPath(
-  new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url),
-);
+export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 
 export interface Exited {
   /** The exit code, or -1 if a signal ended the program. */
