@@ -34,6 +34,14 @@ describe('followers take turns', () => {
     expect(waits).toEqual([1010, 1177, 1343, 1510]);
   });
 
+  it('and their status counts the time from the last message of the leader', () => {
+    const statuses = [5, 2].map((leader) => follower(leader, FIVE).raft.status());
+    expect(statuses).toMatchObject([
+      { electionTimeout: 1010, electionElapsed: 0 },
+      { electionTimeout: 1510, electionElapsed: 0 },
+    ]);
+  });
+
   it('beginning with the id after that of the leader', () => {
     const waits = [3, 4, 5, 1].map((id) => {
       const raft = Raft.create({ id, voters: FIVE, config: CONFIG, at: 0 });

@@ -134,7 +134,7 @@ export function hearLeader(raft: RaftState, from: MemberId): boolean {
  * shortest timeout. That needs voters who object while they still hear the leader, or one bad link
  * would depose it sooner. Elections that follow a failed one always use drawn timeouts.
  */
-function timeoutForLeader(raft: RaftState): number {
+export function timeoutForLeader(raft: RaftState): number {
   const { preVote, checkQuorum, electionTimeoutMin, electionTimeoutMax } = raft.config;
   if (!preVote || !checkQuorum || priorityHandicap(raft) > 0) return raft.electionTimeout;
   return turnBetween(raft, electionTimeoutMin, electionTimeoutMax);

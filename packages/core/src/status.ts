@@ -6,6 +6,7 @@ import type { Configuration, MemberId } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
 import type { Index, Role, SnapshotMetadata, Term } from './message.ts';
 import type { ProgressState } from './progress.ts';
+import { timeoutForLeader } from './role.ts';
 import type { RaftState } from './state.ts';
 import { configurationIndexInForce, configurationInForce } from './tracker.ts';
 
@@ -51,7 +52,7 @@ export interface Status {
   /** Whether it is a voter in a configuration that may be in force. */
   readonly isElectable: boolean;
   /**
-   * The election timeout as drawn, and the part of it that has passed without hearing from a
+   * The election timeout in force, and the part of it that has passed without hearing from a
    * leader, in ms; a leader waits for none.
    */
   readonly electionTimeout: number;
@@ -59,6 +60,8 @@ export interface Status {
 }
 
 export function statusOf(raft: RaftState): Status {
+  const hasLeader = raft.role === 'follower' && raft.leader !== 0;
+  const electionTimeout = hasLeader ? timeoutForLeader(raft) : raft.electionTimeout;
   return {
     id: raft.id,
     role: raft.role,
@@ -80,8 +83,8 @@ export function statusOf(raft: RaftState): Status {
     transferringTo: raft.role === 'leader' ? (raft.transfer?.target ?? 0) : 0,
     whyNotLeader: whyNotLeader(raft),
     isElectable: raft.electable,
-    electionTimeout: raft.electionTimeout,
-    electionElapsed: Math.max(0, raft.electionTimeout - (raft.electionDeadline - raft.now)),
+    electionTimeout,
+    electionElapsed: Math.max(0, electionTimeout - (raft.electionDeadline - raft.now)),
   };
 }
 
