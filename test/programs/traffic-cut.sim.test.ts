@@ -45,7 +45,7 @@ test('a cut whose message never comes is reported as such', () => {
 
 test('a cut spares the servers that are not its target', () => {
   expect(cut({ target: 'app-1', how: 'close' }).outputs[0]).toBe('a part');
-  expect(() => cut({ target: 'client-1' })).toThrow(/never struck/);
+  expect(() => cut({ target: 'unused-1' })).toThrow(/never struck/);
 });
 
 test('random faults find a client that hangs when a response breaks, and explain it', async () => {
