@@ -26,6 +26,7 @@ interface Finding {
 }
 
 const TWICE = /succeeds twice/;
+const WRONG_DATA = /leaves? wrong data/;
 const OF_BOTH_VERSIONS = {
   invite: /invitation: 2 new rows instead of 1/,
   'accept + leave': /session\.activeOrganizationId/,
@@ -44,7 +45,19 @@ const APPLICATIONS: readonly Application[] = [
     },
   },
   { name: 'better-auth', packages: ['better-auth@1.7.30', 'pg@8.23.1'], races: OF_BOTH_VERSIONS },
-  { name: 'vendure', packages: ['@vendure/core@3.8.2', 'pg@8.23.1'], races: {} },
+  {
+    name: 'vendure',
+    packages: ['@vendure/core@3.8.2', 'pg@8.23.1'],
+    races: {
+      pay: TWICE,
+      register: WRONG_DATA,
+      'add an item': WRONG_DATA,
+      'add another': WRONG_DATA,
+      'add another + choose shipping': WRONG_DATA,
+      'choose shipping': WRONG_DATA,
+      'check out': TWICE,
+    },
+  },
   {
     name: 'authjs',
     packages: ['@auth/express@0.12.3', '@auth/pg-adapter@1.11.3', 'express@5.3.0', 'pg@8.23.1'],
