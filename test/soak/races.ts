@@ -26,7 +26,6 @@ interface Finding {
 }
 
 const TWICE = /succeeds twice/;
-const WRONG_DATA = /leaves? wrong data/;
 const OF_BOTH_VERSIONS = {
   invite: /invitation: 2 new rows instead of 1/,
   'accept + leave': /session\.activeOrganizationId/,
@@ -49,13 +48,13 @@ const APPLICATIONS: readonly Application[] = [
     name: 'vendure',
     packages: ['@vendure/core@3.8.2', 'pg@8.23.1'],
     races: {
-      pay: TWICE,
-      register: WRONG_DATA,
-      'add an item': WRONG_DATA,
-      'add another': WRONG_DATA,
-      'add another + choose shipping': WRONG_DATA,
-      'choose shipping': WRONG_DATA,
-      'check out': TWICE,
+      pay: /payment: 2 new rows instead of 1/,
+      register: /user: 2 new rows instead of 1/,
+      'add an item': /order: 2 new rows instead of 1/,
+      'add another': /order_line\.quantity: \+1 instead of \+2/,
+      'add another + choose shipping': /order\.shipping: no change/,
+      'choose shipping': /shipping_line: 2 new rows instead of 1/,
+      'check out': /history_entry: 2 new rows instead of 1/,
     },
   },
   {

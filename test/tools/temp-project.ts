@@ -18,7 +18,9 @@ export class TempProject {
 
   async seedraft(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     const { code, stdout, stderr } = await runSeedraft({ cwd: this.path, env }, ...args);
-    return { code, text: stdout + stderr };
+    // On a slow host, progress on stderr would follow the JSON.
+    const isJson = args.includes('--json') && stdout !== '';
+    return { code, text: isJson ? stdout : stdout + stderr };
   }
 
   remove(): void {
