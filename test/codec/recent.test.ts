@@ -35,7 +35,7 @@ const value = fc.oneof(
   fc.constantFrom(new Uint8Array(3000).fill(1), new Uint8Array(70_000).fill(2)),
 );
 const step = fc.oneof(
-  fc.tuple(fc.constantFrom('set', 'add', 'replace'), name, value),
+  fc.tuple(fc.constantFrom('set', 'add', 'replace', 'offer'), name, value),
   fc.tuple(fc.constant('delete'), name),
   fc.tuple(fc.constant('clear')),
 );
@@ -83,4 +83,20 @@ test('a packed map keeps names and values as they are, until it is full', () => 
   expect(map.get('key 1\xff')).toEqual(new Uint8Array(2));
   map.clear();
   expect(map.has('key 1\xff')).toBe(false);
+});
+
+test('offered items are kept while there is space, evict nothing, and leave room for reads', () => {
+  const recent = new Recent(() => new SizedMap<number>(100, () => 10));
+  const keys = (kind: string, length: number) => Array.from({ length }, (_, i) => `${kind} ${i}`);
+  const cached = (all: string[]) => all.filter((key) => recent.has(key));
+  for (const key of keys('written', 50)) recent.offer(key, 1);
+  recent.add('read 0', 1);
+  for (const key of keys('later', 50)) recent.offer(key, 1);
+  for (const key of keys('read', 10)) recent.add(key, 1);
+  expect(cached(keys('written', 50))).toEqual(keys('written', 10));
+  expect(cached(keys('later', 50))).toEqual([]);
+  expect(cached(keys('read', 10))).toEqual(keys('read', 10));
+
+  recent.offer('written 0', 2);
+  expect(recent.get('written 0')).toBe(2);
 });

@@ -18,8 +18,9 @@ export interface BoundedMap<T> {
 export class Recent<T> {
   #young: BoundedMap<T>;
   #old: BoundedMap<T>;
-  #isFull = false;
-  #added = 0;
+  /** The first swap evicts nothing, since the old generation is still empty. */
+  #swaps = 0;
+  #draw = 0;
 
   constructor(createGeneration: () => BoundedMap<T>) {
     this.#young = createGeneration();
@@ -44,7 +45,7 @@ export class Recent<T> {
     const old = this.#old;
     this.#old = this.#young;
     this.#young = old;
-    this.#isFull = true;
+    this.#swaps += 1;
     old.clear();
     // The item may be too large for a generation. Then its previous value must go too.
     if (!old.set(key, item)) this.#old.delete(key);
@@ -55,13 +56,19 @@ export class Recent<T> {
    * evict others.
    */
   add(key: string, item: T): void {
-    this.#added += 1;
-    if (!this.#isFull || this.#added % ADMIT_ONE_IN === 0) this.set(key, item);
+    // A counter could fall into step with keys that are used in a cycle, and never admit some.
+    this.#draw = (Math.imul(this.#draw, 1664525) + 1013904223) | 0;
+    if (this.#swaps < 2 || (this.#draw >>> 24) % ADMIT_ONE_IN === 0) this.set(key, item);
   }
 
   /** Updates an item only if it is cached, so that writes do not evict items that are read. */
   replace(key: string, item: T): void {
     if (this.#young.has(key) || this.#old.has(key)) this.set(key, item);
+  }
+
+  /** Like `replace`, but also stores a new item while the first generation has space for it. */
+  offer(key: string, item: T): void {
+    if (this.#swaps > 0 || !this.#young.set(key, item)) this.replace(key, item);
   }
 
   delete(key: string): void {
@@ -72,7 +79,7 @@ export class Recent<T> {
   clear(): void {
     this.#young.clear();
     this.#old.clear();
-    this.#isFull = false;
+    this.#swaps = 0;
   }
 }
 

@@ -86,7 +86,9 @@ export class RowTable implements Rows {
   put(key: string, value: Uint8Array, content?: Uint8Array): void {
     const name = MACHINE_ROWS + key;
     this.write(name, value, content);
-    this.#cache.replace(name, value);
+    // The value beside a content is its metadata, which the next write of the row reads.
+    if (content === undefined) this.#cache.replace(name, value);
+    else this.#cache.offer(name, value);
     if (this.#areas === null) return;
     for (const area of this.#areas) area.write(key, { key, value, content });
   }
@@ -99,7 +101,8 @@ export class RowTable implements Rows {
 
   drop(prefix: string): void {
     const name = MACHINE_ROWS + prefix;
-    this.#unwritten.drop(name);
+    // The sweep removes only the rows that it finds on the disk from the cache.
+    for (const unwritten of this.#unwritten.drop(name)) this.#cache.delete(unwritten);
     this.#dropped = [...this.#dropped, name];
   }
 

@@ -23,12 +23,12 @@ export class RowWrites implements Iterable<RowWrite> {
     this.#rows.set(name, row);
   }
 
-  /** Forgets all whose names begin with `prefix`. */
-  drop(prefix: string): void {
+  /** Forgets all whose names begin with `prefix`, and returns these names. */
+  drop(prefix: string): readonly string[] {
     this.#names = null;
-    for (const name of this.#rows.keys()) {
-      if (name.startsWith(prefix)) this.#rows.delete(name);
-    }
+    const names = [...this.#rows.keys()].filter((name) => name.startsWith(prefix));
+    for (const name of names) this.#rows.delete(name);
+    return names;
   }
 
   [Symbol.iterator](): Iterator<RowWrite> {
