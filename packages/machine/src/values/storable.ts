@@ -96,7 +96,8 @@ class Walk implements Traits {
   #repeated = 0;
   readonly #maxDepth: number;
   readonly #isState: boolean;
-  readonly #visited = new Map<object, number>();
+  /** Made at the first object, since many inputs and results have none. */
+  #visited: Map<object, number> | null = null;
   /** The deepest level below the object being visited. */
   #deepest = 0;
 
@@ -134,6 +135,7 @@ class Walk implements Traits {
   }
 
   #visit(object: object, depth: number): Problem | null {
+    this.#visited ??= new Map();
     const known = this.#visited.get(object);
     if (known === BEING_VISITED) return refuse('it contains itself. Refer to it by an id');
     const reached = depth + (known === undefined ? 1 : known % LEVELS);
@@ -184,8 +186,8 @@ class Walk implements Traits {
   }
 
   #problemInRecord(record: object, depth: number): Problem | null {
-    for (const key of Reflect.ownKeys(record)) {
-      if (typeof key === 'symbol') return refuse('one of its keys is a symbol');
+    // `Reflect.ownKeys` takes twice as long as asking for names and symbols apart.
+    for (const key of Object.getOwnPropertyNames(record)) {
       this.length += key.length;
       this.needsEscapes ||= needsEscapeAsKey(key);
 
@@ -196,7 +198,8 @@ class Walk implements Traits {
           : refuse('it is an accessor or not enumerable. Use a plain property');
       if (problem !== null) return inside(problem, propertyStep(key));
     }
-    return null;
+    const hasSymbols = Object.getOwnPropertySymbols(record).length > 0;
+    return hasSymbols ? refuse('one of its keys is a symbol') : null;
   }
 
   #problemInArray(array: unknown[], depth: number): Problem | null {
