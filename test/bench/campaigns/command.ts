@@ -54,6 +54,7 @@ export function fuzz(command: Fuzz): Promise<Fuzzed> {
     writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
     mkdirSync(path.join(folder, 'node_modules'));
     symlinkSync(build, path.join(folder, 'node_modules/seedraft'));
+    symlinkSync(path.join(build, 'node_modules/zod'), path.join(folder, 'node_modules/zod'));
     return fuzzIn(folder, path.join(folder, '.cache'), command);
   });
 }

@@ -16,8 +16,7 @@ export interface CampaignFlags {
   readonly jobs?: string;
 }
 
-const BASELINE = '0.2.0';
-const SERVICES_BASELINE = '0.3.0';
+const BASELINE = '0.3.0';
 const PARTS = [...SUBJECTS, 'bugs', 'growth'];
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en');
@@ -84,8 +83,8 @@ export async function reportServices(
   { build }: CampaignFlags,
   say: (line: string) => void,
 ): Promise<Pair[]> {
-  const builds = { baseline: folderOf(SERVICES_BASELINE), measured: folderOf(build ?? ROOT) };
-  say(`\nservices of ${build ?? 'this build'} against ${SERVICES_BASELINE}: warm, one worker`);
+  const builds = { baseline: folderOf(BASELINE), measured: folderOf(build ?? ROOT) };
+  say(`\nservices of ${build ?? 'this build'} against ${BASELINE}: warm, one worker`);
   const pairs: Pair[] = [];
   await benchServices(builds, (pair) => {
     const { what, measured, baseline } = pair;

@@ -5,8 +5,13 @@ import { ROOT } from '../../mutants/root.ts';
 import { type Fuzzed, fuzz } from './command.ts';
 
 /** Both builds test the examples of the baseline, so that the code under test is the same. */
-const EXAMPLES = { machine: 'counter', protocol: 'two-phase-commit', service: 'seats' } as const;
-export const SUBJECTS = ['swarm', 'machine', 'protocol', 'service'] as const;
+const EXAMPLES = {
+  definition: 'rate-limiter',
+  machine: 'counter',
+  protocol: 'two-phase-commit',
+  service: 'seats',
+} as const;
+export const SUBJECTS = ['swarm', 'definition', 'machine', 'protocol', 'service'] as const;
 export type Subject = (typeof SUBJECTS)[number];
 
 /** The whole swarm breaks the example in both builds, and a campaign that fails has no ratio. */
@@ -42,7 +47,7 @@ export async function benchThroughput(
   const speedOf = async (build: string): Promise<Speed> => {
     const hasMachine = existsSync(path.join(build, 'scenarios/machine.yaml'));
     const usual = subject === 'service' ? SERVICE_SCENARIO : 'swarm';
-    const scenario = subject === 'machine' && hasMachine ? 'machine' : usual;
+    const scenario = ['definition', 'machine'].includes(subject) && hasMachine ? 'machine' : usual;
     const args =
       subject === 'swarm'
         ? [scenario, '--seeds', String(Math.ceil(SWARM_SEEDS * scale))]
@@ -61,8 +66,11 @@ export async function benchThroughput(
     };
   };
 
-  const baseline = await speedOf(builds.baseline);
-  const measured = await speedOf(builds.measured);
+  // At the same time, since the speed of a shared host changes by more than two builds differ.
+  const [baseline, measured] = await Promise.all([
+    speedOf(builds.baseline),
+    speedOf(builds.measured),
+  ]);
   const ratios = {
     events: measured.eventsPerSecond / baseline.eventsPerSecond,
     ops: measured.opsPerSecond / baseline.opsPerSecond,

@@ -1,6 +1,6 @@
 /**
  * `npm run bench:node -- --growth [KEYS...]`: puts over keys that are there, while the state grows
- * from 40 MB to 4 GB. Ours with its state on disk beside etcd with automatic compaction, values of
+ * from 16 MB to 4 GB. Ours with its state on disk beside etcd with automatic compaction, values of
  * 400 bytes for both. Each number of keys can be measured alone. `--kept DIRECTORY`: our filled
  * members are kept there, for `npm run soak -- join --kept`.
  */
@@ -10,7 +10,7 @@ import type { Bar } from './bars.ts';
 import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
 import { writeBars } from './report.ts';
 
-const SMALLEST = 100_000;
+const SMALLEST = 40_000;
 export const GROWTH: readonly number[] = [
   SMALLEST,
   200_000,
@@ -21,7 +21,7 @@ export const GROWTH: readonly number[] = [
 ];
 const VALUE_BYTES = 400;
 const CLIENTS = 256;
-const MIN_OF_SMALLEST = 0.8;
+const MIN_OF_SMALLEST = 0.9;
 const MAX_MEGABYTES = 400;
 /** Keys that are filled in a second, roughly, on two cores. */
 const FILLED = 15_000;
