@@ -100,3 +100,19 @@ test('offered items are kept while there is space, evict nothing, and leave room
   recent.offer('written 0', 2);
   expect(recent.get('written 0')).toBe(2);
 });
+
+test('an offered item that has outgrown the free space replaces its previous value', () => {
+  const recent = new Recent(() => new SizedMap<number>(100, (_, size) => size));
+  recent.offer('other', 50);
+  recent.offer('grows', 50);
+  recent.offer('grows', 60);
+  expect(recent.get('grows')).toBe(60);
+});
+
+test('a full cache takes offered items again once it is cleared', () => {
+  const recent = new Recent(() => new SizedMap<number>(10, () => 10));
+  for (const key of ['a', 'b', 'c']) recent.set(key, 1);
+  recent.clear();
+  recent.offer('written', 2);
+  expect(recent.get('written')).toBe(2);
+});

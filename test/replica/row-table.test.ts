@@ -40,3 +40,29 @@ test('a row that was dropped before it reached the disk does not stay in the cac
   rows.swept('ma');
   expect([rows.get('a1'), rows.get('b1')]).toEqual([undefined, Uint8Array.of(2)]);
 });
+
+test('written rows do not evict one that was read', () => {
+  const database = new Database();
+  database.write(0, { deletes: [], puts: [{ key: 'mread', value: Uint8Array.of(1) }] });
+  const rows = new RowTable(database, database.reads, 1000, []);
+  rows.get('read');
+  for (let n = 0; n < 100; n += 1) rows.put(`written ${n}`, Uint8Array.of(2), new Uint8Array(200));
+  expect([rows.get('read'), database.lookUps]).toEqual([Uint8Array.of(1), 1]);
+});
+
+test('a range that was read before a drop loses the unwritten rows of the prefix', () => {
+  const database = new Database();
+  const rows = new RowTable(database, database.reads, 1 << 20, []);
+  const range = { from: 'a', before: 'c', limit: 10 };
+  const keys = () => {
+    rows.load([range]);
+    const found = rows.range(range).map(({ key }) => key);
+    rows.unload();
+    return found;
+  };
+  for (const key of ['a1', 'b1']) rows.put(key, Uint8Array.of(1));
+  expect(keys()).toEqual(['a1', 'b1']);
+  rows.drop('a');
+  rows.swept('ma');
+  expect(keys()).toEqual(['b1']);
+});
