@@ -168,6 +168,8 @@ test.each([
   [{ a: new Date(Number.NaN) }, 'state.a', /invalid Date/],
   [{ a: 1n << 9000n }, 'state.a', /8192 bits/],
   [Object.defineProperty({}, 'a', { get: () => 1, enumerable: true }), 'state.a', /accessor/],
+  [Object.defineProperty({}, 'a', { value: 1 }), 'state.a', /not enumerable/],
+  [{ a: { [Symbol()]: 1 } }, 'state.a', /keys is a symbol/],
   [cyclic, 'state.list[0]', /contains itself/],
   [nested(600), `state${'[0]'.repeat(512)}`, /512 levels/],
   [{ a: deep, b: nested(300, deep) }, `state.b${'[0]'.repeat(300)}`, /512 levels/],
