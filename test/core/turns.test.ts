@@ -42,6 +42,12 @@ describe('followers take turns', () => {
     ]);
   });
 
+  it('but one without a leader has its drawn timeout in its status', () => {
+    const subject = new Subject({ config: CONFIG });
+    const drawn = waitOf(subject);
+    expect(subject.raft.status()).toMatchObject({ electionTimeout: drawn, electionElapsed: 0 });
+  });
+
   it('beginning with the id after that of the leader', () => {
     const waits = [3, 4, 5, 1].map((id) => {
       const raft = Raft.create({ id, voters: FIVE, config: CONFIG, at: 0 });
