@@ -75,6 +75,15 @@ test('bytecode from before any run is written once, and again after a run', () =
   expect(inodeAfter(() => command('return 1'))).not.toBe(early);
 });
 
+test('what is compiled after an early save is saved at the end', () => {
+  const scripts = new ScriptCache('project');
+  scripts.compile('/early.js', 'return 0', SCRIPT_FORM);
+  scripts.save({ isEarly: true });
+  scripts.compile('/a.js', 'return 1', SCRIPT_FORM);
+  scripts.save();
+  expect(command('return 1')).toEqual([1, 'cached']);
+});
+
 test('bytecode is stale after an edit of the same length, which V8 would not notice', () => {
   expect(['return 1', 'return 2', 'return 2', 'return 1'].map(command)).toEqual([
     [1, 'compiled'],
