@@ -35,8 +35,11 @@ const value = fc.oneof(
   fc.constantFrom(new Uint8Array(3000).fill(1), new Uint8Array(70_000).fill(2)),
 );
 const step = fc.oneof(
-  fc.tuple(fc.constantFrom('set', 'add', 'replace', 'offer'), name, value),
-  fc.tuple(fc.constant('delete'), name),
+  {
+    weight: 40,
+    arbitrary: fc.tuple(fc.constantFrom('set', 'add', 'replace', 'offer'), name, value),
+  },
+  { weight: 5, arbitrary: fc.tuple(fc.constant('delete'), name) },
   fc.tuple(fc.constant('clear')),
 );
 
@@ -45,9 +48,13 @@ test.each([
   ['sized', () => new SizedMap<Uint8Array>(2048, (_, { length }) => 30 + length)],
 ])('%s: a lookup returns the latest item or nothing', (_, half) => {
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
+    fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const recent = new Recent<Uint8Array>(half);
       const last = new Map<string, Uint8Array>();
+      const check = (key: string) => {
+        const found = recent.get(key);
+        if (found !== undefined) expect(Buffer.compare(found, last.get(key))).toBe(0);
+      };
       for (const [what, key, item] of steps) {
         if (what === 'clear') {
           recent.clear();
@@ -61,11 +68,10 @@ test.each([
           else recent.set(key, item);
           last.set(key, item);
         }
-        for (const [key, item] of last) {
-          const found = recent.get(key);
-          if (found !== undefined) expect(found).toEqual(item);
-        }
+        // Reading all keys would keep them all in the young generation.
+        if (what !== 'clear') check(key);
       }
+      for (const key of last.keys()) check(key);
     }),
   );
 });
@@ -116,3 +122,14 @@ test('a full cache takes offered items again once it is cleared', () => {
   recent.offer('written', 2);
   expect(recent.get('written')).toBe(2);
 });
+
+test.for(['set', 'replace', 'offer'] as const)(
+  '%s with a value that a packed map cannot hold removes the previous one from the old generation',
+  (write) => {
+    const recent = new Recent(() => new PackedMap(2048));
+    for (const key of ['old', 'young']) recent.set(key, new Uint8Array(1500));
+    expect(recent.has('old')).toBe(true);
+    recent[write]('old', new Uint8Array(70_000));
+    expect(recent.get('old')?.length).toBeUndefined();
+  },
+);

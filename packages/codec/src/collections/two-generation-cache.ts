@@ -5,7 +5,10 @@ const ADMIT_ONE_IN = 8;
 export interface BoundedMap<T> {
   get(key: string): T | undefined;
   has(key: string): boolean;
-  /** Stores the item. Returns false if there is no space for it until `clear`. */
+  /**
+   * Stores the item, or deletes the key if this kind of map cannot hold the item. Returns false if
+   * there is no space for it until `clear`.
+   */
   set(key: string, item: T): boolean;
   delete(key: string): void;
   clear(): void;
@@ -40,6 +43,8 @@ export class Recent<T> {
   }
 
   set(key: string, item: T): void {
+    // A generation may leave the item out, and then the previous one must not show through.
+    if (this.#swaps > 0) this.#old.delete(key);
     if (this.#young.set(key, item)) return;
 
     const old = this.#old;
