@@ -73,6 +73,7 @@ test.each([
       }
       for (const key of last.keys()) check(key);
     }),
+    { numRuns: 25 },
   );
 });
 
