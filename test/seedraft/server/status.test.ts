@@ -132,7 +132,7 @@ test('the feature level is shown with what keeps it from rising', () => {
     /level 1; 2 is not possible yet: n3 still/,
   );
   expect(reported({ level: 1, highestLevel: 2, heldBack: null })).toBe(
-    'feature level 1 (this version supports 2)',
+    'feature level 1 (member 1 supports 2)',
   );
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });

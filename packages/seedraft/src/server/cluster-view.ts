@@ -190,7 +190,7 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   }
   // No advice to raise it: a new cluster of the store begins at level 1 too, and cannot be told
   // from an old one.
-  return `feature level ${level} (this version supports ${highestLevel})`;
+  return `feature level ${level} (member ${known.id} supports ${highestLevel})`;
 }
 
 /** A machine of `defineMachine` by its name and version. */
