@@ -25,6 +25,7 @@ export interface Outcome {
   readonly caught: boolean;
   /**
    * What caught it: the golden histories that it contradicts, the mutant that it misses, or a test.
+   * If it was not caught, the reason, where there is one.
    */
   readonly by: readonly string[];
   readonly seconds: number;
@@ -51,6 +52,8 @@ export async function tryChecker(id: string, folder: string): Promise<Outcome> {
     ? await missedBy(blinding, folder)
     : contradicted(await buildChecker([bug], folder));
   const seconds = Math.round(performance.now() - began) / 1000;
+  if (by instanceof Error)
+    return { id, title: bug.title, caught: false, by: [by.message], seconds };
   return { id, title: bug.title, caught: by.length > 0, by, seconds };
 }
 
@@ -114,9 +117,10 @@ const SEEDS = seedRange(1, 20);
 
 /**
  * Describes the run in which the disabled rule misses a bug that it finds otherwise. Returns no run
- * if the bug is still found, which means that the patch disables nothing.
+ * if the bug is still found, which means that the patch disables nothing, and an error if even the
+ * intact rule does not find it.
  */
-async function missedBy(blinding: Blinding, folder: string): Promise<string[]> {
+async function missedBy(blinding: Blinding, folder: string): Promise<string[] | Error> {
   const { mutant: id, rule, scenario } = blinding.golden;
   const mutant = MUTANTS.find((known) => known.id === id);
   if (mutant === undefined) throw new Error(`${blinding.id} refers to the unknown mutant ${id}`);
@@ -124,18 +128,15 @@ async function missedBy(blinding: Blinding, folder: string): Promise<string[]> {
   const find = async (planted: readonly Planted[], seeds: readonly string[]) => {
     const hunter = await HuntProcess.plant(planted, folder);
     try {
-      return (await hunter.hunt({ rules: [rule], targets: [targetOf(scenario, seeds)] })).found;
+      const targets = [targetOf(scenario, seeds)];
+      return (await hunter.hunt({ rules: [rule], retriesAlone: true, targets })).found;
     } finally {
       await hunter.stop();
     }
   };
 
   const found = await find([mutant], SEEDS);
-  if (found === null) {
-    throw new Error(
-      `${blinding.id}: ${rule} does not find ${id} in ${scenario}: choose another scenario`,
-    );
-  }
+  if (found === null) return new Error(`the intact ${rule} does not find ${id} in ${scenario}`);
   const isSeen = (await find([mutant, blinding], [found.seed])) !== null;
   return isSeen ? [] : [`${id} in ${scenario}, seed ${found.seed}`];
 }

@@ -21,6 +21,13 @@ export interface HuntTask {
   readonly rules: readonly string[] | 'any' | null;
   /** The rules to check, besides linearizability and the liveness phase. The default is all. */
   readonly only?: readonly string[];
+  /**
+   * Repeats a run that another rule has ended, with only the rules that are looked for. A rule that
+   * sees the cause of a bug would otherwise hide the one that sees its effect.
+   */
+  readonly retriesAlone?: boolean;
+  /** The bug to switch on, in a build of switchable.ts. */
+  readonly bug?: string;
   readonly targets: readonly Target[];
 }
 
@@ -50,6 +57,8 @@ export interface Found {
   readonly seed: string;
   /** The number of events up to the violation. */
   readonly events: number;
+  /** The rule that ends this run earlier, unless it is off. */
+  readonly behind: string | null;
 }
 
 export interface HuntResult {
@@ -106,24 +115,39 @@ function hunt(task: HuntTask): HuntResult {
     return { found, seeds, seconds, others };
   };
 
+  Object.assign(globalThis, { plantedBug: task.bug });
   let total = 0;
-  for (const { scenario, text, seeds } of task.targets) {
-    for (const [n, seed] of seeds.entries()) {
-      const options = task.only === undefined ? {} : { rules: task.only };
-      const result = run(planOf(scenario, text, seed), options);
+  for (const target of task.targets) {
+    for (const [n, seed] of target.seeds.entries()) {
+      const first = failureOf(task, target, seed, task.only);
       total += 1;
-      const rule = verdictOf(task, result);
-      if (rule === null) continue;
-      if (!isLookedFor(task, rule)) {
-        others[rule] = (others[rule] ?? 0) + 1;
-        continue;
-      }
-      const { events } = result;
-      const sentence = result.sentence ?? result.reason ?? '';
-      return end({ rule, sentence, where: scenario, seed, events }, n + 1);
+      if (first === null) continue;
+      if (isLookedFor(task, first.rule)) return end(first, n + 1);
+      others[first.rule] = (others[first.rule] ?? 0) + 1;
+      const hidden = failureBehind(first, task, target);
+      if (hidden !== null) return end(hidden, n + 1);
     }
   }
   return end(null, total);
+}
+
+function failureOf(
+  task: HuntTask,
+  { scenario, text }: Target,
+  seed: string,
+  rules: readonly string[] | undefined,
+): Found | null {
+  const result = run(planOf(scenario, text, seed), rules === undefined ? {} : { rules });
+  const rule = verdictOf(task, result);
+  if (rule === null) return null;
+  const sentence = result.sentence ?? result.reason ?? '';
+  return { rule, sentence, where: scenario, seed, events: result.events, behind: null };
+}
+
+function failureBehind(first: Found, task: HuntTask, target: Target): Found | null {
+  if (!task.retriesAlone || task.rules === null || task.rules === 'any') return null;
+  const found = failureOf(task, target, first.seed, task.rules);
+  return found !== null && isLookedFor(task, found.rule) ? { ...found, behind: first.rule } : null;
 }
 
 function shrink({ scenario, text, seed, timeout }: ShrinkTask): Shrunk | null {

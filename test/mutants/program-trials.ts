@@ -51,7 +51,7 @@ export async function tryAmongMembers(id: string, seeds: number): Promise<Outcom
 
 /**
  * Times a hunt. `hunt` returns what caught the bug, null if nothing did, or an error if the wrong
- * rule did.
+ * rule did or the hunt proves nothing.
  */
 async function trial(
   id: string,
@@ -101,10 +101,10 @@ interface Report {
 }
 
 /**
- * Runs the mutant's test, and returns its name if it failed. Throws if the test did not run,
- * because a compile error proves nothing.
+ * Runs the mutant's test, and returns its name if it failed. Returns an error if the test did not
+ * run, because a compile error proves nothing.
  */
-async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<string | null> {
+async function failedTest({ test }: ProgramMutant, copy: string): Promise<string | Error | null> {
   const output = path.join(copy, 'tests.json');
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
   const args = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
@@ -115,9 +115,7 @@ async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<st
   const found = results.find(({ title }) => title === test.name);
   if (found?.status === 'failed') return test.name;
   if (found?.status === 'passed') return null;
-  throw new Error(
-    `${id}: "${test.name}" in ${test.file} was not run:\n${streams.join('').slice(-2000)}`,
-  );
+  return new Error(`"${test.name}" in ${test.file} was not run:\n${streams.join('').slice(-2000)}`);
 }
 
 /** Runs Node, and returns its standard output and standard error. */

@@ -20,7 +20,7 @@ export function lineOf(row: Row): string {
 }
 
 export function lineOfChecker({ id, title, caught, by }: Outcome): string {
-  return `${id.padEnd(26)} ${title.padEnd(64)} ${caught ? `caught by ${by[0]}` : 'NOT CAUGHT'}${by.length > 1 ? ` and ${by.length - 1} more` : ''}`;
+  return `${id.padEnd(26)} ${title.padEnd(64)} ${caught ? `caught by ${by[0]}` : ['NOT CAUGHT', ...by].join(': ')}${by.length > 1 ? ` and ${by.length - 1} more` : ''}`;
 }
 
 const HEAD = [
@@ -74,7 +74,8 @@ function rootsOf({ killed, roots }: Column): string {
 function scenarioCell(column: Column | null): string {
   if (column === null || column.where === null) return column === null ? '' : 'none';
   const roots = rootsOf(column);
-  return `${column.where} ${column.seed}${roots === '' ? '' : ` (after ${column.seeds}, ${roots})`}`;
+  const behind = column.behind === null ? '' : `, behind ${column.behind}`;
+  return `${column.where} ${column.seed}${behind}${roots === '' ? '' : ` (after ${column.seeds}, ${roots})`}`;
 }
 
 function outsideCell(column: Column | null): string {

@@ -14,7 +14,7 @@ import { type Mutant, SEEDS } from './mutant.ts';
 const OUTSIDE: readonly string[] = ['S1', 'S5', 'S16', 'S21'];
 const FROM_OUTSIDE = [...OUTSIDE, 'LIN', 'L1', 'L2', 'L3', 'L4', 'L5', 'L6', 'L7'];
 /** Seeds for each scenario and root. Scenarios are scripted, so their runs differ little. */
-const SEEDS_PER_SCENARIO = 20;
+export const SEEDS_PER_SCENARIO = 20;
 
 export interface TrialOptions {
   readonly roots: number;
@@ -33,6 +33,8 @@ export interface Column {
   readonly rule: string | null;
   readonly where: string | null;
   readonly seed: string | null;
+  /** The rule that ends the run of that seed earlier, unless it is off. */
+  readonly behind: string | null;
   /** Medians over the roots; a root without a kill counts with all that it spent. */
   readonly seeds: number;
   readonly seconds: number;
@@ -141,7 +143,7 @@ async function huntScenarios(
   for (let root = 0; root < roots; root += 1) {
     const seeds = seedRange(root * SEEDS_PER_SCENARIO + 1, SEEDS_PER_SCENARIO);
     const targets = scenarios.map((name) => targetOf(name, seeds));
-    results.push(await hunter.hunt({ rules: [expectedRule], targets }));
+    results.push(await hunter.hunt({ rules: [expectedRule], retriesAlone: true, targets }));
   }
   return columnOf(results);
 }
@@ -162,6 +164,7 @@ function columnOf(results: readonly HuntResult[]): Column {
     rule: first?.rule ?? null,
     where: first?.where ?? null,
     seed: first?.seed ?? null,
+    behind: first?.behind ?? null,
     seeds: median(results.map(({ seeds }) => seeds)),
     seconds: median(results.map(({ seconds }) => seconds)),
     others,
@@ -203,6 +206,8 @@ async function shrinkToSmallest(
   let smallest: Shrunk | null = null;
   for (const column of columns) {
     if (timeout === 0 || column === null || column.where === null || column.seed === null) continue;
+    // The shrinker checks all rules, and would keep the earlier failure.
+    if (column.behind !== null) continue;
     const { scenario, text } = targetOf(column.where, []);
     const shrunk = await hunter.shrink({ scenario, text, seed: column.seed, timeout });
     if (shrunk === null) continue;
