@@ -6,7 +6,8 @@ story: An fsync fails, and the power fails soon after. Everything acknowledged m
 cluster: { voters: 3 }
 bytes: true
 disk: { crash: { kept: 1, dropped: 0, torn: 0 } }
-workload: { kind: kv, clients: 4, rate: 60, for: 14s }
+# A write spans several sectors, so that the next one does not fill the hole by chance.
+workload: { kind: kv, clients: 4, rate: 60, valueBytes: 2000, for: 14s }
 faults:
   - { at: 2s, fsync-failure: follower, restart: 500ms }
   - { at: 2300ms, crash: followers, disk: kept, restart: 200ms }

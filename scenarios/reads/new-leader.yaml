@@ -11,4 +11,6 @@ faults:
   - { at: 6020ms, partition: { from: leader, types: [AppendEntries] }, for: 300ms }
   - { at: 8s, crash: leader, when: uncommitted, restart: 300ms }
   - { at: 10s, pause: leader, for: 600ms }
+  # The successor lacks entries when it is named.
+  - { at: 11900ms, partition: { from: leader, types: [AppendEntries] }, for: 110ms }
   - { at: 12s, transfer: lagging follower }

@@ -6,4 +6,12 @@ story: Followers forward commands that have no session, and the network repeats 
 cluster: { voters: 3, raft: { forwardProposals: true } }
 network: { latency: 5ms, duplicate: 30%, reorder: 30%, reorderWindow: 100ms }
 workload:
-  { kind: kv, clients: 6, rate: 150, keys: 2, sessionless: 100%, mix: { get: 2, put: 2 }, for: 6s }
+  kind: kv
+  clients: 6
+  rate: 150
+  keys: 2
+  sessionless: 100%
+  # Other clients would go to the leader, and nothing would be forwarded.
+  sticky: 100%
+  mix: { get: 2, put: 2 }
+  for: 6s

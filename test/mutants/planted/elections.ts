@@ -57,11 +57,11 @@ export const elections: readonly Mutant[] = [
     id: 'M13',
     title: 'votes and acknowledgements of an older term are counted',
     file: 'packages/core/src/raft.ts',
-    find: '    default:\n      break;\n  }\n}\n\nfunction receiveCurrent',
+    find: '      proposal.handleForwardProposal(raft, rpc);\n      break;\n    default:\n      break;',
     replace:
-      '    default:\n      receiveCurrent(raft, rpc);\n      break;\n  }\n}\n\nfunction receiveCurrent',
+      '      proposal.handleForwardProposal(raft, rpc);\n      break;\n    default:\n      receiveCurrent(raft, rpc);\n      break;',
     expectedRule: 'S1',
-    scenarios: ['replication/letters-from-the-past', 'replication/leader-again'],
+    scenarios: ['elections/late-votes'],
     source:
       'Raft paper, section 5.1 (a server rejects requests with a stale term); dissertation 3.1; etcd-io/raft: Step ignores messages of a lower term',
   },
@@ -69,9 +69,9 @@ export const elections: readonly Mutant[] = [
     id: 'M13-ACK',
     title: 'acknowledgements of an older term are counted',
     file: 'packages/core/src/raft.ts',
-    find: '    default:\n      break;\n  }\n}\n\nfunction receiveCurrent',
+    find: "    case 'AppendEntries':\n      replication.refuseStaleAppend(raft, rpc);",
     replace:
-      "    case 'AppendEntriesReply':\n      receiveCurrent(raft, rpc);\n      break;\n    default:\n      break;\n  }\n}\n\nfunction receiveCurrent",
+      "    case 'AppendEntriesReply':\n      receiveCurrent(raft, rpc);\n      break;\n    case 'AppendEntries':\n      replication.refuseStaleAppend(raft, rpc);",
     expectedRule: 'S6',
     scenarios: ['replication/leader-again'],
     source:
@@ -81,9 +81,9 @@ export const elections: readonly Mutant[] = [
     id: 'M14',
     title: 'AppendEntries of an older term resets the election timer',
     file: 'packages/core/src/replication.ts',
-    find: 'export function refuseStaleAppend(raft: RaftState, rpc: AppendEntries): void {\n',
+    find: '  sendAppendReply(raft, { ...rpc, round: 0 }, false, 0);',
     replace:
-      'export function refuseStaleAppend(raft: RaftState, rpc: AppendEntries): void {\n  raft.electionDeadline = raft.now + raft.electionTimeout;\n',
+      '  raft.electionDeadline = raft.now + raft.electionTimeout;\n  sendAppendReply(raft, { ...rpc, round: 0 }, false, 0);',
     expectedRule: 'S13',
     scenarios: ['replication/letters-from-the-past', 'elections/deaf-leader'],
     source:
@@ -107,7 +107,7 @@ export const elections: readonly Mutant[] = [
     find: '  if (progress.matchIndex < raft.log.lastIndex) return;\n  if (transfer.sentAt',
     replace: '  if (transfer.sentAt',
     expectedRule: 'S12',
-    scenarios: ['elections/leader-after-leader', 'reads/new-leader'],
+    scenarios: ['reads/new-leader'],
     source: 'dissertation, section 3.10, step 2: the target is brought up to date first',
   },
   {

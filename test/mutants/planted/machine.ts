@@ -126,7 +126,7 @@ export const machine: readonly Mutant[] = [
     find: '  for (const vnode of orphans) leastLoaded(placement).push(vnode);',
     replace: '  for (const vnode of orphans.slice(1)) leastLoaded(placement).push(vnode);',
     expectedRule: 'LIN',
-    scenarios: ['rings/nodes-come-and-go'],
+    scenarios: ['rings/many-rings'],
     source: 'all members agree on it, so that only a model of the ring can see it',
   },
   {

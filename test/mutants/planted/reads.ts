@@ -40,7 +40,7 @@ export const reads: readonly Mutant[] = [
     find: '  return raft.commitIndex >= raft.termStartIndex;',
     replace: '  return raft.commitIndex >= 0;',
     expectedRule: 'S16',
-    scenarios: ['reads/new-leader'],
+    scenarios: ['reads/commit-unknown'],
     source:
       'dissertation, section 6.4, step 1; etcd-io/etcd issue 7331 (ReadIndex may read stale value, 2017)',
   },

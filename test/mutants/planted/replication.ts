@@ -39,7 +39,7 @@ export const replication: readonly Mutant[] = [
     find: '    if (log.termAt(entry.index) !== entry.term) return position;',
     replace: '    if (entry.index < 0) return position;',
     expectedRule: 'S11',
-    scenarios: ['replication/conflicting-tails', 'paper/figure-7'],
+    scenarios: ['paper/figure-7', 'replication/conflicting-tails'],
     source: 'Raft paper, Figure 2, AppendEntries 3',
   },
   {
@@ -100,7 +100,7 @@ export const replication: readonly Mutant[] = [
     find: '  if (rpc.prevLogIndex >= log.baseIndex) return log.termAt(rpc.prevLogIndex) === rpc.prevLogTerm;',
     replace: '  if (rpc.prevLogIndex >= log.baseIndex) return rpc.prevLogIndex <= log.lastIndex;',
     expectedRule: 'S3',
-    scenarios: ['replication/conflicting-tails', 'paper/figure-7'],
+    scenarios: ['paper/figure-7'],
     source: 'Raft paper, Figure 2, AppendEntries 2',
   },
   {

@@ -110,7 +110,7 @@ export const BLINDINGS: readonly Blinding[] = [
     golden: {
       mutant: 'M27',
       rule: 'S16',
-      scenario: 'reads/new-leader',
+      scenario: 'reads/commit-unknown',
     },
   },
   {

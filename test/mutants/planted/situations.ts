@@ -112,7 +112,7 @@ export const situations: readonly Mutant[] = [
     find: '    if (namespace.position > this.#namespacePosition) this.#dropped.push(namespace);',
     replace: '    if (namespace.position < 0) this.#dropped.push(namespace);',
     expectedRule: 'S19',
-    scenarios: [],
+    scenarios: ['snapshots/changed-while-copied'],
     source: 'Raft paper, section 7: copy-on-write keeps new updates out of a snapshot',
   },
 ];
