@@ -83,7 +83,7 @@ export const disks: readonly Mutant[] = [
     find: '    if (this.#taking?.id !== id) return false;',
     replace: '    if (this.#taking?.id !== id) return false;\n    this.#entries = -Infinity;',
     expectedRule: 'S22',
-    scenarios: [],
+    scenarios: ['snapshots/no-room-for-a-snapshot'],
     source: 'Raft paper, section 7: a log that grows without bound',
   },
   {
