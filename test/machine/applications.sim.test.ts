@@ -1,7 +1,7 @@
 /**
  * Proves: an application with effects, callers, keys and live queries passes under faults against
  * its model, and the mistakes that effects invite are found and told, with no workload. The first
- * two tests catch the bugs in mutants/planted/applications.ts.
+ * three tests catch the bugs in mutants/planted/applications.ts.
  */
 import * as fc from 'fast-check';
 import { defineMachine, reject, table, violation } from 'seedraft';
@@ -32,6 +32,21 @@ test('effects, keys and live queries hold while leaders change', () => {
 
 test('live queries leave a member that is cut off, and paused effects wait', () => {
   for (const seed of [3, 13]) expect(simulate(boxOffice, STRANDED, seed)).toMatchObject(PASS);
+});
+
+test('effects that are emitted faster than they end stay within their concurrency', () => {
+  const machine = defineMachine({
+    state: () => ({ rows: table() }),
+    commands: {
+      begin(_, __, { emit }) {
+        for (let n = 0; n < 3; n += 1) emit.job();
+      },
+    },
+    effects: { job: { run: (_, { key }) => never(key), concurrency: 2 } },
+  });
+  const result = simulate({ machine }, { ...BRIEF, liveness: false }, 1);
+  expect(result).toMatchObject(PASS);
+  expect(result.rules.S30).toBeGreaterThan(2);
 });
 
 test('a live query that keeps its first result fails the run', () => {

@@ -1,6 +1,6 @@
 /**
  * Bugs in effects, idempotency keys and live queries. Each breaks the check of S30, S31 or S32 that
- * its title ends with, in a run of test/machine/box-office.ts.
+ * its title ends with, most of them in a run of test/machine/box-office.ts.
  */
 import type { ProgramMutant } from '../mutant.ts';
 
@@ -9,6 +9,10 @@ const CHANGING = { file, name: 'effects, keys and live queries hold while leader
 const CUT_OFF = {
   file,
   name: 'live queries leave a member that is cut off, and paused effects wait',
+};
+const CROWDED = {
+  file,
+  name: 'effects that are emitted faster than they end stay within their concurrency',
 };
 
 const TABLES = 'packages/machine/src/tables';
@@ -46,7 +50,7 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     file: RUNNER,
     find: 'if (started.name === name) free -= 1;',
     replace: "if (started.name === '') free -= 1;",
-    test: CHANGING,
+    test: CROWDED,
   },
   {
     id: 'PAUSE-IGNORED',
