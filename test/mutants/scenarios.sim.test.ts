@@ -1,0 +1,61 @@
+/**
+ * Proves that the scenario written for a planted bug still detects it. A scenario that no longer
+ * reaches its case, after a change of timing or of the clients, passes every other test.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { isSoak } from '../tools/soak.ts';
+import { HuntProcess, seedRange, targetOf } from './hunt-process.ts';
+import { MUTANTS } from './mutants.ts';
+import { switchable } from './switchable.ts';
+import { SEEDS_PER_SCENARIO } from './trials.ts';
+
+/** These take a second or more each, which CI has no time for. */
+const SLOW = [
+  'M33',
+  'FOLLOWER-READ',
+  'EXPIRY-OWN-CLOCK',
+  'STORE',
+  'REPAIR',
+  'OLD-ROWS',
+  'FLUSH-IN-SNAPSHOT',
+];
+const BUGS = MUTANTS.filter(
+  ({ id, scenarios }) => scenarios.length > 0 && (isSoak || !SLOW.includes(id)),
+);
+/** These change more than the bodies of functions, so each needs a build of its own. */
+const WITHOUT_SWITCH = ['EXPIRY-OWN-CLOCK'];
+
+let folder;
+let shared;
+
+beforeAll(async () => {
+  folder = mkdtempSync(path.join(tmpdir(), 'seedraft-scenarios-'));
+  const bugs = BUGS.filter(({ id }) => !WITHOUT_SWITCH.includes(id));
+  shared = await HuntProcess.plant([switchable(bugs)], folder);
+});
+afterAll(async () => {
+  await shared?.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function hunterOf(bug) {
+  if (!WITHOUT_SWITCH.includes(bug.id)) return shared;
+  const hunter = await HuntProcess.plant([bug], folder);
+  onTestFinished(() => hunter.stop());
+  return hunter;
+}
+
+test.each(BUGS)('$id breaks $expectedRule in $scenarios.0', async (bug) => {
+  const hunter = await hunterOf(bug);
+  const { found, others } = await hunter.hunt({
+    bug: bug.id,
+    rules: [bug.expectedRule],
+    // Other rules take time, and may end the run first. S21 and S28 use the results of S18.
+    only: [bug.expectedRule, ...(['S21', 'S28'].includes(bug.expectedRule) ? ['S18'] : [])],
+    targets: [targetOf(bug.scenarios[0], seedRange(1, SEEDS_PER_SCENARIO))],
+  });
+  expect(found, `other rules that failed: ${JSON.stringify(others)}`).not.toBeNull();
+});
