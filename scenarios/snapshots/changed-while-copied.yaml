@@ -4,7 +4,8 @@
 name: changed while copied
 story: Keys are deleted and namespaces flushed while the state is copied. Each copy is the state at its index.
 cluster: { voters: 3, state: memory, raft: { snapshotChunkBytes: 128 } }
-workload: { kind: kv, clients: 8, rate: 300, keys: 30, mix: { get: 0, put: 1, any: 6 }, for: 2500ms }
+workload:
+  { kind: kv, clients: 8, rate: 300, keys: 30, mix: { get: 0, put: 1, any: 6 }, for: 2500ms }
 faults:
   - { at: 700ms, backup: { target: n1, pause: 30ms } }
   - { at: 1s, backup: { target: n2, pause: 30ms } }
