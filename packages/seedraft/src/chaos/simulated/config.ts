@@ -26,6 +26,7 @@ const holds =
   (guarantee: string) =>
   ({ exposed }: Seen): boolean | string => {
     const violation = exposed['client-1']?.[guarantee];
+    if (violation === undefined) return 'the client has not finished checking it';
     return typeof violation === 'string' ? violation : violation === null;
   };
 

@@ -32,11 +32,16 @@ export class ClusterReporter {
   readonly #credentials: Credentials;
   #client: Promise<Client> | null = null;
   #idle: NodeJS.Timeout | undefined;
+  #isStopped = false;
   #cached: { readonly at: number; readonly view: Promise<ClusterView> } | null = null;
 
   constructor(node: RunningNode, credentials: Credentials) {
     this.#node = node;
     this.#credentials = credentials;
+    void node.stopped.then(() => {
+      this.#isStopped = true;
+      this.#disconnect();
+    });
   }
 
   async report(): Promise<Omit<ClusterReport, 'history' | 'events'>> {
@@ -73,13 +78,15 @@ export class ClusterReporter {
     const answers = await Promise.all(
       others.map((address) => ask(this.#connected(endpoints), address, TIMEOUT_MS)),
     );
+    // The port outlives its member, whose process an open client would keep from ending.
+    if (this.#isStopped) this.#disconnect();
     return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers]);
   }
 
   /** One client for all requests, closed when the page has not been open for a while. */
   #connected(endpoints: readonly string[]): Promise<Client> {
     clearTimeout(this.#idle);
-    this.#idle = setTimeout(() => this.stop(), IDLE_MS).unref();
+    this.#idle = setTimeout(() => this.#disconnect(), IDLE_MS).unref();
     this.#client ??= connect({
       endpoints,
       clusterId: this.#node.clusterId,
@@ -94,7 +101,7 @@ export class ClusterReporter {
     return this.#client;
   }
 
-  stop(): void {
+  #disconnect(): void {
     clearTimeout(this.#idle);
     const client = this.#client;
     this.#client = null;

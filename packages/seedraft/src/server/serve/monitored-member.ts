@@ -57,10 +57,7 @@ export class MonitoredMember {
     this.node = node;
     this.#reporter = null;
     this.#history.begin(node);
-    void node.stopped.then(() => {
-      this.#history.stop();
-      this.#reporter?.stop();
-    });
+    void node.stopped.then(() => this.#history.stop());
   }
 
   /** The data of the status page. */
@@ -81,7 +78,7 @@ export class MonitoredMember {
       // Loaded on demand, because it needs the client library and most members never serve the
       // page.
       const { ClusterReporter } = await import('./cluster-report.ts');
-      this.#reporter = new ClusterReporter(this.node, this.#credentials);
+      this.#reporter ??= new ClusterReporter(this.node, this.#credentials);
     }
     return {
       ...(await this.#reporter.report()),
