@@ -91,16 +91,12 @@ if (wants('simulator')) {
 }
 if (wants('programs')) {
   say('\nthree whole members with their clients on simulated machines, by CPU time');
-  const all = [];
-  for (const rate of [0, 60]) {
-    const results = await benchPrograms(rate, rounds);
-    say(
-      `  ${rate} operations/s: ${whole(results.simulatedSecondsPerSecond)} simulated seconds a second, ${whole(results.eventsPerSecond)} events/s; ` +
-        `${whole(results.operations)} operations a run`,
-    );
-    all.push({ rate, ...results });
-  }
-  report.programs = all;
+  const results = await benchPrograms(rounds);
+  say(
+    `  ${results.simulatedSecondsPerSecond.toFixed(1)} simulated seconds a second, ${whole(results.eventsPerSecond)} events/s; ` +
+      `${whole(results.operations)} operations a run`,
+  );
+  report.programs = results;
 }
 if (wants('servers')) {
   say('\nthe shop example on real PostgreSQL, with random faults, by CPU time of all processes');

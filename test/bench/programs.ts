@@ -1,6 +1,6 @@
 /**
  * Whole members with their clients on simulated machines: simulated seconds and events for each
- * second of CPU, idle and under load.
+ * second of CPU.
  */
 import { defineConfig } from 'seedraft/programs';
 import { members } from '../mutants/internals.ts';
@@ -15,8 +15,7 @@ export interface ProgramsResults {
 /** Rounds that do not count, as a campaign gets faster in its first seeds. */
 const WARM_UP = 8;
 
-/** `rate`: operations a second. */
-export async function benchPrograms(rate: number, rounds: number): Promise<ProgramsResults> {
+export async function benchPrograms(rounds: number): Promise<ProgramsResults> {
   const { store } = members.programs;
   if (store?.kind !== 'cluster') throw new Error('members are no cluster');
   // Heartbeats as they are by default.
@@ -26,7 +25,7 @@ export async function benchPrograms(rate: number, rounds: number): Promise<Progr
     client: members.client!,
   });
   const play = await membersWith(null);
-  const workload = { clients: 3, rate, for: rate > 1 ? '60s' : '600s' } as const;
+  const workload = { clients: 3, rate: 60, for: '20s' } as const;
   let [cpu, seconds, events, operations] = [0, 0, 0, 0];
   for (let round = 0; round < WARM_UP + rounds; round += 1) {
     const began = process.cpuUsage();
