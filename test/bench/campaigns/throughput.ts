@@ -17,9 +17,8 @@ export type Subject = (typeof SUBJECTS)[number];
 /** The whole swarm breaks the example in both builds, and a campaign that fails has no ratio. */
 const SERVICE_SCENARIO = path.join(ROOT, 'test/bench/campaigns/service.yaml');
 
-const SWARM_SEEDS = 200;
-/** The others get a time, because their seeds differ in size from build to build. */
-const SECONDS = 20;
+/** With a limit in time, a busy host would measure little but the start. */
+const SEEDS = { swarm: 200, definition: 100, machine: 100, protocol: 100, service: 20 };
 
 export interface Builds {
   readonly baseline: string;
@@ -48,10 +47,7 @@ export async function benchThroughput(
     const hasMachine = existsSync(path.join(build, 'scenarios/machine.yaml'));
     const usual = subject === 'service' ? SERVICE_SCENARIO : 'swarm';
     const scenario = ['definition', 'machine'].includes(subject) && hasMachine ? 'machine' : usual;
-    const args =
-      subject === 'swarm'
-        ? [scenario, '--seeds', String(Math.ceil(SWARM_SEEDS * scale))]
-        : [scenario, '--for', `${Math.ceil(SECONDS * scale)}s`];
+    const args = [scenario, '--seeds', String(Math.ceil(SEEDS[subject] * scale))];
     const project = subject !== 'swarm' && {
       project: path.join(builds.baseline, 'examples', EXAMPLES[subject]),
     };
