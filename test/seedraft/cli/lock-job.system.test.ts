@@ -61,6 +61,7 @@ function atTerminal(script) {
 
 const isRunning = (pid) => listProcesses().some((one) => one.pid === pid);
 const isHeld = async (name) => (await client.kv('locks').get(name)) !== null;
+const waiters = async () => (await client.kv('$waiters').scan()).items.map((one) => one.value);
 const WORKER = `sh -c 'echo pid $$; exec sleep 600'`;
 const STUBBORN = `sh -c 'trap "" TERM; echo pid $$; exec sleep 600'`;
 
@@ -173,12 +174,11 @@ describe('the exit code', () => {
 
   test('is 130 without a trace for a waiter that is interrupted', async () => {
     const lock = await client.lock('busy');
-    const applied = () => cluster.node(1).status().appliedIndex;
-    const before = applied();
     const waiter = seedraft('elect', 'busy', 'standby', '--', 'echo', 'ran');
-    await expect.poll(applied).toBeGreaterThanOrEqual(before + 2);
+    await expect.poll(waiters).toEqual(['busy']);
     waiter.child.kill('SIGHUP');
     expect([await waiter.code, waiter.text]).toEqual([130, '']);
+    expect(await waiters()).toEqual([]);
     await lock.release();
   });
 
