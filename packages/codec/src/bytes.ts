@@ -92,7 +92,7 @@ export function copyInto(
   to: number,
 ): void {
   const length = to - from;
-  if (length === source.length && length > MAX_LOOPED_WHOLE) target.set(source, at);
+  if (from === 0 && length > MAX_LOOPED_WHOLE && length === source.length) target.set(source, at);
   else if (length <= MAX_LOOPED)
     for (let i = from, j = at; i < to; i++, j++) target[j] = source[i]!;
   else target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);

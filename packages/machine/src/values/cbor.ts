@@ -22,7 +22,7 @@ const OPTIONS = {
  * values are copied here, and decoded from one lasting view for each length.
  */
 const scratch = new Uint8Array(1024);
-const scratchViews = new Map<number, Uint8Array>();
+const scratchViews = Array.from<Uint8Array | undefined>({ length: scratch.length + 1 });
 
 const compact = new Encoder(OPTIONS);
 /** Keeps -0, which the compact encoder writes as 0. */
@@ -44,17 +44,15 @@ function encode(value: unknown, { hasNegativeZero }: Traits): Uint8Array {
 
 /** Decodes bytes that this module has encoded. */
 export function decodeWritten(bytes: Uint8Array): unknown {
-  if (bytes.length <= scratch.length) {
-    let view = scratchViews.get(bytes.length);
-    if (view === undefined) {
-      view = scratch.subarray(0, bytes.length);
-      scratchViews.set(bytes.length, view);
-    }
+  const { length } = bytes;
+  if (length <= scratch.length) {
+    scratchViews[length] ??= scratch.subarray(0, length);
+    const view = scratchViews[length];
     view.set(bytes);
     return decoder.decode(view);
   }
   // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
-  return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
+  return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, length));
 }
 
 /** Encodes an input or a result. Throws UnstorableError, whose path begins with `root`. */

@@ -24,7 +24,7 @@ export function toJson(value: unknown): Json {
     return { [`$${value.constructor.name}`]: Array.from(value as Int8Array, toJson) };
   }
 
-  const record = Object.fromEntries(Object.entries(value).map(([key, one]) => [key, toJson(one)]));
+  const record = mapValues(value, toJson);
   return tagOf(record) === null ? record : { $object: record };
 }
 
@@ -51,10 +51,14 @@ export function fromJson(json: unknown, root: string, depth = 0): unknown {
 }
 
 function recordFrom(json: object, root: string, depth: number): object {
-  const entries = Object.entries(json);
-  return Object.fromEntries(
-    entries.map(([key, one]) => [key, fromJson(one, root + propertyStep(key), depth + 1)]),
-  );
+  return mapValues(json, (one, key) => fromJson(one, root + propertyStep(key), depth + 1));
+}
+
+/** The copy has each key as its own first, so `__proto__` is assigned like any other. */
+function mapValues<T>(record: object, map: (value: unknown, key: string) => T): Record<string, T> {
+  const copy: Record<string, T> = { ...record };
+  for (const key of Object.keys(copy)) copy[key] = map(copy[key], key);
+  return copy;
 }
 
 function tagOf(record: object): string | null {

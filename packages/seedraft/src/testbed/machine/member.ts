@@ -106,7 +106,8 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
       },
       apply: (command, context, validation) => {
         const answer = this.apply(command, context) as Answer;
-        if (answer[1] !== undefined)
+        // Throws if this version cannot read a command that was valid for its proposer.
+        if (answer[1] === 'UNKNOWN_OPERATION' || answer[1] === 'INVALID_INPUT')
           this.#machine.callOf(command, context, validation as Validation);
         return answer;
       },

@@ -2,6 +2,7 @@
  * The model of a machine. The operations of its histories have the input `{ input, time }`: the
  * JSON form, and the cluster time at which the operation took effect.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Model, Operation } from 'seedraft/check';
 import {
   DefinedMachine,
@@ -97,7 +98,7 @@ export function agree(expected: unknown, actual: unknown): boolean {
     if (!(returned instanceof Rejection)) return shown(sorted(returned, 'everything'), Infinity);
     return `rejected ${shown(returned.code, Infinity)} ${orderless(returned.details)}`;
   };
-  return Object.is(expected, actual) || orderless(expected) === orderless(actual);
+  return isDeepStrictEqual(expected, actual) || orderless(expected) === orderless(actual);
 }
 
 export function describerOf(spec: Spec): (operation: Operation) => string {

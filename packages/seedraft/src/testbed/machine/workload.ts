@@ -71,7 +71,7 @@ export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boo
         const caller = version.caller ? ownCaller(draw) : null;
         const call = calls.next(isEarlier ? earlier : current, draw, caller?.bytes);
         if (call === undefined) return EMPTY_READ;
-        const drawn = { ...call, caller };
+        const drawn = { f: call.f, input: call.input, caller };
         const sent = keys && version.commands.has(call.f) ? keys.next(drawn, draw) : drawn;
         return operationOf(version, version.commands.has(sent.f) ? sent : drawn);
       };
