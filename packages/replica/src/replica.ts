@@ -6,7 +6,7 @@
  * method has thrown, the replica must not be used any more.
  */
 
-import type { Entry, MemberId, Raft } from 'seedraft/core';
+import { type Entry, type MemberId, memberOf, type Raft } from 'seedraft/core';
 import { Applier } from './applier.ts';
 import { type Components, createComponents, type ReplicaOptions } from './components.ts';
 import { entryId } from './contract/envelope.ts';
@@ -190,11 +190,19 @@ export class Replica {
 
   /**
    * Reports that the connection from a peer has ended. It holds back the feature level until it
-   * returns.
+   * returns. A peer outside the configuration is forgotten: there may be any number of those.
    */
   peerLeft(at: number, id: MemberId): void {
+    const { limits, raiseLevel, tables } = this.#components;
     this.peers.left(id);
-    this.#components.raiseLevel.reconsider(at);
+    raiseLevel.reconsider(at);
+
+    const { raft } = this;
+    const committed = raft.configurationAt(raft.commitIndex).configuration;
+    if (memberOf(raft.configuration, id) ?? memberOf(committed, id)) return;
+    this.peers.forget(id);
+    limits.forget(id);
+    tables?.forget(id);
   }
 
   /**

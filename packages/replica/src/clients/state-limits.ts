@@ -42,6 +42,11 @@ export class StateLimits {
     else if (!this.#fullAt.has(id)) this.#fullAt.set(id, this.#member.state.size);
   }
 
+  forget(id: MemberId): void {
+    this.#lastSeenAt.delete(id);
+    this.#fullAt.delete(id);
+  }
+
   /** The member whose limit forbids growth, or 0. Only a leader hears from all voters. */
   get fullMember(): MemberId {
     const { id, isLeader, now, config } = this.#member;

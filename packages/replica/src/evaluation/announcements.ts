@@ -44,6 +44,10 @@ export class Announcements {
       this.#heard.set(from, { at, offset: machine.tables.date - at });
   }
 
+  forget(id: MemberId): void {
+    this.#heard.delete(id);
+  }
+
   send(): void {
     const { id, raft, transport, now } = this.#member;
     this.dueAt = now + INTERVAL;

@@ -1,7 +1,7 @@
 /**
  * The part of a member that only a definition with tables has. The loop calls it after each input.
  */
-import type { Entry, Propose, Receive } from 'seedraft/core';
+import type { Entry, MemberId, Propose, Receive } from 'seedraft/core';
 import { decodeProposal, TICK } from '../contract/envelope.ts';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { About } from '../contract/messages.ts';
@@ -167,6 +167,10 @@ export class Tables {
 
   onAbout(about: About, at: number): void {
     this.#announcements.note(about, at);
+  }
+
+  forget(id: MemberId): void {
+    this.#announcements.forget(id);
   }
 
   onApplied(entry: Entry): void {

@@ -126,6 +126,11 @@ export class KnownPeers {
     this.#connected.delete(id);
   }
 
+  /** @internal */
+  forget(id: MemberId): void {
+    this.#announcements.delete(id);
+  }
+
   /**
    * Blanks the facts that the log already contains. If the log changes later, that was deliberate
    * and must not be undone.

@@ -1,0 +1,35 @@
+/** Proves: peers that are in no configuration cost a member no memory once they have left. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import { incarnationOf, TestCluster } from './cluster.ts';
+
+function liveBytes() {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  return process.memoryUsage().heapUsed;
+}
+
+function visit(cluster, from) {
+  const [replica, at] = [cluster.replica(1), cluster.clockOf(cluster.member(1))];
+  const limit = { bytes: 1, heapBytes: 1, isFull: true };
+  const about = { ...cluster.replica(2).peers.introduction(1), from, limit };
+  replica.receive(at, incarnationOf(from), about);
+  const wasKnown = replica.peers.get(from) !== undefined;
+  replica.peerLeft(at, from);
+  return [wasKnown, replica.peers.get(from) !== undefined];
+}
+
+test('what a peer announced outlasts its connection only if it is a member', () => {
+  const cluster = new TestCluster();
+  expect(visit(cluster, 2)).toEqual([true, true]);
+  expect(visit(cluster, 9)).toEqual([true, false]);
+});
+
+test('100,000 peers leave less than an entry of a map each', () => {
+  const cluster = new TestCluster();
+  const before = liveBytes();
+  for (let id = 10; id < 100_010; id += 1) visit(cluster, id);
+  expect((liveBytes() - before) / 100_000).toBeLessThan(16);
+  expect(cluster.leader()).toBeGreaterThan(0);
+});
