@@ -5,6 +5,7 @@
 import { defineModel } from 'seedraft/check';
 import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
+import { encodeRequest } from '#machine';
 import {
   configOf,
   planOptions,
@@ -64,6 +65,16 @@ test.each([
 ])('%s stops the member that differs, and no other', (_, scenario, answer, sentence) => {
   expect(runWith(counters(2, answer), scenario, { rules: [] }).sentence).toMatch(sentence);
   expect(runWith(counters(1, answer), scenario, { rules: [] }).verdict).toBe('pass');
+});
+
+test.each([
+  ['UNKNOWN_OPERATION', encodeRequest('gone', 1)],
+  ['INVALID_INPUT', encodeRequest('cancel', 51)],
+])('%s stops a member only if the command was valid for its proposer', (code, command) => {
+  const system = systemOf(configOf({ machine: seatsWith() }));
+  const { apply } = system.forRun({ isUpgraded: () => true }).machine().definedMachine;
+  expect(apply(command, { index: 1, time: 0 }, [code, 'refused'])[1]).toBe(code);
+  expect(() => apply(command, { index: 2, time: 0 }, true)).toThrow(/valid when it was proposed/);
 });
 
 test('members of a definition rise to the highest level and compare their states amid an upgrade', () => {

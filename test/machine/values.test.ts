@@ -230,6 +230,7 @@ test.each([
   ['{"$set": [{"$number": "-0"}]}', 'stored as 0'],
   ['{"$ref": 1}', 'input: $ref is no JSON form'],
   [`${'['.repeat(2000)}${']'.repeat(2000)}`, 'nested too deeply'],
+  [`${'{"a":'.repeat(2000)}1${'}'.repeat(2000)}`, 'nested too deeply'],
 ])('refuses a malformed JSON form: %#', (text, message) => {
   expect(() => fromJson(JSON.parse(text), 'input')).toThrow(message);
 });

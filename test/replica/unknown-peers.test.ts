@@ -1,6 +1,7 @@
 /** Proves: peers that are in no configuration cost a member no memory once they have left. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
@@ -26,8 +27,25 @@ test('what a peer announced outlasts its connection only if it is a member', () 
   expect(visit(cluster, 9)).toEqual([true, false]);
 });
 
-test('100,000 peers leave less than an entry of a map each', () => {
+test.each([
+  ['add', 4],
+  ['remove', 3],
+])('a peer counts as a member while the change to %s it is not committed', (type, id) => {
   const cluster = new TestCluster();
+  cluster.passes = (message) => message.type !== 'PreVote' || message.from === 1;
+  cluster.settle();
+  const { raft } = cluster.replica(1);
+  const member = { ...raft.configuration.members[0], id, incarnation: '', role: 'learner' };
+  const changes = [type === 'add' ? { type, member } : { type, id }];
+  cluster.ask(1, { type: 'ChangeMembership', changes, mode: 'single' });
+  expect(raft.configurationIndex).toBeGreaterThan(raft.commitIndex);
+  expect(visit(cluster, id)).toEqual([true, true]);
+});
+
+test('100,000 peers leave less than an entry of a map each', () => {
+  // With tables, a member also keeps the date of each peer.
+  const machine = defineMachine({ state: () => ({ rows: table() }), commands: { skip() {} } });
+  const cluster = new TestCluster({ machine, own: () => ({ wallClock: () => 1e12 }) });
   const before = liveBytes();
   for (let id = 10; id < 100_010; id += 1) visit(cluster, id);
   expect((liveBytes() - before) / 100_000).toBeLessThan(16);

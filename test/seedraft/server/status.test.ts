@@ -137,6 +137,11 @@ test('the feature level is shown with what keeps it from rising', () => {
   expect(reported({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });
 
+test('without a leader, the feature level names the member that reported it', () => {
+  const view = combineAnswers([answers(status(2, three, { level: 1, highestLevel: 2 }))]);
+  expect(levelLine(view)).toBe('feature level 1 (member 2 supports 2)');
+});
+
 test('a leader of an older term is not shown as leader', () => {
   const old = status(1, three, { role: 'leader', term: 2 });
   const seen = combineAnswers([answers(old), answers(status(2, three, { role: 'leader' }))]);
