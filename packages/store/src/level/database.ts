@@ -34,6 +34,12 @@ export type Tuning = Pick<
   'writeBufferSize' | 'maxFileSize' | 'maxOpenFiles'
 >;
 
+/**
+ * `getSync` of classic-level 3.0.0 copies a string key into a buffer of its own. If a character of
+ * several bytes lies across the end of that, it looks up the truncated key.
+ */
+const AS_BYTES = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
+
 /** A LevelDB snapshot. It must be closed. */
 export type View = ReturnType<Level['snapshot']>;
 
@@ -68,7 +74,7 @@ export async function openDatabase(
     // Single reads must not displace blocks that compactions need from the cache.
     get: async (key) => (await level.get(key, { fillCache: false })) ?? null,
     getMany: async (keys) => (await level.getMany([...keys])).map((value) => value ?? null),
-    getNow: (key) => level.getSync(key) ?? null,
+    getNow: (key) => level.getSync<Buffer, Uint8Array>(Buffer.from(key), AS_BYTES) ?? null,
     read: (from, before, limit, view) => readPage(level, from, before, limit, view),
     freeze: () => level.snapshot(),
     compact: (first, last) => level.compactRange(first, last),
