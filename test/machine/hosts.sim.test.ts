@@ -90,7 +90,8 @@ describe('drawn inputs', () => {
     const [inputs, draw] = [inputsOf('commands.a', { input }), fixedDraw()];
     const depths = Array.from({ length: 1500 }, () => depthOf(inputs(draw)));
     expect(Math.max(...depths)).toBeGreaterThan(100);
-    expect(depths.filter((depth) => depth > 10).length).toBeLessThan(50);
+    expect(depths.filter((depth) => depth > 10).length).toBeLessThan(200);
+    expect(depths.filter((depth) => depth > 25).length).toBeLessThan(50);
   });
 
   test('pass a machine that keeps them all in a Map', () => {

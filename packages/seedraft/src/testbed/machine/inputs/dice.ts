@@ -22,6 +22,11 @@ const ODD_FROM = 70;
 const RARE_FROM = 76;
 const EDGE_FROM = 88;
 
+/** The optional keys and the lists that one input may fill in its depth. This ends recursion. */
+const DEEP_PARTS = 32;
+/** An input fills one deep part in so many. The sparse ones reach the end of a wide schema. */
+const DEEP_ODDS = [2, 2, 6, 40];
+
 /** One draw decides most values, and 0 gives the simplest, so that fast-check can shrink them. */
 export class Dice {
   /** The key whose value is being drawn. */
@@ -36,6 +41,8 @@ export class Dice {
   readonly #draw: Draw;
   readonly #sources: Sources;
   #row: readonly Known[] | null = null;
+  #deepParts = 0;
+  #deepOdds: number | undefined;
 
   constructor(draw: Draw, sources: Sources = {}) {
     this.#draw = draw;
@@ -59,6 +66,15 @@ export class Dice {
     // The plan's number of keys decides how much of a pool a run uses.
     const rare = roll < EDGE_FROM ? Number(this.#draw.key().slice(1)) : roll - EDGE_FROM;
     return pool[(4 + rare) % pool.length]!;
+  }
+
+  /** Whether to fill an optional key or a list that lies deep in the input. */
+  fillsDeepPart(): boolean {
+    if (this.#deepParts === DEEP_PARTS) return false;
+    this.#deepOdds ??= DEEP_ODDS[this.below(DEEP_ODDS.length)]!;
+    if (this.below(this.#deepOdds) !== 1) return false;
+    this.#deepParts += 1;
+    return true;
   }
 
   #known(type: string): unknown {

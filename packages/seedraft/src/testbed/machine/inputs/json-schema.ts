@@ -43,7 +43,7 @@ export interface JsonSchema extends NumberConstraints, StringConstraints {
 /** This attempt leads to no value. */
 export class DeadEnd extends Error {}
 
-/** Below this depth, lists are as short as they may be, and optional keys are left out. */
+/** From this depth, lists are short, and only some of them and of the optional keys are filled. */
 const SHALLOW = 4;
 const MAX_DEPTH = 32;
 
@@ -151,7 +151,10 @@ export function listOf(
   const lengths = [1, 2, 0, 3].map((more) => minItems + more).concat(longest, minItems);
   return (dice, depth) => {
     if (minItems > MAX_LENGTH) throw new DeadEnd();
-    const drawn = (): number => (depth >= SHALLOW ? minItems : dice.from(lengths));
+    const drawn = (): number => {
+      if (depth < SHALLOW) return dice.from(lengths);
+      return minItems < maxItems && dice.fillsDeepPart() ? minItems + 1 + dice.below(3) : minItems;
+    };
     const length = Math.min(dice.dive > 0 ? Math.max(1, minItems) : drawn(), maxItems);
     // The items of a long list stay small.
     const inner = depth + (length > 5 ? SHALLOW : 1);
@@ -182,7 +185,9 @@ function objectOf(node: JsonSchema, lazy: (node: Node) => Generate): Generate {
     if (isRecord) return Object.fromEntries(listOf(() => entry, {})(dice, depth) as [string, 0][]);
     const present = names.filter(
       (name) =>
-        required.includes(name) || dice.dive > 0 || (depth < SHALLOW && dice.below(2) === 1),
+        required.includes(name) ||
+        dice.dive > 0 ||
+        (depth < SHALLOW ? dice.below(2) === 1 : dice.fillsDeepPart()),
     );
     const entries = present.map((name) => {
       dice.field = name;
