@@ -303,7 +303,11 @@ test('a model finds a wrong answer, and a timer that is late', () => {
   const wrong = seatTable({
     cancel: { ...SEATS.commands.cancel, run: ({ seats }, seat) => seats.has(seat) },
   });
-  expect(runOf({ machine: wrong, model }).rule).toBe('LIN');
+  expect(runOf({ machine: wrong, model })).toMatchObject({
+    rule: 'LIN',
+    sentence: expect.stringContaining('in state {"'),
+    impossible: { states: [expect.stringMatching(/^\{"/)] },
+  });
   const refusing = seatTable(booking(() => reject('INVALID_INPUT')));
   expect(runOf({ machine: refusing, model }).rule).toBe('LIN');
 

@@ -1,4 +1,4 @@
-/** Proves: peers that are in no configuration cost a member no memory once they have left. */
+/** Proves: what peers outside the configuration announced costs no memory once they have left. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { defineMachine, table } from 'seedraft';

@@ -27,6 +27,8 @@ export type ClaimedOrderVerdict =
       readonly second: Operation;
       /** For `output`: the key of the state at the claimed position. */
       readonly state: string | null;
+      /** @internal That state for people, if the model has `show`. */
+      readonly shownState?: string;
       /** For `output`: what the model gives there, if it has `expects`. */
       readonly expected?: unknown;
       readonly sentence: string;
@@ -155,10 +157,11 @@ function impossible<S>(
   model: Model<S>,
 ): ClaimedOrderVerdict {
   const state = model.key(before);
+  const shown = model.show && { shownState: model.show(before) };
   const expected = expectedOutput(model, before, second);
   const since = first === null ? 'the initial state' : `left by ${label(model, first)}`;
-  const sentence = `${label(model, second)} at ${positionOf(second)} is impossible in state ${brief(state)} (${since})`;
-  return { verdict: 'illegal', rule: 'output', first, second, state, expected, sentence };
+  const sentence = `${label(model, second)} at ${positionOf(second)} is impossible in state ${brief(shown?.shownState ?? state)} (${since})`;
+  return { verdict: 'illegal', rule: 'output', first, second, state, ...shown, expected, sentence };
 }
 
 function label<S>(model: Model<S>, operation: Operation): string {

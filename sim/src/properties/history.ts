@@ -115,7 +115,8 @@ function wrongClaim(
   operations: readonly Operation[],
   model: Model,
 ): Violation {
-  const { rule, first, second, expected, state, sentence } = verdict;
+  const { rule, first, second, expected, sentence } = verdict;
+  const state = verdict.shownState ?? verdict.state;
   const isOutput = rule === 'output';
   const pair = first === null ? [second] : [second, first];
   const positions = (isOutput ? [second] : pair).map(({ witness }) => witness!.index);
