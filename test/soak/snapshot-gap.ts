@@ -26,11 +26,12 @@ const VALUE_BYTES = 64_000;
 const LOADERS = 8;
 /**
  * Makes automatic snapshots rare. By default they come every 32 MB, and would run back to back
- * during the fill. Only requested ones are measured.
+ * during the fill. Only requested ones are measured. No log stays on disk for the lagging follower,
+ * which would catch up from that.
  */
 const LARGE = {
   raft: { maxLogBytes: 512e6 },
-  snapshot: { everyBytes: 256e6, everyEntries: 1e6 },
+  snapshot: { everyBytes: 256e6, everyEntries: 1e6, storedBytes: 0 },
 };
 const BOUND_MS = defaultConfig.electionTimeoutMin / 2;
 
@@ -46,7 +47,7 @@ class Gaps {
     this.#lastAt.set(link, at);
   }
 
-  /** Returns the gaps, including those still open, so that a message that never came is noticed. */
+  /** Returns the gaps that have ended. One that never ends shows as an election. */
   take(): number[] {
     const gaps = this.#gaps;
     this.#gaps = [];
