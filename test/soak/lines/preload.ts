@@ -10,6 +10,8 @@ import { threadId } from 'node:worker_threads';
 import { tokensOf } from './tokens.ts';
 
 const folder = process.env.NODE_V8_COVERAGE!;
+// A bundle may be compiled while a program runs, which has a simulated pid.
+const { pid } = process;
 // The campaign runs in its checkout, whose module knows the maps of its programs.
 const { withSourceLines } = (await import(
   pathToFileURL('packages/programs/dist/loader/stack-traces.js').href
@@ -24,7 +26,7 @@ function record(compiled: object): void {
   const tokens = tokensOf(`(${text}`, (line, column) =>
     withSourceLines(`${script}:${line + 1}:${column + 1}`),
   );
-  const file = path.join(folder, `tokens-${process.pid}-${threadId}-${number}.json`);
+  const file = path.join(folder, `tokens-${pid}-${threadId}-${number}.json`);
   writeFileSync(file, JSON.stringify(tokens));
 }
 
