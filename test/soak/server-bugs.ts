@@ -1,7 +1,7 @@
 /**
  * `npm run soak -- server-bugs [--seeds 50] [ISSUE...]`: tries public bug reports with the version
  * that has the bug, and with the one that fixes it. Prints the findings for the table in
- * docs/results.md. Needs an npm registry.
+ * docs/results.md, and exits with 1 if a bug is not found or a fix fails. Needs an npm registry.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -39,7 +39,7 @@ function install(folder: string, report: Report, version: string): void {
     'seedraft.config.js',
     `import { defineConfig, postgres, program, redis } from 'seedraft/programs';
     export default defineConfig({
-      programs: { db: ${report.server}, app: program('./app.js', { instances: ${report.instances ?? 1}, spared: true }) },
+      programs: { db: ${report.server}, app: program('./app.js', { instances: ${report.instances ?? 1}, spared: true, ready: false }) },
       client: './client.js',
       always: { 'no problem': ({ exposed }) => Object.values(exposed).find(({ problem }) => problem)?.problem ?? true },
       eventually: { 'all work ends': ({ exposed }) => exposed['app-1']?.done === true },
@@ -48,8 +48,13 @@ function install(folder: string, report: Report, version: string): void {
   );
 }
 
+interface Outcome {
+  readonly verdict: string;
+  readonly text: string;
+}
+
 /** Describes the first failing seed, with the time since the first seed began. */
-async function outcomeOf(report: Report, version: string): Promise<string> {
+async function outcomeOf(report: Report, version: string): Promise<Outcome> {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-library-'));
   try {
     install(folder, report, version);
@@ -67,9 +72,10 @@ async function outcomeOf(report: Report, version: string): Promise<string> {
       const { verdict, rule, sentence, reason } = simulate(config, scenario, seed);
       if (verdict === 'pass') continue;
       const seconds = ((performance.now() - began) / 1000).toFixed(1);
-      return `seed ${seed}, after ${seconds} s: ${rule ?? verdict}: ${(sentence ?? reason)?.slice(0, 300)}`;
+      const text = `seed ${seed}, after ${seconds} s: ${rule ?? verdict}: ${(sentence ?? reason)?.slice(0, 300)}`;
+      return { verdict, text };
     }
-    return `${values.seeds} seeds pass`;
+    return { verdict: 'pass', text: `${values.seeds} seeds pass` };
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -79,6 +85,10 @@ for (const report of REPORTS) {
   if (positionals.length > 0 && !positionals.some((one) => report.issue.includes(one))) continue;
   console.log(report.issue);
   for (const version of report.versions) {
-    console.log(`  ${report.package} ${version}: ${await outcomeOf(report, version)}`);
+    const { verdict, text } = await outcomeOf(report, version);
+    const hasBug = version === report.versions[0] || report.isFixIncomplete;
+    const isExpected = (hasBug ? ['safety', 'liveness'] : ['pass']).includes(verdict);
+    console.log(`  ${isExpected ? '' : 'UNEXPECTED '}${report.package} ${version}: ${text}`);
+    if (!isExpected) process.exitCode = 1;
   }
 }

@@ -9,6 +9,7 @@ export interface Report {
   readonly issue: string;
   readonly package: string;
   readonly versions: readonly [bug: string, fix: string];
+  readonly isFixIncomplete?: true;
   /** Further packages to install. */
   readonly peers?: readonly string[];
   /** The source of its definition. The host is `db`. */
@@ -118,6 +119,7 @@ export const REPORTS: readonly Report[] = [
     issue: 'knex/knex#4694',
     package: 'knex',
     versions: ['0.95.11', '0.95.12'],
+    isFixIncomplete: true,
     peers: PG,
     server: 'postgres()',
     instances: 3,
