@@ -87,7 +87,7 @@ for (const report of REPORTS) {
   for (const version of report.versions) {
     const { verdict, text } = await outcomeOf(report, version);
     const hasBug = version === report.versions[0] || report.isFixIncomplete;
-    const isExpected = (hasBug ? ['safety', 'liveness'] : ['pass']).includes(verdict);
+    const isExpected = (hasBug ? ['violation', 'liveness'] : ['pass']).includes(verdict);
     console.log(`  ${isExpected ? '' : 'UNEXPECTED '}${report.package} ${version}: ${text}`);
     if (!isExpected) process.exitCode = 1;
   }

@@ -156,12 +156,14 @@ export const REPORTS: readonly Report[] = [
     issue: 'graphile/worker#178',
     package: 'graphile-worker',
     versions: ['0.11.0', '0.11.1'],
+    isFixIncomplete: true,
     server: 'postgres()',
     program: `
       import worker from 'library';
       const logger = { scope: () => logger, error: ignore, warn: ignore, info: ignore, debug: ignore };
       const taskList = { report: (_, { withPgClient }) => withPgClient((db) => db.query('SELECT pg_sleep(0.3)')) };
-      const options = { connectionString: 'postgres://postgres@db', taskList, logger, crontab: '', noHandleSignals: true };
+      // Without a timeout, both versions wait for ever on a connection that has gone silent.
+      const options = { connectionString: 'postgres://postgres@db?query_timeout=5000', taskList, logger, crontab: '', noHandleSignals: true };
       let runner;
       while (!(runner = await worker.run(options).catch(ignore))) await sleep(200);
       runner.promise.catch(ignore);
