@@ -136,6 +136,22 @@ describe('when pre-votes cross', () => {
     expect([reply!.voteGranted, subject.raft.role]).toEqual([false, 'pre-candidate']);
   });
 
+  it('nobody withdraws who has won the pre-vote', () => {
+    const subject = follower(3);
+    subject.wait(waitOf(subject));
+    subject.ask({ type: 'PreVoteReply', term: 4, voteGranted: true });
+    const [reply] = only(subject.ask({ ...request(2), term: 5 }), 'PreVoteReply');
+    expect([reply!.voteGranted, subject.raft.role]).toEqual([true, 'candidate']);
+  });
+
+  it('nobody withdraws who was ordered to campaign', () => {
+    const subject = follower(3);
+    subject.wait(CONFIG.electionTimeoutMin);
+    subject.step({ type: 'Campaign' });
+    const [reply] = only(subject.ask(request(2)), 'PreVoteReply');
+    expect([reply!.voteGranted, subject.raft.role]).toEqual([true, 'pre-candidate']);
+  });
+
   it('nobody withdraws in a later attempt', () => {
     expect(roleAfterCrossing(2, 2)).toBe('candidate');
   });
