@@ -93,6 +93,14 @@ test('bytecode is stale after an edit of the same length, which V8 would not not
   ]);
 });
 
+test('an edit that shortens a file replaces its bytecode', () => {
+  command('return [1, 2, 3].map((one) => one + 1).length');
+  expect(['return 1', 'return 1'].map(command)).toEqual([
+    [1, 'compiled'],
+    [1, 'cached'],
+  ]);
+});
+
 test('a module from the cache is the same as a compiled one', () => {
   const [cold, warm] = [1, 2].map(() => {
     const scripts = new ScriptCache('project');
