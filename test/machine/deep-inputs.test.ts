@@ -26,6 +26,10 @@ test.each([
     expect(sizesOf(drawnAt(depth, schema))).toEqual(expect.arrayContaining([0, 1, 2]));
 });
 
+test('a deep list has at most three items above its minimum', () => {
+  expect(sizesOf(drawnAt(4, z.array(z.int()).min(2))).sort()).toEqual([2, 3, 4, 5]);
+});
+
 test('the items of a long list have their optional keys', () => {
   const items = drawn(z.array(fields(1, z.int().optional())).min(8)).flat();
   expect(sizesOf(items).sort()).toEqual([0, 1]);
