@@ -219,6 +219,7 @@ test.each([
     /m1 cannot be loaded: a\.mjs:2:\d+: /,
   ],
   [{ 'main.cjs': '\n\nlet x = ;' }, /cannot be loaded: main\.cjs:3: /],
+  [{ 'main.cjs': '\n});\nsetTimeout(function () {' }, /cannot be loaded: main\.cjs:2: Unexpected/],
   [{ 'main.ts': 'let x: = 1' }, /cannot be loaded: main\.ts:1:8: /],
   [{ 'main.mjs': 'import "absent"' }, /Cannot find package 'absent' imported from main\.mjs/],
   [{ 'main.cjs': 'require("./a.node")', 'a.node': '' }, /m1 loads the native addon .*main\.cjs:1/],

@@ -101,7 +101,8 @@ function scriptOf(
   cachedData: Uint8Array | undefined,
 ): Script {
   try {
-    const text = `(function (${parameters.join()}) {\n${body}\n})`;
+    // In a list, so that a stray `});` in the body stays an error and does not end the function.
+    const text = `[(function (${parameters.join()}) {\n${body}\n})][0]`;
     return new Script(text, { filename, lineOffset: -1 - addedLines, cachedData });
   } catch (error) {
     // This error does not mention the brackets around the body.
