@@ -40,6 +40,18 @@ describe('a report that the leader is down', () => {
     expect(only(seen, 'PreVote').map(({ to }) => to)).toEqual([2, 3]);
   });
 
+  it('is the reason that the follower gives for its campaign', () => {
+    const reasonOf = (subject: Subject) => {
+      subject.wait(subject.raft.deadline - subject.now);
+      return subject.raft.status().reason;
+    };
+    const told = follower();
+    told.step({ type: 'PeerDown', id: 2 });
+
+    expect(reasonOf(told)).toBe('the leader seems down');
+    expect(reasonOf(follower())).toBe('the election timeout elapsed');
+  });
+
   it('lets a follower grant a pre-vote to another member', () => {
     const subject = follower();
     expect(consents(subject)).toBe(false);

@@ -40,7 +40,8 @@ export function onElectionTimeout(raft: RaftState): void {
     resetElectionTimer(raft);
     return;
   }
-  startElection(raft, 'the election timeout elapsed');
+  const isLeaderDown = raft.leader !== 0 && raft.lastLeaderContact === -Infinity;
+  startElection(raft, isLeaderDown ? 'the leader seems down' : 'the election timeout elapsed');
 }
 
 /**
