@@ -174,32 +174,35 @@ test('rows come back as they were imported, which only an admin may do', async (
   expect(await node.queries.size()).toBe(706);
 });
 
-test('a backup in a bucket is exported, and shows an index that has changed', async () => {
-  const { node, cwd, clientAddress } = await serve();
-  const bucket = new S3Server('backups');
-  await bucket.start();
-  onTestFinished(() => bucket.stop());
-  const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
-  const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
-  await node.commands.add('ada');
-  expect((await seedraft('backup s3://backups/team')).code).toBe(0);
+test.runIf(isSoak)(
+  'a backup in a bucket is exported, and shows an index that has changed',
+  async () => {
+    const { node, cwd, clientAddress } = await serve();
+    const bucket = new S3Server('backups');
+    await bucket.start();
+    onTestFinished(() => bucket.stop());
+    const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
+    const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
+    await node.commands.add('ada');
+    expect((await seedraft('backup s3://backups/team')).code).toBe(0);
 
-  expect(await seedraft('rows export users --backup s3://backups/team --latest')).toMatchObject({
-    code: 0,
-    stdout: linesOf([[0, { email: 'ada' }]]),
-  });
-  writeMachine(cwd, 1, '(user) => user', 'user.email.toUpperCase()');
-  const [key] = bucket.keys('backups');
-  expect(await seedraft(`migrate s3://backups/${key} --machine app.ts`)).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('the index users.email has other keys'),
-  });
-  expect(await seedraft('migrate old.backup --out s3://backups/new')).toMatchObject({
-    code: 64,
-    stderr: expect.stringContaining('give a local file'),
-  });
-  expect(readdirSync(cwd).filter((name) => name.startsWith('seedraft-restore-'))).toEqual([]);
-});
+    expect(await seedraft('rows export users --backup s3://backups/team --latest')).toMatchObject({
+      code: 0,
+      stdout: linesOf([[0, { email: 'ada' }]]),
+    });
+    writeMachine(cwd, 1, '(user) => user', 'user.email.toUpperCase()');
+    const [key] = bucket.keys('backups');
+    expect(await seedraft(`migrate s3://backups/${key} --machine app.ts`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('the index users.email has other keys'),
+    });
+    expect(await seedraft('migrate old.backup --out s3://backups/new')).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('give a local file'),
+    });
+    expect(readdirSync(cwd).filter((name) => name.startsWith('seedraft-restore-'))).toEqual([]);
+  },
+);
 
 test('a time that a wrong clock has left ahead is a problem, which exported rows leave behind', async () => {
   const codesOf = ({ node }) => node.status().problems.map(({ code }) => code);

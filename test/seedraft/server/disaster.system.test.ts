@@ -11,6 +11,7 @@ import {
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../../node/free-ports.ts';
 import { runSeedraft } from '../../tools/command.ts';
+import { isSoak } from '../../tools/soak.ts';
 import { until } from '../../tools/until.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-disaster-'));
@@ -155,7 +156,7 @@ test('a backup of a running cluster is verified, and restores a new cluster with
   await client.close();
 });
 
-test.each(['memory', 'disk'])(
+test.each(isSoak ? ['memory', 'disk'] : ['disk'])(
   'two of three are killed and their disks gone: the survivor goes on, others join, the old are kept out (state: %s)',
   async (state) => {
     // The puts are few entries.

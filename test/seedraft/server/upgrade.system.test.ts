@@ -22,6 +22,7 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
+import { isSoak } from '../../tools/soak.ts';
 
 const run = promisify(execFile);
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
@@ -111,7 +112,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
   }
 }
 
-test.each(VERSIONS)(
+test.each(isSoak ? VERSIONS : VERSIONS.slice(-1))(
   'a cluster of %s is upgraded and rolled back, one member at a time',
   async (version) => {
     const released = builds[version];
