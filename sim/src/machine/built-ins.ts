@@ -21,21 +21,6 @@ type Bag = Record<string, unknown>;
 
 const PROTOTYPE = Object.prototype as Bag;
 
-/** Reads by name, which is ten times as fast as by a key in a variable. The list may lack some. */
-function usualFunctions(): unknown[] {
-  const [p, o] = [PROTOTYPE, Object as unknown as Bag];
-  // biome-ignore format: a list of names
-  return [
-    p.constructor, p.hasOwnProperty, p.isPrototypeOf, p.propertyIsEnumerable, p.toLocaleString,
-    p.toString, p.valueOf, p.__defineGetter__, p.__defineSetter__, p.__lookupGetter__,
-    p.__lookupSetter__, o.assign, o.create, o.defineProperties, o.defineProperty, o.entries,
-    o.freeze, o.fromEntries, o.getOwnPropertyDescriptor, o.getOwnPropertyDescriptors,
-    o.getOwnPropertyNames, o.getOwnPropertySymbols, o.getPrototypeOf, o.hasOwn, o.is,
-    o.isExtensible, o.isFrozen, o.isSealed, o.keys, o.preventExtensions, o.seal, o.setPrototypeOf,
-    o.values,
-  ];
-}
-
 /** What inherited keys lead to, as it was at the construction: polyfills have run by then. */
 export class BuiltIns {
   readonly #methods = INHERITED.filter((key) => key !== '__proto__').map((key) => ({
@@ -61,14 +46,11 @@ export class BuiltIns {
         value: value as unknown,
       })),
   );
-  readonly #usual = usualFunctions();
-  readonly #unusual = this.#functions.filter(({ value }) => !this.#usual.includes(value));
 
   /** Undoes what was changed, and then throws BuiltInChanged. It runs after every handler. */
   restore(): void {
     let changed: string | null = null;
-    const areUsualIntact = usualFunctions().every((value, at) => value === this.#usual[at]);
-    for (const { path, object, key, value } of areUsualIntact ? this.#unusual : this.#functions) {
+    for (const { path, object, key, value } of this.#functions) {
       if (object[key] === value) continue;
       Reflect.defineProperty(object, key, { value, writable: true, configurable: true });
       changed ??= path;

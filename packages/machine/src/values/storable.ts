@@ -96,8 +96,7 @@ class Walk implements Traits {
   #repeated = 0;
   readonly #maxDepth: number;
   readonly #isState: boolean;
-  #outermost: object | null = null;
-  /** The objects inside it. Made at the first, since most inputs and results have none. */
+  /** Made at the first object, since many inputs and results have none. */
   #visited: Map<object, number> | null = null;
   /** The deepest level below the object being visited. */
   #deepest = 0;
@@ -136,12 +135,8 @@ class Walk implements Traits {
   }
 
   #visit(object: object, depth: number): Problem | null {
-    if (depth === 0) {
-      this.#outermost = object;
-      return this.#problemInObject(object, 1);
-    }
     this.#visited ??= new Map();
-    const known = object === this.#outermost ? BEING_VISITED : this.#visited.get(object);
+    const known = this.#visited.get(object);
     if (known === BEING_VISITED) return refuse('it contains itself. Refer to it by an id');
     const reached = depth + (known === undefined ? 1 : known % LEVELS);
     if (reached > this.#maxDepth) {
