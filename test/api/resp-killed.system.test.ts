@@ -6,7 +6,6 @@
 import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
 import { Cluster, type Member } from '../soak/cluster.ts';
-import { isSoak } from '../tools/soak.ts';
 import { isMissing } from './redis-programs.ts';
 import { PYTHON, type RedisUser, redisPyUser, Shared, usersAt, Wrong } from './redis-users.ts';
 
@@ -49,31 +48,28 @@ async function work(users: readonly RedisUser[]): Promise<void> {
   await Promise.race([Promise.all(all), late]);
 }
 
-test.runIf(isSoak)(
-  'clients of every library at every member survive the leader being killed',
-  async () => {
-    cluster = await Cluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
-    const addresses = cluster.members.map((member) => ({
-      host: '127.0.0.1',
-      port: member.port('redis'),
-    }));
-    const shared = new Shared();
-    const noPython = isMissing(PYTHON, ['-c', 'import redis'], 'apt-get install python3-redis');
-    const users: RedisUser[] = [];
-    for (const at of addresses.keys()) {
-      const nearestFirst = [...addresses.slice(at), ...addresses.slice(0, at)];
-      users.push(...(await usersAt(nearestFirst, shared)));
-      if (!noPython) users.push(redisPyUser(nearestFirst, shared));
-    }
-    await work(users);
-    const leader = await cluster.leader();
-    const working = work(users);
-    await Promise.all([working, leader.killed()]);
-    await Promise.all([work(users), leader.start()]);
-    await Promise.all(users.map((user) => user.end()));
-    for (const member of cluster.members) expect(await problems(member, shared)).toEqual([]);
-  },
-);
+test('clients of every library at every member survive the leader being killed', async () => {
+  cluster = await Cluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
+  const addresses = cluster.members.map((member) => ({
+    host: '127.0.0.1',
+    port: member.port('redis'),
+  }));
+  const shared = new Shared();
+  const noPython = isMissing(PYTHON, ['-c', 'import redis'], 'apt-get install python3-redis');
+  const users: RedisUser[] = [];
+  for (const at of addresses.keys()) {
+    const nearestFirst = [...addresses.slice(at), ...addresses.slice(0, at)];
+    users.push(...(await usersAt(nearestFirst, shared)));
+    if (!noPython) users.push(redisPyUser(nearestFirst, shared));
+  }
+  await work(users);
+  const leader = await cluster.leader();
+  const working = work(users);
+  await Promise.all([working, leader.killed()]);
+  await Promise.all([work(users), leader.start()]);
+  await Promise.all(users.map((user) => user.end()));
+  for (const member of cluster.members) expect(await problems(member, shared)).toEqual([]);
+});
 
 async function problems(member: Member, { counts }: Shared): Promise<string[]> {
   const redis = new Redis(member.port('redis'), '127.0.0.1');

@@ -12,7 +12,6 @@ import { z } from 'zod';
 import { LiveQuery } from '#machine';
 import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { mayUseKey } from '../../packages/seedraft/src/testbed/machine/tables/uses-key.ts';
-import { isSoak } from '../tools/soak.ts';
 import { simulate } from '../tools/struck.ts';
 import upgraded from './box-office.ts';
 import { CHANGING, STRANDED, UPGRADE } from './table-scenarios.ts';
@@ -61,7 +60,7 @@ test('a live query that keeps its first result fails the run', () => {
   expect(simulate(boxOffice, STRANDED, 3).check).toBe('S32.latest');
 });
 
-test.runIf(isSoak)('effects wait across an upgrade and a rollback', () => {
+test('effects wait across an upgrade and a rollback', () => {
   const result = simulate(upgraded, UPGRADE, 2);
   expect(result).toMatchObject({ ...PASS, faults: { rollback: expect.any(Number) } });
   expect(result.rules.S30).toBeGreaterThan(20);

@@ -123,8 +123,6 @@ async function outputOf(cwd: string, args: readonly string[], timeout = 0): Prom
   const child = spawn(process.execPath, args, {
     cwd,
     timeout,
-    // Also the slow tests, which CI skips.
-    env: { ...process.env, SOAK_TESTS: '1' },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const streams = ['', ''];

@@ -6,25 +6,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 import { HuntProcess, seedRange, targetOf } from './hunt-process.ts';
 import { MUTANTS } from './mutants.ts';
 import { switchable } from './switchable.ts';
 import { SEEDS_PER_SCENARIO } from './trials.ts';
 
-/** These take a second or more each, which CI has no time for. */
-const SLOW = [
-  'M33',
-  'FOLLOWER-READ',
-  'EXPIRY-OWN-CLOCK',
-  'STORE',
-  'REPAIR',
-  'OLD-ROWS',
-  'FLUSH-IN-SNAPSHOT',
-];
-const BUGS = MUTANTS.filter(
-  ({ id, scenarios }) => scenarios.length > 0 && (isSoak || !SLOW.includes(id)),
-);
+const BUGS = MUTANTS.filter(({ scenarios }) => scenarios.length > 0);
 /** These change more than the bodies of functions, so each needs a build of its own. */
 const WITHOUT_SWITCH = ['EXPIRY-OWN-CLOCK'];
 

@@ -3,7 +3,6 @@ import { appendFileSync, readdirSync, statSync, utimesSync, writeFileSync } from
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { runSeedraft } from '../tools/command.ts';
-import { isSoak } from '../tools/soak.ts';
 import { writeProject } from './project.ts';
 
 function projectWith(app: string): string {
@@ -62,7 +61,7 @@ test('a run is the same cold and warm, and sees an upgrade of a package', async 
   expect((await run()).sentence).toBe(cold.sentence.replace('old', 'new'));
 });
 
-test.runIf(isSoak)('a config may import seedraft/vitest, which only Node can load', async () => {
+test('a config may import seedraft/vitest, which only Node can load', async () => {
   const cwd = projectWith("console.log('up');");
   appendFileSync(path.join(cwd, 'seedraft.config.js'), "import 'seedraft/vitest';");
   const { stdout, stderr } = await runSeedraft({ cwd }, 'run', 'calm', '--seed', '1');

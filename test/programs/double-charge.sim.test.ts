@@ -1,12 +1,11 @@
 /**
  * Runs a shop with a bank that hangs. Proves: an order is charged twice, unless the bank is
- * idempotent. The soak tests also shrink and explain that failure.
+ * idempotent.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
@@ -22,7 +21,7 @@ const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, 
 writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
 
 // CI shrinks and explains smaller services (findings.sim.test.ts).
-test.runIf(isSoak)('a double charge is found, shrunk to one fault, and explained', async () => {
+test('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', 'hang.json', '--seeds', '2..2']);
   expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);
   expect(found.code).toBe(10);

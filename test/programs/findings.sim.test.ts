@@ -8,7 +8,6 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 import { simulate } from '../tools/struck.ts';
 import { TempProject } from '../tools/temp-project.ts';
 
@@ -64,30 +63,27 @@ describe('a bank whose client retries a charge', async () => {
     expect(simulate(config, wrong, 1).reason).toContain('SIGTREM is not a signal');
   });
 
-  test.runIf(isSoak)(
-    'is found by fuzzing, shrunk to one fault, and replayed from its folder alone',
-    async () => {
-      const faults = [
-        { at: '100ms', 'wall-clock-step': 'bank-1', by: '-1s' },
-        { at: '200ms', hang: 'bank-1', for: '900ms' },
-      ];
-      const file = scenarioFile({ name: 'hang', workload: { for: '2s', rate: 40 }, faults });
-      const found = await folder.seedraft(['fuzz', file, '--seeds', '2..2']);
-      expect(found.text).toContain('nobody is charged twice');
-      expect(found.code).toBe(10);
+  test('is found by fuzzing, shrunk to one fault, and replayed from its folder alone', async () => {
+    const faults = [
+      { at: '100ms', 'wall-clock-step': 'bank-1', by: '-1s' },
+      { at: '200ms', hang: 'bank-1', for: '900ms' },
+    ];
+    const file = scenarioFile({ name: 'hang', workload: { for: '2s', rate: 40 }, faults });
+    const found = await folder.seedraft(['fuzz', file, '--seeds', '2..2']);
+    expect(found.text).toContain('nobody is charged twice');
+    expect(found.code).toBe(10);
 
-      // A number of runs, unlike the default time limit, gives the same result on a busy machine.
-      const limits = ['--runs', '16', '--for', '1h'];
-      const small = await folder.seedraft(['shrink', 'runs/hang-seed-2', ...limits]);
-      const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
-      expect(small.text).toMatch(/1 host, \d clients?, 1 fault/);
-      writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
-      const kept = path.join(shrunk, 'config.mjs');
-      const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);
-      expect(text).toMatch(/replayed: hash [0-9a-f]{16} agrees/);
-      expect(code).toBe(10);
-    },
-  );
+    // A number of runs, unlike the default time limit, gives the same result on a busy machine.
+    const limits = ['--runs', '16', '--for', '1h'];
+    const small = await folder.seedraft(['shrink', 'runs/hang-seed-2', ...limits]);
+    const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
+    expect(small.text).toMatch(/1 host, \d clients?, 1 fault/);
+    writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
+    const kept = path.join(shrunk, 'config.mjs');
+    const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);
+    expect(text).toMatch(/replayed: hash [0-9a-f]{16} agrees/);
+    expect(code).toBe(10);
+  });
 });
 
 test('a cluster of seedraft members counts every visit that was acknowledged to ioredis', async () => {
@@ -147,27 +143,24 @@ describe('a model', () => {
   });
 });
 
-test.runIf(isSoak)(
-  'a program that exhausts memory ends its run, which names the cause',
-  async () => {
-    const text = `
+test('a program that exhausts memory ends its run, which names the cause', async () => {
+  const text = `
     import { defineConfig, program } from 'seedraft/programs';
     export default defineConfig({ programs: { hungry: program('./hungry.js') }, client: './client.ts' });`;
-    writeFileSync(path.join(folder.path, 'hungry.config.ts'), text);
-    writeFileSync(
-      path.join(folder.path, 'hungry.js'),
-      'const all = []; setTimeout(() => { for (;;) all.push(new Array(1000).fill({})); }, 100);',
-    );
-    const { code, text: output } = await folder.seedraft(
-      ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
-      { NODE_OPTIONS: '--max-old-space-size=128' },
-    );
-    expect(output).toContain(
-      'the programs cannot continue: Worker terminated due to reaching memory',
-    );
-    expect(code).toBe(70);
-  },
-);
+  writeFileSync(path.join(folder.path, 'hungry.config.ts'), text);
+  writeFileSync(
+    path.join(folder.path, 'hungry.js'),
+    'const all = []; setTimeout(() => { for (;;) all.push(new Array(1000).fill({})); }, 100);',
+  );
+  const { code, text: output } = await folder.seedraft(
+    ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
+    { NODE_OPTIONS: '--max-old-space-size=128' },
+  );
+  expect(output).toContain(
+    'the programs cannot continue: Worker terminated due to reaching memory',
+  );
+  expect(code).toBe(70);
+});
 
 describe('a config of programs', () => {
   const text = readFileSync(path.join(TOP, 'test/programs/bank/seedraft.config.ts'), 'utf8');

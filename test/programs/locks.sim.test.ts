@@ -4,7 +4,6 @@
  * length.
  */
 import { describe, expect, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 import { play } from './services.ts';
 
 const MEMBERS = ['store-1', 'store-2', 'store-3'];
@@ -63,28 +62,25 @@ const codeOf = (promise) =>
   );
 
 describe('waiters', () => {
-  test.runIf(isSoak)(
-    '100 of them are served in order, in at most 600 entries with their sessions',
-    async () => {
-      const { order, entries } = await runClient(async ({ client, sleep }) => {
-        const holder = await client();
-        const first = await holder.lock('turn', { ttl: 60_000 });
-        const before = (await holder.status()).commitIndex;
-        const order = [];
-        const turns = [];
-        for (let at = 0; at < 100; at += 1) {
-          const turn = (await client()).lock('turn', { timeout: 60_000 });
-          turns.push(turn.then((lock) => order.push(at) && lock.release()));
-          await sleep(30);
-        }
-        await first.release();
-        await Promise.all(turns);
-        return { order, entries: (await holder.status()).commitIndex - before };
-      });
-      expect(order).toEqual([...Array(100).keys()]);
-      expect(entries).toBeLessThanOrEqual(600);
-    },
-  );
+  test('100 of them are served in order, in at most 600 entries with their sessions', async () => {
+    const { order, entries } = await runClient(async ({ client, sleep }) => {
+      const holder = await client();
+      const first = await holder.lock('turn', { ttl: 60_000 });
+      const before = (await holder.status()).commitIndex;
+      const order = [];
+      const turns = [];
+      for (let at = 0; at < 100; at += 1) {
+        const turn = (await client()).lock('turn', { timeout: 60_000 });
+        turns.push(turn.then((lock) => order.push(at) && lock.release()));
+        await sleep(30);
+      }
+      await first.release();
+      await Promise.all(turns);
+      return { order, entries: (await holder.status()).commitIndex - before };
+    });
+    expect(order).toEqual([...Array(100).keys()]);
+    expect(entries).toBeLessThanOrEqual(600);
+  });
 
   test('calls of one client keep their order, and a holder that asks again goes last', async () => {
     const order = await runClient(async ({ client, sleep }) => {

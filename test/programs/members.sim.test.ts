@@ -6,12 +6,11 @@ import { expect, test } from 'vitest';
 import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
-import { isSoak } from '../tools/soak.ts';
 import { isForgotten } from './forgotten.ts';
 
 const apart = members.scenarios.find(({ name }) => name === 'apart');
 
-test.runIf(isSoak)('partitioned members reconnect soon after the partition heals', async () => {
+test('partitioned members reconnect soon after the partition heals', async () => {
   const play = await membersWith(null);
   const run = async () => {
     const { result, system } = await play(apart, 1);
@@ -24,22 +23,19 @@ test.runIf(isSoak)('partitioned members reconnect soon after the partition heals
   expect(await isForgotten(world)).toBe(true);
 });
 
-test.runIf(isSoak)(
-  'members can be stopped while they start, also if slow DNS delays that',
-  async () => {
-    const play = await membersWith(null);
-    const faults = [
-      { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' },
-      { at: '100ms', 'dns-slow': 'n2', delay: '400ms', for: '300ms' },
-      { at: '150ms', crash: 'n2', restart: '50ms' },
-      { at: '300ms', own: 'SIGTERM', target: 'n2', for: '100ms' },
-    ];
-    const workload = { clients: 1, rate: 5, for: '2s' };
-    const { result, system } = await play({ name: 'told', workload, faults }, 1);
-    expect(result).toMatchObject({ verdict: 'pass', missedFaults: [] });
-    expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
-  },
-);
+test('members can be stopped while they start, also if slow DNS delays that', async () => {
+  const play = await membersWith(null);
+  const faults = [
+    { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' },
+    { at: '100ms', 'dns-slow': 'n2', delay: '400ms', for: '300ms' },
+    { at: '150ms', crash: 'n2', restart: '50ms' },
+    { at: '300ms', own: 'SIGTERM', target: 'n2', for: '100ms' },
+  ];
+  const workload = { clients: 1, rate: 5, for: '2s' };
+  const { result, system } = await play({ name: 'told', workload, faults }, 1);
+  expect(result).toMatchObject({ verdict: 'pass', missedFaults: [] });
+  expect([1, 2].map((id) => system.world.member(id).boots)).toEqual([2, 3]);
+});
 
 test('a member whose own name does not resolve tries again, and can be stopped meanwhile', async () => {
   const play = await membersWith(null);
@@ -56,7 +52,7 @@ test('a member whose own name does not resolve tries again, and can be stopped m
   expect(system.world.member(1).boots).toBe(3);
 });
 
-test.runIf(isSoak).each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
+test.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const play = await membersWith(bug);
   expect((await play(apart, 1)).result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
@@ -64,7 +60,7 @@ test.runIf(isSoak).each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wa
 
 const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
-test.runIf(isSoak)('a lock has one holder although answers are slow', async () => {
+test('a lock has one holder although answers are slow', async () => {
   const bug = PROGRAMS.find(({ id }) => id === 'TTL-FROM-ANSWER');
   expect((await (await membersWith(null))(CALM, 1)).result).toMatchObject({ verdict: 'pass' });
   expect((await (await membersWith(bug))(CALM, 1)).result).toMatchObject({ rule: bug.rule });

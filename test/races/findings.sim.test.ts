@@ -3,7 +3,6 @@
  */
 import { describe, expect, test } from 'vitest';
 import { hasServer } from '../servers/installed.ts';
-import { isSoak } from '../tools/soak.ts';
 import { findingsIn, search } from './shop.ts';
 
 const like = (pattern) => expect.stringMatching(pattern);
@@ -50,7 +49,7 @@ describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
 });
 
 describe.skipIf(!hasServer('postgres'))('a shop', () => {
-  test.runIf(isSoak).each([
+  test.each([
     ['painting', /if two users send it at once\n[\s\S]*items.stock: -2 instead of -1/],
     ['print', /at once for the last item\n[\s\S]*items.stock: -2 instead of -1/],
   ])('sells its last %s to two users, unless it locks the row', async (flow, text) => {
@@ -59,20 +58,17 @@ describe.skipIf(!hasServer('postgres'))('a shop', () => {
     expect(fixed).toMatchObject({ verdict: 'pass', races: { tried: { users: 1 } } });
   });
 
-  test.runIf(isSoak)(
-    'may have a queue with SKIP LOCKED, if the config exempts its step or its table',
-    async () => {
-      expect(Object.keys(findingsIn(await search('queue')))).toEqual(['work']);
-      const allowed = await search('queue', { races: { allow: ['work'] } });
-      expect(allowed.verdict).toBe('pass');
-      expect(allowed.races.notTried).toContainEqual({
-        kind: 'twice',
-        name: 'work',
-        reason: 'races.allow names it',
-      });
-      expect((await search('queue', { races: { ignore: ['jobs.worker'] } })).verdict).toBe('pass');
-    },
-  );
+  test('may have a queue with SKIP LOCKED, if the config exempts its step or its table', async () => {
+    expect(Object.keys(findingsIn(await search('queue')))).toEqual(['work']);
+    const allowed = await search('queue', { races: { allow: ['work'] } });
+    expect(allowed.verdict).toBe('pass');
+    expect(allowed.races.notTried).toContainEqual({
+      kind: 'twice',
+      name: 'work',
+      reason: 'races.allow names it',
+    });
+    expect((await search('queue', { races: { ignore: ['jobs.worker'] } })).verdict).toBe('pass');
+  });
 
   test('loses a deposit of a client that draws its steps and amounts', async () => {
     const [, found, expected] = /balance: \+(\d+) instead of \+(\d+)/.exec(

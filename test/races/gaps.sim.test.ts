@@ -1,7 +1,6 @@
 /** Proves that the search does not pass over a step that it ought to try, or else says so. */
 import { describe, expect, test } from 'vitest';
 import { hasServer } from '../servers/installed.ts';
-import { isSoak } from '../tools/soak.ts';
 import { findingsIn, search } from './shop.ts';
 
 const clientOf = (body) => `import { operation } from 'seedraft/programs';
@@ -10,7 +9,7 @@ const clientOf = (body) => `import { operation } from 'seedraft/programs';
   export default async ({ client, iteration }) => { const user = client + '-' + iteration; ${body} };`;
 
 describe.skipIf(!hasServer('postgres'))('the search tries', () => {
-  test.runIf(isSoak)('a toggle, which changes nothing if it is sent twice in turn', async () => {
+  test('a toggle, which changes nothing if it is sent twice in turn', async () => {
     const routes = (lock) => `export const routes = { async like(sql, { user }) {
       await sql('SELECT ${lock}');
       const gone = await sql('DELETE FROM users WHERE email = $1 RETURNING id', user);
@@ -24,39 +23,33 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     expect((await like('pg_advisory_xact_lock(1)')).verdict).toBe('pass');
   });
 
-  test.runIf(isSoak)(
-    'a step around another, which replaces a table and writes after its answer',
-    async () => {
-      const routes = `import pg from 'pg';
+  test('a step around another, which replaces a table and writes after its answer', async () => {
+    const routes = `import pg from 'pg';
     const db = new pg.Pool({ host: 'db', user: 'postgres' });
     export const routes = { async buy(sql) {
       const [{ stock }] = await sql("SELECT stock FROM items WHERE name = 'print'");
       await db.query('SELECT pg_advisory_xact_lock(1); DROP TABLE jobs; CREATE TABLE jobs ()');
       setTimeout(() => db.query("UPDATE items SET stock = $1 WHERE name = 'print'", [stock - 1]), 10);
     } };`;
-      const client = clientOf("await operation('visit', () => step('buy', {}));");
-      // An entry of `ignore` is a whole name.
-      const races = { allow: ['buy', 'visit + buy'], ignore: ['item'] };
-      expect(findingsIn(await search(client, { races, files: { 'routes.js': routes } }))).toEqual({
-        visit: expect.stringContaining('items.stock: -1 instead of -2'),
-      });
-    },
-  );
+    const client = clientOf("await operation('visit', () => step('buy', {}));");
+    // An entry of `ignore` is a whole name.
+    const races = { allow: ['buy', 'visit + buy'], ignore: ['item'] };
+    expect(findingsIn(await search(client, { races, files: { 'routes.js': routes } }))).toEqual({
+      visit: expect.stringContaining('items.stock: -1 instead of -2'),
+    });
+  });
 
-  test.runIf(isSoak)('the retry of a step that may race', async () => {
+  test('the retry of a step that may race', async () => {
     const races = { allow: ['charge'], retry: ['charge'] };
     const result = await search(clientOf("await step('charge', { key: user });"), { races });
     expect(findingsIn(result)).toEqual({ charge: expect.stringContaining('answer was lost') });
   });
 
-  test.runIf(isSoak)(
-    'a rare step of a random client whose first iterations are alike',
-    async () => {
-      const client = clientOf(`if (Math.random() > 1 || iteration % 8 > 0) await step('count', {});
+  test('a rare step of a random client whose first iterations are alike', async () => {
+    const client = clientOf(`if (Math.random() > 1 || iteration % 8 > 0) await step('count', {});
       else await step('deposit', { account: 'account 1', amount: 5 });`);
-      expect(Object.keys(findingsIn(await search(client)))).toEqual(['deposit']);
-    },
-  );
+    expect(Object.keys(findingsIn(await search(client)))).toEqual(['deposit']);
+  });
 
   test('a retry, and tells if the service has died before it', async () => {
     const app = `import { createServer } from 'node:http';

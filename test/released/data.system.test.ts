@@ -6,7 +6,6 @@ import { KvMachine, scan } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
 import { runProgram, runSeedraft } from '../tools/command.ts';
-import { isSoak } from '../tools/soak.ts';
 
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-data-'));
@@ -51,23 +50,20 @@ test.each(['memory', 'disk'] as const)(
   },
 );
 
-test.runIf(isSoak)(
-  'a data directory whose state moves to the disk, with a kill after every step',
-  async () => {
-    let steps = 0;
-    for (let isKilled = true; isKilled; ) {
-      steps += 1;
-      const data = path.join(place, `killed-${steps}`);
-      cpSync(here('data'), data, { recursive: true });
-      const args = [here('killed-upgrade.mjs'), data, `${steps}`];
-      const { code, stderr } = await runProgram(process.execPath, args, { cwd: place });
-      expect(stderr).toBe('');
-      isKilled = code === -1;
-      await expectKeys(data, 'disk');
-    }
-    expect(steps).toBeGreaterThan(10);
-  },
-);
+test('a data directory whose state moves to the disk, with a kill after every step', async () => {
+  let steps = 0;
+  for (let isKilled = true; isKilled; ) {
+    steps += 1;
+    const data = path.join(place, `killed-${steps}`);
+    cpSync(here('data'), data, { recursive: true });
+    const args = [here('killed-upgrade.mjs'), data, `${steps}`];
+    const { code, stderr } = await runProgram(process.execPath, args, { cwd: place });
+    expect(stderr).toBe('');
+    isKilled = code === -1;
+    await expectKeys(data, 'disk');
+  }
+  expect(steps).toBeGreaterThan(10);
+});
 
 test('a backup of a released version is restored', async () => {
   const data = path.join(place, 'restored');

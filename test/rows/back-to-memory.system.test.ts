@@ -14,7 +14,6 @@ import { command } from '../node/cluster.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { ServedMember } from '../seedraft/server/served-member.ts';
 import { runSeedraft } from '../tools/command.ts';
-import { isSoak } from '../tools/soak.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -101,58 +100,55 @@ test('a move that 0.2.0 has left unfinished is completed', async (context) => {
   await old.node.stop();
 });
 
-test.runIf(isSoak)(
-  'a state larger than the heap is refused at the start, and commands print the flag',
-  async () => {
-    const { node } = await start(TODAY, 'large', 'disk');
-    for (let from = 0; from < 4000; from += 200) {
-      const commands = Array.from({ length: 200 }, (_, at) =>
-        put('', `${from + at}`.padEnd(4000, '.'), 1),
-      );
-      expect((await node.request({ ...command(null), type: 'Batch', commands })).type).toBe('Ok');
-    }
-    const { about, chunks } = await node.backup();
-    const bytes = encodeBackup({ ...about, takenAt: 0 }, chunks);
-    await writeBackup(path.join(root, 'large.backup'), bytes, { overwrite: false });
-    await node.stop();
-
-    const env = { NODE_OPTIONS: '--max-old-space-size=56 --max-semi-space-size=2' };
-    const run = async (...words: string[]) => {
-      const { code, stdout, stderr } = await runSeedraft({ cwd: root, env }, ...words, '--json');
-      expect(code, stderr).toBe(0);
-      return JSON.parse(stdout);
-    };
-    const restored = await run(
-      'restore',
-      'large.backup',
-      '--data',
-      'restored',
-      '--members',
-      '1=127.0.0.1:1/127.0.0.1:2',
+test('a state larger than the heap is refused at the start, and commands print the flag', async () => {
+  const { node } = await start(TODAY, 'large', 'disk');
+  for (let from = 0; from < 4000; from += 200) {
+    const commands = Array.from({ length: 200 }, (_, at) =>
+      put('', `${from + at}`.padEnd(4000, '.'), 1),
     );
-    expect(restored.start).toContain('--state disk');
-    const listen = [
-      '--peer-listen',
-      '127.0.0.1:0',
-      '--client-listen',
-      '127.0.0.1:0',
-      '--http-listen',
-      'off',
-    ];
-    for (const data of ['large', 'restored']) {
-      const refused = new ServedMember(['--data', data, ...listen], root, env);
-      expect(await refused.ended).toBe(64);
-      expect(refused.output).toMatch(/does not fit into memory.*with --state disk/);
-    }
+    expect((await node.request({ ...command(null), type: 'Batch', commands })).type).toBe('Ok');
+  }
+  const { about, chunks } = await node.backup();
+  const bytes = encodeBackup({ ...about, takenAt: 0 }, chunks);
+  await writeBackup(path.join(root, 'large.backup'), bytes, { overwrite: false });
+  await node.stop();
 
-    const again = await start(TODAY, 'large', 'disk');
-    expect(await again.keys()).toBe(4000);
-    await again.node.stop();
+  const env = { NODE_OPTIONS: '--max-old-space-size=56 --max-semi-space-size=2' };
+  const run = async (...words: string[]) => {
+    const { code, stdout, stderr } = await runSeedraft({ cwd: root, env }, ...words, '--json');
+    expect(code, stderr).toBe(0);
+    return JSON.parse(stdout);
+  };
+  const restored = await run(
+    'restore',
+    'large.backup',
+    '--data',
+    'restored',
+    '--members',
+    '1=127.0.0.1:1/127.0.0.1:2',
+  );
+  expect(restored.start).toContain('--state disk');
+  const listen = [
+    '--peer-listen',
+    '127.0.0.1:0',
+    '--client-listen',
+    '127.0.0.1:0',
+    '--http-listen',
+    'off',
+  ];
+  for (const data of ['large', 'restored']) {
+    const refused = new ServedMember(['--data', data, ...listen], root, env);
+    expect(await refused.ended).toBe(64);
+    expect(refused.output).toMatch(/does not fit into memory.*with --state disk/);
+  }
 
-    const force = ['debug', 'force-configuration', 'large', '--yes', '--json'];
-    const forced = JSON.parse((await runSeedraft({ cwd: root }, ...force)).stdout);
-    expect([forced.start, forced.join]).toEqual(
-      Array(2).fill(expect.stringContaining('--state disk')),
-    );
-  },
-);
+  const again = await start(TODAY, 'large', 'disk');
+  expect(await again.keys()).toBe(4000);
+  await again.node.stop();
+
+  const force = ['debug', 'force-configuration', 'large', '--yes', '--json'];
+  const forced = JSON.parse((await runSeedraft({ cwd: root }, ...force)).stdout);
+  expect([forced.start, forced.join]).toEqual(
+    Array(2).fill(expect.stringContaining('--state disk')),
+  );
+});

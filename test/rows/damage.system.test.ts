@@ -24,7 +24,6 @@ import {
   type LocalMember,
 } from '../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../node/free-ports.ts';
-import { isSoak } from '../tools/soak.ts';
 import { until } from '../tools/until.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-damage-'));
@@ -174,28 +173,25 @@ async function valueAfterForcing({ position: id, data, peer, client: clientAddre
 
 const VALUE = { value: 'a value that is damaged' };
 
-test.runIf(isSoak)(
-  'of three stopped members, the one with intact rows is found and continues',
-  async () => {
-    await withTables(3);
-    await stop();
-    const [first, second, third] = cluster.members as [LocalMember, LocalMember, LocalMember];
-    damage(first);
-    damageContents(second);
-    expect(cluster.members.map(({ data }) => inspectDirectory(data))).toMatchObject([
-      { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
-      { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
-      { verdict: 'intact' },
-    ]);
-    expect(await force(first)).toMatchObject({ code: 'DIRECTORY_DAMAGED' });
-    const remedy = `force-configuration ${third.data} --also ${first.data} ${second.data}`;
-    expect(await force(first, second, third)).toMatchObject({
-      sentence: expect.stringContaining(remedy),
-    });
-    expect(await force(third, first, second)).toMatchObject({ outcome: 'forced', kept: [] });
-    expect(await valueAfterForcing(third)).toMatchObject(VALUE);
-  },
-);
+test('of three stopped members, the one with intact rows is found and continues', async () => {
+  await withTables(3);
+  await stop();
+  const [first, second, third] = cluster.members as [LocalMember, LocalMember, LocalMember];
+  damage(first);
+  damageContents(second);
+  expect(cluster.members.map(({ data }) => inspectDirectory(data))).toMatchObject([
+    { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
+    { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
+    { verdict: 'intact' },
+  ]);
+  expect(await force(first)).toMatchObject({ code: 'DIRECTORY_DAMAGED' });
+  const remedy = `force-configuration ${third.data} --also ${first.data} ${second.data}`;
+  expect(await force(first, second, third)).toMatchObject({
+    sentence: expect.stringContaining(remedy),
+  });
+  expect(await force(third, first, second)).toMatchObject({ outcome: 'forced', kept: [] });
+  expect(await valueAfterForcing(third)).toMatchObject(VALUE);
+});
 
 test('a forced member whose rows are damaged keeps the log that rebuilds them', async () => {
   await withTables(1, false);
@@ -207,7 +203,7 @@ test('a forced member whose rows are damaged keeps the log that rebuilds them', 
   expect(await valueAfterForcing(member)).toMatchObject(VALUE);
 });
 
-test.runIf(isSoak)('damaged rows stay until a leader replaces them', async () => {
+test('damaged rows stay until a leader replaces them', async () => {
   await withTables(3);
   await stop();
   const member = cluster.members[0]!;

@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import { parseScenario } from 'seedraft';
 import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 const FILES = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })
@@ -38,10 +37,9 @@ function load(file: string): Scenario {
 describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
 
-  /** The seeds on the "Seeds:" line of a file, which build its situation, or else a few others. */
+  /** The seeds on the "Seeds:" line of a file, which build its situation, or else any one. */
   const seedsOf = (file: string): readonly string[] =>
-    /^# Seeds: (.+)$/m.exec(textOf(file))?.[1]?.split(', ') ??
-    (isSoak ? ['6', '7', '9', '10'] : ['6']);
+    /^# Seeds: (.+)$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6'];
 
   test.each(regressions)('%s stays fixed', (file) => {
     for (const seed of seedsOf(file)) {

@@ -5,7 +5,6 @@
  * others.
  *
  * The tests share one cluster. `OTHER_NODES=/a/bin/node,/b/bin/node` runs members 2 and 3 on those.
- * With that or SOAK_TESTS, all tests run, and the upgrade and its rollback reach every member.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +22,6 @@ import { freeAddress } from './members.ts';
 import payments, { withCents } from './payments.ts';
 
 const NODES = [process.execPath, ...(process.env.OTHER_NODES?.split(',') ?? [])];
-const IS_THOROUGH = NODES.length > 1 || Boolean(process.env.SOAK_TESTS);
 const HOSTS = [
   { TZ: 'Pacific/Auckland', LC_ALL: 'en_US.UTF-8' },
   { TZ: 'Europe/Stockholm', LC_ALL: 'sv_SE.UTF-8' },
@@ -89,7 +87,7 @@ async function pay() {
       (error) => load.errors.push(error),
     );
     // Sets the rate.
-    await sleep(IS_THOROUGH ? 20 : 100);
+    await sleep(20);
   }
 }
 
@@ -107,9 +105,9 @@ const lead = (member) =>
   });
 
 /** Kills and replaces one member after the other, beginning with the leader, which leads again. */
-async function deploy(release, isEverywhere) {
+async function deploy(release) {
   const first = await leader();
-  for (const member of [first, ...members.filter((other) => isEverywhere && other !== first)]) {
+  for (const member of [first, ...members.filter((other) => other !== first)]) {
     await member.process.end('SIGKILL');
     member.release = release;
     start(member);
@@ -185,9 +183,9 @@ test('a handler that throws, one that never returns and one that writes 100 MB f
 });
 
 test('upgraded, rolled back and migrated, no acknowledged write is lost or changed', async () => {
-  await deploy('corrected', IS_THOROUGH);
-  await deploy('first', IS_THOROUGH);
-  await deploy('cents', true);
+  await deploy('corrected');
+  await deploy('first');
+  await deploy('cents');
   await until('the end of the migration', async () => {
     const { version, tables } = (await client.status()).rows;
     return version === 2 && tables.every(({ migratedRows }) => migratedRows === null);
@@ -231,27 +229,24 @@ test('the commands of a batch that overflows its entry take effect once', async 
   expect(await client.queries.total('stored')).toBe(ran + 6);
 });
 
-test.runIf(IS_THOROUGH)(
-  'a new member gets the rows, and its state limit refuses only what would add to them',
-  async () => {
-    for (const { clients } of members) await client.snapshot({ address: clients });
-    const joining = await addMember();
-    joining.release = 'cents';
-    start(joining, '--join', members[0].clients, '--max-state', '5MiB');
-    await joining.process.said(/members as of entry \d+: 1, 2, 3, 4\n/);
-    await expectEqualDigests();
+test('a new member gets the rows, and its state limit refuses only what would add to them', async () => {
+  for (const { clients } of members) await client.snapshot({ address: clients });
+  const joining = await addMember();
+  joining.release = 'cents';
+  start(joining, '--join', members[0].clients, '--max-state', '5MiB');
+  await joining.process.said(/members as of entry \d+: 1, 2, 3, 4\n/);
+  await expectEqualDigests();
 
-    const codeOfStore = () => client.commands.store(1).catch(({ code }) => code);
-    await expect.poll(codeOfStore).toBe('STATE_LIMIT');
-    await client.commands.purge();
-    await expect.poll(codeOfStore).toBe(undefined);
-  },
-);
+  const codeOfStore = () => client.commands.store(1).catch(({ code }) => code);
+  await expect.poll(codeOfStore).toBe('STATE_LIMIT');
+  await client.commands.purge();
+  await expect.poll(codeOfStore).toBe(undefined);
+});
 
 const earlier = (bytes) =>
   Buffer.from(Buffer.from(bytes).toString('latin1').replace('mark 1', 'mark 0'), 'latin1');
 
-test.runIf(IS_THOROUGH).each([
+test.each([
   ['an old', (key, bytes) => sealRow(key, earlier(openRow(key, bytes).value))],
   ['a flipped', (_, bytes) => earlier(bytes)],
 ])('%s row stops its member, which then recovers from the others', async (_, damage) => {

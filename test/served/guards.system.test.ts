@@ -7,7 +7,6 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { isReady, ServedMember, statusAt } from '../seedraft/server/served-member.ts';
 import { runSeedraft } from '../tools/command.ts';
-import { isSoak } from '../tools/soak.ts';
 import { until } from '../tools/until.ts';
 import { freeAddress, temporaryFolder } from './members.ts';
 
@@ -107,31 +106,28 @@ test('a member that differs stops under load, is named, and is replaced by its r
   await until('a good status', async () => (await one.seedraft('status')).code === 0);
 });
 
-test.runIf(isSoak)(
-  'all members go past an entry that throws, and a new member never meets it',
-  async () => {
-    const all = await clusterOf(3);
-    await started(all);
-    await until('a write', async () => (await all[0].post('commands/add')).status === 200);
-    const total = await all[0].total();
-    void all[0].post('commands/poison');
-    const message = /The command poison of entry \d+ failed.*\n +at .*m\.ts:7:/;
-    const said = await Promise.any(all.map((one) => one.process.said(message)));
-    const [flag] = /--skip-entries [^`]+/.exec(said);
-    await Promise.all(all.map((one) => one.process.end('SIGKILL')));
+test('all members go past an entry that throws, and a new member never meets it', async () => {
+  const all = await clusterOf(3);
+  await started(all);
+  await until('a write', async () => (await all[0].post('commands/add')).status === 200);
+  const total = await all[0].total();
+  void all[0].post('commands/poison');
+  const message = /The command poison of entry \d+ failed.*\n +at .*m\.ts:7:/;
+  const said = await Promise.any(all.map((one) => one.process.said(message)));
+  const [flag] = /--skip-entries [^`]+/.exec(said);
+  await Promise.all(all.map((one) => one.process.end('SIGKILL')));
 
-    await started(all, flag);
-    expect(await Promise.all(all.map((one) => one.total()))).toEqual([total, total, total]);
-    const [one, two, three] = all;
-    const index = Number(/\d+/.exec(flag)[0]);
-    for (const { http } of all)
-      await until('a snapshot', async () => (await statusAt(http)).firstIndex > index);
-    await three.process.end('SIGKILL');
-    rmSync(three.data, { recursive: true });
-    three.start(`--join ${one.client},${two.client}`);
-    expect(await three.total()).toBe(total);
-  },
-);
+  await started(all, flag);
+  expect(await Promise.all(all.map((one) => one.total()))).toEqual([total, total, total]);
+  const [one, two, three] = all;
+  const index = Number(/\d+/.exec(flag)[0]);
+  for (const { http } of all)
+    await until('a snapshot', async () => (await statusAt(http)).firstIndex > index);
+  await three.process.end('SIGKILL');
+  rmSync(three.data, { recursive: true });
+  three.start(`--join ${one.client},${two.client}`);
+  expect(await three.total()).toBe(total);
+});
 
 test('corrected code stops a member that was killed, and both remedies work', async () => {
   const [member] = await clusterOf(1);
@@ -162,26 +158,23 @@ test('corrected code stops a member that was killed, and both remedies work', as
   expect(await member.total()).toBe(18);
 });
 
-test.runIf(isSoak)(
-  'an endless handler is logged with its stack, fails the probe, and ends on SIGTERM',
-  async () => {
-    const [member] = await clusterOf(1);
-    await started([member]);
-    await member.post('commands/add');
-    void member.post('commands/spin');
-    await member.process.said(/The command spin of entry \d+ has not returned/);
-    const flag = await member.process.said(/--skip-entries [^`]+/);
-    await member.process.said(/at .*spinning .*m\.ts:8:/);
-    await until(
-      'a failing probe',
-      async () => (await fetch(`http://${member.http}/healthz`)).status === 503,
-    );
+test('an endless handler is logged with its stack, fails the probe, and ends on SIGTERM', async () => {
+  const [member] = await clusterOf(1);
+  await started([member]);
+  await member.post('commands/add');
+  void member.post('commands/spin');
+  await member.process.said(/The command spin of entry \d+ has not returned/);
+  const flag = await member.process.said(/--skip-entries [^`]+/);
+  await member.process.said(/at .*spinning .*m\.ts:8:/);
+  await until(
+    'a failing probe',
+    async () => (await fetch(`http://${member.http}/healthz`)).status === 503,
+  );
 
-    await member.process.end('SIGTERM');
-    await started([member], flag);
-    expect(await member.total()).toBe(10);
-  },
-);
+  await member.process.end('SIGTERM');
+  await started([member], flag);
+  expect(await member.total()).toBe(10);
+});
 
 test('what a member accepted comes back from its snapshot, and what it cannot store stops nothing', async () => {
   const [member] = await clusterOf(1);
@@ -210,25 +203,22 @@ test('what a member accepted comes back from its snapshot, and what it cannot st
   );
 });
 
-test.runIf(isSoak)(
-  'the limit protects a small heap from many clients, and the full member restarts',
-  async () => {
-    const [member] = await clusterOf(1);
-    const small = { NODE_OPTIONS: '--max-old-space-size=128' };
-    await started([member], '', small);
-    const fill = async () => {
-      for (;;) {
-        const { status } = await member.post('commands/grow');
-        if (![200, 503, 504].includes(status)) return status;
-      }
-    };
-    const statuses = await Promise.all(Array.from({ length: 64 }, fill));
-    expect([...new Set(statuses)], member.process.output).toEqual([507]);
+test('the limit protects a small heap from many clients, and the full member restarts', async () => {
+  const [member] = await clusterOf(1);
+  const small = { NODE_OPTIONS: '--max-old-space-size=128' };
+  await started([member], '', small);
+  const fill = async () => {
+    for (;;) {
+      const { status } = await member.post('commands/grow');
+      if (![200, 503, 504].includes(status)) return status;
+    }
+  };
+  const statuses = await Promise.all(Array.from({ length: 64 }, fill));
+  expect([...new Set(statuses)], member.process.output).toEqual([507]);
 
-    await member.process.end('SIGTERM');
-    await started([member], '', small);
-    expect((await member.post('commands/clear')).status).toBe(200);
-    expect((await member.post('commands/grow')).status).toBe(200);
-    expect(readFileSync(path.join(member.data, 'replay-hashes')).length).toBeLessThan(500);
-  },
-);
+  await member.process.end('SIGTERM');
+  await started([member], '', small);
+  expect((await member.post('commands/clear')).status).toBe(200);
+  expect((await member.post('commands/grow')).status).toBe(200);
+  expect(readFileSync(path.join(member.data, 'replay-hashes')).length).toBeLessThan(500);
+});

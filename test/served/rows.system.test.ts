@@ -13,7 +13,6 @@ import { z } from 'zod';
 import { encodeImport } from '#machine';
 import { S3Server } from '../seedraft/server/s3-server.ts';
 import { runSeedraft } from '../tools/command.ts';
-import { isSoak } from '../tools/soak.ts';
 import { until } from '../tools/until.ts';
 import { documented } from './documented.ts';
 import { freeAddress, startMember, temporaryFolder } from './members.ts';
@@ -174,35 +173,32 @@ test('rows come back as they were imported, which only an admin may do', async (
   expect(await node.queries.size()).toBe(706);
 });
 
-test.runIf(isSoak)(
-  'a backup in a bucket is exported, and shows an index that has changed',
-  async () => {
-    const { node, cwd, clientAddress } = await serve();
-    const bucket = new S3Server('backups');
-    await bucket.start();
-    onTestFinished(() => bucket.stop());
-    const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
-    const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
-    await node.commands.add('ada');
-    expect((await seedraft('backup s3://backups/team')).code).toBe(0);
+test('a backup in a bucket is exported, and shows an index that has changed', async () => {
+  const { node, cwd, clientAddress } = await serve();
+  const bucket = new S3Server('backups');
+  await bucket.start();
+  onTestFinished(() => bucket.stop());
+  const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
+  const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
+  await node.commands.add('ada');
+  expect((await seedraft('backup s3://backups/team')).code).toBe(0);
 
-    expect(await seedraft('rows export users --backup s3://backups/team --latest')).toMatchObject({
-      code: 0,
-      stdout: linesOf([[0, { email: 'ada' }]]),
-    });
-    writeMachine(cwd, 1, '(user) => user', 'user.email.toUpperCase()');
-    const [key] = bucket.keys('backups');
-    expect(await seedraft(`migrate s3://backups/${key} --machine app.ts`)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('the index users.email has other keys'),
-    });
-    expect(await seedraft('migrate old.backup --out s3://backups/new')).toMatchObject({
-      code: 64,
-      stderr: expect.stringContaining('give a local file'),
-    });
-    expect(readdirSync(cwd).filter((name) => name.startsWith('seedraft-restore-'))).toEqual([]);
-  },
-);
+  expect(await seedraft('rows export users --backup s3://backups/team --latest')).toMatchObject({
+    code: 0,
+    stdout: linesOf([[0, { email: 'ada' }]]),
+  });
+  writeMachine(cwd, 1, '(user) => user', 'user.email.toUpperCase()');
+  const [key] = bucket.keys('backups');
+  expect(await seedraft(`migrate s3://backups/${key} --machine app.ts`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('the index users.email has other keys'),
+  });
+  expect(await seedraft('migrate old.backup --out s3://backups/new')).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining('give a local file'),
+  });
+  expect(readdirSync(cwd).filter((name) => name.startsWith('seedraft-restore-'))).toEqual([]);
+});
 
 test('a time that a wrong clock has left ahead is a problem, which exported rows leave behind', async () => {
   const codesOf = ({ node }) => node.status().problems.map(({ code }) => code);
@@ -224,75 +220,72 @@ test('a time that a wrong clock has left ahead is a problem, which exported rows
   expect(codesOf(fresh)).not.toContain('TIME_AHEAD');
 });
 
-test.runIf(isSoak)(
-  'a migration that would fail is found on a backup, and keeps a member from being ready',
-  async () => {
-    const { node, start, cwd, seedraft, page } = await serve();
-    for (let from = 0; from < 1500; from += 250)
-      await node.propose(
-        encodeImport({ table: 'users', rows: manyUsers(1500).slice(from, from + 250) }),
-      );
-    await seedraft('backup', 'monday.backup');
-    const tried = (version, migrate) => {
-      writeMachine(cwd, version, migrate);
-      return seedraft(...documented('migrate monday.backup --machine app.ts'));
-    };
-
-    expect(await tried(2, '(user) => user')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('passed on 1,500 rows'),
-    });
-    // The two rows lie in different chunks.
-    const twice = '(user, _, { key }) => (key % 1400 === 7 ? { email: "same" } : user)';
-    expect(await tried(2, twice)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('the row 1407: DUPLICATE_KEY'),
-    });
-
-    expect(
-      await tried(2, '(user, _, { key }) => { while (key === 900); return user; }'),
-    ).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('the row 900: LIMIT_EXCEEDED: it has not returned'),
-    });
-
-    await node.stop();
-    const failing = await start({
-      machine: users({ version: 2, migrate: { users: (user) => user.name.first } }),
-    });
-    await expect
-      .poll(() => page('readyz'))
-      .toMatch(/^This member runs version 2.*\nThe dry run of users fails/);
-    expect(await page('metrics')).toContain('seedraft_dry_run{status="failed"} 1');
-    await failing.stop();
-
-    // This one passes its dry run, and then gets stuck half way.
-    let machine;
-    const halting = (user, _, { key }) =>
-      key >= 600 && machine.rows.head.version === 2 ? undefined : { ...user, isNew: true };
-    const halted = await start({
-      machine: () => (machine = users({ version: 2, migrate: { users: halting } })()),
-    });
-    await until('the problem', () =>
-      halted.status().problems.some(({ code }) => code === 'MIGRATION_FAILS'),
+test('a migration that would fail is found on a backup, and keeps a member from being ready', async () => {
+  const { node, start, cwd, seedraft, page } = await serve();
+  for (let from = 0; from < 1500; from += 250)
+    await node.propose(
+      encodeImport({ table: 'users', rows: manyUsers(1500).slice(from, from + 250) }),
     );
-    expect((await seedraft('status')).stdout).toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
-    expect(await seedraft('rows', 'export', 'users')).toMatchObject({
-      code: 64,
-      stdout: '',
-      stderr: expect.stringContaining('Give --machine FILE with version 2'),
-    });
-    await seedraft('backup', 'monday.backup', '--force');
-    writeMachine(cwd, 2, '(user) => ({ ...user, isNew: !user.isNew })');
-    expect(
-      (await seedraft(...documented('rows export users --backup monday.backup --machine app.ts')))
-        .stdout,
-    ).toBe(linesOf(manyUsers(1500).map(([key, user]) => [key, { ...user, isNew: true }])));
-    await halted.stop();
+  await seedraft('backup', 'monday.backup');
+  const tried = (version, migrate) => {
+    writeMachine(cwd, version, migrate);
+    return seedraft(...documented('migrate monday.backup --machine app.ts'));
+  };
 
-    await start();
-    await expect
-      .poll(() => page('readyz'))
-      .toMatch(/the rows have version 2\. Start it with version 2/);
-  },
-);
+  expect(await tried(2, '(user) => user')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('passed on 1,500 rows'),
+  });
+  // The two rows lie in different chunks.
+  const twice = '(user, _, { key }) => (key % 1400 === 7 ? { email: "same" } : user)';
+  expect(await tried(2, twice)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('the row 1407: DUPLICATE_KEY'),
+  });
+
+  expect(
+    await tried(2, '(user, _, { key }) => { while (key === 900); return user; }'),
+  ).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('the row 900: LIMIT_EXCEEDED: it has not returned'),
+  });
+
+  await node.stop();
+  const failing = await start({
+    machine: users({ version: 2, migrate: { users: (user) => user.name.first } }),
+  });
+  await expect
+    .poll(() => page('readyz'))
+    .toMatch(/^This member runs version 2.*\nThe dry run of users fails/);
+  expect(await page('metrics')).toContain('seedraft_dry_run{status="failed"} 1');
+  await failing.stop();
+
+  // This one passes its dry run, and then gets stuck half way.
+  let machine;
+  const halting = (user, _, { key }) =>
+    key >= 600 && machine.rows.head.version === 2 ? undefined : { ...user, isNew: true };
+  const halted = await start({
+    machine: () => (machine = users({ version: 2, migrate: { users: halting } })()),
+  });
+  await until('the problem', () =>
+    halted.status().problems.some(({ code }) => code === 'MIGRATION_FAILS'),
+  );
+  expect((await seedraft('status')).stdout).toMatch(/^users +1,500 +[\d,]+ +600 of 1,500 rows$/m);
+  expect(await seedraft('rows', 'export', 'users')).toMatchObject({
+    code: 64,
+    stdout: '',
+    stderr: expect.stringContaining('Give --machine FILE with version 2'),
+  });
+  await seedraft('backup', 'monday.backup', '--force');
+  writeMachine(cwd, 2, '(user) => ({ ...user, isNew: !user.isNew })');
+  expect(
+    (await seedraft(...documented('rows export users --backup monday.backup --machine app.ts')))
+      .stdout,
+  ).toBe(linesOf(manyUsers(1500).map(([key, user]) => [key, { ...user, isNew: true }])));
+  await halted.stop();
+
+  await start();
+  await expect
+    .poll(() => page('readyz'))
+    .toMatch(/the rows have version 2\. Start it with version 2/);
+});

@@ -10,7 +10,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findScenarios, loadScenario } from '../../packages/seedraft/src/testbed/scenarios.ts';
 import { layoutOf } from '../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
-import { isSoak } from '../tools/soak.ts';
 import { CASES, CaseProject } from './cases.ts';
 import { hasServer } from './installed.ts';
 
@@ -54,20 +53,17 @@ for (const one of CASES) {
 
   if (!FIXED_HERE.includes(one.name)) continue;
 
-  test.runIf(isSoak && installed[one.server])(
-    `${one.name} is fixed, and its seeds repeat`,
-    async () => {
-      const config = await load(one, true);
-      let result;
-      // A random fault may take the target of the one that triggers the bug.
-      const seed = [1, 2, 3, 4, 5, 6, 7, 8].find((next) => {
-        result = simulate(config, one.underFaults, next);
-        expect(result.sentence ?? result.reason).toBeNull();
-        expect(result.unrepeatable).toBeUndefined();
-        return !result.untested.some(({ kind }) => kind === 'fault');
-      });
-      expect(seed, 'the trigger never struck').toBeDefined();
-      expect(simulate(config, one.underFaults, seed).hash).toBe(result.hash);
-    },
-  );
+  test.skipIf(!installed[one.server])(`${one.name} is fixed, and its seeds repeat`, async () => {
+    const config = await load(one, true);
+    let result;
+    // A random fault may take the target of the one that triggers the bug.
+    const seed = [1, 2, 3, 4, 5, 6, 7, 8].find((next) => {
+      result = simulate(config, one.underFaults, next);
+      expect(result.sentence ?? result.reason).toBeNull();
+      expect(result.unrepeatable).toBeUndefined();
+      return !result.untested.some(({ kind }) => kind === 'fault');
+    });
+    expect(seed, 'the trigger never struck').toBeDefined();
+    expect(simulate(config, one.underFaults, seed).hash).toBe(result.hash);
+  });
 }

@@ -7,7 +7,6 @@ import path from 'node:path';
 import { postgres, program } from 'seedraft/programs';
 import { describe, expect, test } from 'vitest';
 import { Project, ProjectCode, RealServers } from '#programs';
-import { isSoak } from '../tools/soak.ts';
 import { hasServer } from './installed.ts';
 import { PG, Scripts } from './scripts.ts';
 
@@ -164,27 +163,24 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
     expect(interrupted.found[2]).toBe('10.0.0.2 f copied new');
   });
 
-  test.runIf(isSoak)(
-    'a primary that waits for its replica in a busy loop lets time pass, and then stops',
-    async () => {
-      const play = await scripts.load(
-        "db: postgres({ setup: './schema.sql', replica: true })",
-        `${PG}
+  test('a primary that waits for its replica in a busy loop lets time pass, and then stops', async () => {
+    const play = await scripts.load(
+      "db: postgres({ setup: './schema.sql', replica: true })",
+      `${PG}
       async function script() {
         await until(300);
         await (await open()).query("INSERT INTO notes VALUES ('x')");
         await until(2900);
         return (await open({ host: 'db-replica' })).one('SELECT id FROM notes');
       }`,
-      );
-      const { found, events } = play([
-        { at: '200ms', pause: 'db-2', for: '2s' },
-        { at: '500ms', own: 'SIGTERM', target: 'db-1', for: '2s' },
-      ]);
-      expect(found).toBe('x');
-      expect(events).toBeLessThan(1000);
-    },
-  );
+    );
+    const { found, events } = play([
+      { at: '200ms', pause: 'db-2', for: '2s' },
+      { at: '500ms', own: 'SIGTERM', target: 'db-1', for: '2s' },
+    ]);
+    expect(found).toBe('x');
+    expect(events).toBeLessThan(1000);
+  });
 
   test('runs folders of SQL and programs as its setup, and again when what they read has changed', async () => {
     mkdirSync(path.join(scripts.path, 'migrations/2_rows'), { recursive: true });
@@ -217,29 +213,26 @@ describe.skipIf(!hasServer('postgres'))('PostgreSQL', () => {
     expect(await wordsAfter('second')).toBe('COPIED second');
   });
 
-  test.runIf(isSoak)(
-    'an SQL file may include others, and runs again when one of them has changed',
-    async () => {
-      mkdirSync(path.join(scripts.path, 'sql/parts'), { recursive: true });
-      scripts.write(
-        'sql/all.sql',
-        "\\ir parts/table.sql\n\\i sql/rooted.sql\n\\include beside.sql\n\\copy words from 'words.txt'\n",
-      );
-      scripts.write('sql/parts/table.sql', "CREATE TABLE words (word text);\n\\ir '../../a b.sql'");
-      scripts.write('sql/rooted.sql', "INSERT INTO words VALUES ('rooted');");
-      scripts.write('sql/beside.sql', "INSERT INTO words VALUES ('beside');");
-      scripts.write('words.txt', 'copied\n');
-      for (const word of ['first', 'second']) {
-        scripts.write('a b.sql', `INSERT INTO words VALUES ('${word}');`);
-        const play = await scripts.load(
-          "db: postgres({ setup: './sql/all.sql' })",
-          `${PG}
+  test('an SQL file may include others, and runs again when one of them has changed', async () => {
+    mkdirSync(path.join(scripts.path, 'sql/parts'), { recursive: true });
+    scripts.write(
+      'sql/all.sql',
+      "\\ir parts/table.sql\n\\i sql/rooted.sql\n\\include beside.sql\n\\copy words from 'words.txt'\n",
+    );
+    scripts.write('sql/parts/table.sql', "CREATE TABLE words (word text);\n\\ir '../../a b.sql'");
+    scripts.write('sql/rooted.sql', "INSERT INTO words VALUES ('rooted');");
+    scripts.write('sql/beside.sql', "INSERT INTO words VALUES ('beside');");
+    scripts.write('words.txt', 'copied\n');
+    for (const word of ['first', 'second']) {
+      scripts.write('a b.sql', `INSERT INTO words VALUES ('${word}');`);
+      const play = await scripts.load(
+        "db: postgres({ setup: './sql/all.sql' })",
+        `${PG}
         const script = async () => (await open()).one("SELECT string_agg(word, ' ') FROM words");`,
-        );
-        expect(play().found).toBe(`${word} rooted beside copied`);
-      }
-    },
-  );
+      );
+      expect(play().found).toBe(`${word} rooted beside copied`);
+    }
+  });
 
   test.each([
     [{ setup: program('./hides.cjs') }, /code 1\nnote: setup loads the native addon a\.node/],

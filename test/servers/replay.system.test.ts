@@ -10,7 +10,6 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { KINDS } from '../../packages/programs/src/servers/kinds/index.ts';
 import { findInstallation } from '../../packages/programs/src/servers/real/installation.ts';
 import { findConfig } from '../../packages/seedraft/src/testbed/config/load.ts';
-import { isSoak } from '../tools/soak.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { hasServer } from './installed.ts';
 
@@ -35,7 +34,7 @@ function write(server: string, client: string): void {
 }
 
 describe.skipIf(!hasServer('redis'))('a run folder', () => {
-  test.runIf(isSoak)('needs neither the server nor a compiler, while a new run does', async () => {
+  test('needs neither the server nor a compiler, while a new run does', async () => {
     const { executable, version } = findInstallation(KINDS.redis, undefined);
     mkdirSync(at('bin'), { mode: 0o755 });
     symlinkSync(executable, at('bin/redis-server'));

@@ -116,7 +116,7 @@ const tests: readonly (readonly [name: string, title: string, ...args: string[]]
   ['endurance', 'ten minutes of writes at full speed', endurance],
 ];
 
-const env = { ...process.env, SOAK_TESTS: '1', SEEDRAFT_PROPERTIES: propertySeed };
+const env = { ...process.env, SEEDRAFT_PROPERTIES: propertySeed };
 const only = tests.filter(([name]) => name === asked);
 if (only.length === 0 && asked !== seeds) {
   console.error(

@@ -3,7 +3,6 @@ import { Script } from 'node:vm';
 import { defineMachine, table } from 'seedraft';
 import { encode } from 'seedraft/codec';
 import { describe, expect, test } from 'vitest';
-import { isSoak } from '../tools/soak.ts';
 import { Alone, Disk, handlers, START } from './alone.ts';
 
 const fill = ({ rows }, [from, count, value = 0]) => {
@@ -346,7 +345,7 @@ describe('timers', () => {
     ]);
   });
 
-  test.runIf(isSoak)('one that changes rows, but never its deadline, fails in the end', () => {
+  test('one that changes rows, but never its deadline, fails in the end', () => {
     const alone = aloneWith(
       {},
       { timers: { spin: { at: () => 0, run: (state) => state.total++ } } },

@@ -25,7 +25,6 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { Counter } from '../../examples/counter/counter.ts';
 import counter from '../../examples/counter/seedraft.config.ts';
 import { LINKED } from '../docs/run-page.ts';
-import { isSoak } from '../tools/soak.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-testing-'));
@@ -96,7 +95,7 @@ for (const { name, run } of scenarioTests('.', { seeds: 2 })) test(name, run);
   expect(outcome.text).toMatch(/Run it again: .*seedraft.* run wrong\.yaml --seed 1/);
 });
 
-test.runIf(isSoak)('the assertions hold in node:test', async () => {
+test('the assertions hold in node:test', async () => {
   const folder = path.join(place, 'assertions');
   mkdirSync(folder);
   install(folder);

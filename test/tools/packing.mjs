@@ -323,7 +323,7 @@ try {
     await checkContents(packed);
     await testTools(packed, PINNED);
     await testUsage();
-    if (process.env.SOAK_TESTS === '1') await testOtherPackageManagers();
+    await testOtherPackageManagers();
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {

@@ -15,13 +15,12 @@ const [kept] = process.argv.slice(2);
 const place = path.resolve(kept ?? mkdtempSync(path.join(tmpdir(), 'seedraft-readme-')));
 const clone = path.join(place, 'seedraft');
 
-/** A newcomer's shell lacks what `npm run soak` adds: this checkout's programs, and long tests. */
+/** A newcomer's shell lacks what `npm run soak` adds: this checkout's programs. */
 const env = {
   ...process.env,
   PATH: process.env.PATH.split(path.delimiter)
     .filter((folder) => !folder.endsWith('node_modules/.bin'))
     .join(path.delimiter),
-  SOAK_TESTS: undefined,
   NO_COLOR: '1',
   PWD: clone,
 };

@@ -165,7 +165,7 @@ export class SuiteTrials {
     const child = spawn('sh', ['-c', limited, 'sh', process.execPath, ...vitest, file], {
       cwd: this.#copy,
       // A skipped test would let its mutations survive.
-      env: { ...process.env, XDG_CACHE_HOME, SEEDRAFT_REQUIRE: 'postgres,redis', SOAK_TESTS: '1' },
+      env: { ...process.env, XDG_CACHE_HOME, SEEDRAFT_REQUIRE: 'postgres,redis' },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     let output = '';

@@ -8,7 +8,6 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { PROGRAM_RULES } from '../../../packages/programs/src/run/system.ts';
 import members from '../../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../../mutants/members.ts';
-import { isSoak } from '../../tools/soak.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 import { configOf, isSkipped, KINDS } from './kinds.ts';
@@ -94,35 +93,29 @@ describe('SAME, which only a cluster has, catches', () => {
     return result.sentence;
   };
 
-  test.runIf(isSoak)(
-    'a member that stores other values, unless the members notice it themselves',
-    async () => {
-      const sentence = await sentenceWith({
-        file: 'packages/kv/src/machine.ts',
-        find: '    const refusal = validateCommand(command);',
-        replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
+  test('a member that stores other values, unless the members notice it themselves', async () => {
+    const sentence = await sentenceWith({
+      file: 'packages/kv/src/machine.ts',
+      find: '    const refusal = validateCommand(command);',
+      replace: `if (process.env.SEEDRAFT_ID === '2' && command[0] === 'put') command = command.with(2, 'other');
         const refusal = validateCommand(command);`,
-        also: [
-          {
-            file: 'packages/replica/src/guards/state-comparison.ts',
-            find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
-            replace: 'true) return Infinity;',
-          },
-        ],
-      });
-      expect(sentence).toMatch(/store-1 (\w{16}) at entry \d+, store-2 (?!\1).*, store-3 \1/);
-    },
-  );
+      also: [
+        {
+          file: 'packages/replica/src/guards/state-comparison.ts',
+          find: '!this.#isEnabled || !this.#member.isLeader) return Infinity;',
+          replace: 'true) return Infinity;',
+        },
+      ],
+    });
+    expect(sentence).toMatch(/store-1 (\w{16}) at entry \d+, store-2 (?!\1).*, store-3 \1/);
+  });
 
-  test.runIf(isSoak)(
-    'members that do not announce their nodes, so that it cannot compare them',
-    async () => {
-      const sentence = await sentenceWith({
-        file: 'packages/seedraft/src/server/serve/announce.ts',
-        find: '.emit(NODE_STARTED, node)',
-        replace: ".emit('other', node)",
-      });
-      expect(sentence).toContain('store-1 shows no state, store-2 shows no state');
-    },
-  );
+  test('members that do not announce their nodes, so that it cannot compare them', async () => {
+    const sentence = await sentenceWith({
+      file: 'packages/seedraft/src/server/serve/announce.ts',
+      find: '.emit(NODE_STARTED, node)',
+      replace: ".emit('other', node)",
+    });
+    expect(sentence).toContain('store-1 shows no state, store-2 shows no state');
+  });
 });

@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
-import { isSoak } from '../../tools/soak.ts';
 
 /** A folder whose name a shell would split. */
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft command '));
@@ -39,55 +38,50 @@ describe('fuzz', () => {
 
   const both = ['short.yaml', 'other.yaml', '--seeds', '1..6'];
 
-  test.runIf(isSoak)(
-    'is the same campaign on one worker and two, in any order, and as shards that are merged',
-    async () => {
-      const one = await fuzz(...both, '--workers', '1');
-      expect(one).toMatchObject({
-        hash: expect.stringMatching(/^[0-9a-f]{16}$/),
-        seeds: '1..6',
-        passed: 12,
-        failed: 0,
-        inconclusive: 0,
-        events: expect.any(Number),
-        eventsPerSecond: expect.any(Number),
-        simulatedSeconds: expect.any(Number),
-        wallSeconds: expect.any(Number),
-        ops: expect.any(Number),
-        faults: expect.any(Object),
-        rules: expect.objectContaining({ S1: expect.any(Number), LIN: expect.any(Number) }),
-        failures: [],
-        ranTwice: 1,
-      });
-      const { wallSeconds: _w, eventsPerSecond: _e, workers: _n, ...same } = one;
-      const two = await fuzz('--workers', '2', '--seeds', '1..6', 'other.yaml', 'short.yaml');
-      expect(two).toMatchObject(same);
-      const shards = [];
-      for (const shard of ['1/2', '2/2']) {
-        const flags = ['--shard', shard, '--workers', '1', '--results', `${shard[0]}.ndjson`];
-        shards.push(await fuzz(...both, ...flags));
-      }
-      expect(shards.map(({ seeds }) => seeds)).toEqual(['1..3', '4..6']);
-      const sum = shards.map(({ hash }) => BigInt(`0x${hash}`)).reduce((a, b) => a + b);
-      expect(BigInt.asUintN(64, sum)).toBe(BigInt(`0x${one.hash}`));
-      const files = ['2.ndjson', '1.ndjson', '--results', 'sum.ndjson'];
-      const merged = await seedraft('corpus', 'merge', ...files, '--json');
-      expect(objectOf(merged)).toMatchObject(same);
-      expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(
-        same,
-      );
-      const written = readFileSync(path.join(place, 'sum.ndjson'), 'utf8');
-      const over = await seedraft('corpus', 'merge', ...files);
-      expect(over).toMatchObject({
-        code: 64,
-        stderr: expect.stringContaining('sum.ndjson cannot be written: it already exists'),
-      });
-      expect(readFileSync(path.join(place, 'sum.ndjson'), 'utf8')).toBe(written);
-      const half = await seedraft('corpus', 'merge', '2.ndjson', '--seeds', '1..6');
-      expect(half.code).toBe(13);
-      expect(half.stdout).toContain('seeds 1..3 are in none of the files');
-    },
-  );
+  test('is the same campaign on one worker and two, in any order, and as shards that are merged', async () => {
+    const one = await fuzz(...both, '--workers', '1');
+    expect(one).toMatchObject({
+      hash: expect.stringMatching(/^[0-9a-f]{16}$/),
+      seeds: '1..6',
+      passed: 12,
+      failed: 0,
+      inconclusive: 0,
+      events: expect.any(Number),
+      eventsPerSecond: expect.any(Number),
+      simulatedSeconds: expect.any(Number),
+      wallSeconds: expect.any(Number),
+      ops: expect.any(Number),
+      faults: expect.any(Object),
+      rules: expect.objectContaining({ S1: expect.any(Number), LIN: expect.any(Number) }),
+      failures: [],
+      ranTwice: 1,
+    });
+    const { wallSeconds: _w, eventsPerSecond: _e, workers: _n, ...same } = one;
+    const two = await fuzz('--workers', '2', '--seeds', '1..6', 'other.yaml', 'short.yaml');
+    expect(two).toMatchObject(same);
+    const shards = [];
+    for (const shard of ['1/2', '2/2']) {
+      const flags = ['--shard', shard, '--workers', '1', '--results', `${shard[0]}.ndjson`];
+      shards.push(await fuzz(...both, ...flags));
+    }
+    expect(shards.map(({ seeds }) => seeds)).toEqual(['1..3', '4..6']);
+    const sum = shards.map(({ hash }) => BigInt(`0x${hash}`)).reduce((a, b) => a + b);
+    expect(BigInt.asUintN(64, sum)).toBe(BigInt(`0x${one.hash}`));
+    const files = ['2.ndjson', '1.ndjson', '--results', 'sum.ndjson'];
+    const merged = await seedraft('corpus', 'merge', ...files, '--json');
+    expect(objectOf(merged)).toMatchObject(same);
+    expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(same);
+    const written = readFileSync(path.join(place, 'sum.ndjson'), 'utf8');
+    const over = await seedraft('corpus', 'merge', ...files);
+    expect(over).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('sum.ndjson cannot be written: it already exists'),
+    });
+    expect(readFileSync(path.join(place, 'sum.ndjson'), 'utf8')).toBe(written);
+    const half = await seedraft('corpus', 'merge', '2.ndjson', '--seeds', '1..6');
+    expect(half.code).toBe(13);
+    expect(half.stdout).toContain('seeds 1..3 are in none of the files');
+  });
 
   test('reports a failure with its rule, its folder and a command that replays it', async () => {
     const failed = await seedraft(

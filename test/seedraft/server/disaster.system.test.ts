@@ -11,7 +11,6 @@ import {
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../../node/free-ports.ts';
 import { runSeedraft } from '../../tools/command.ts';
-import { isSoak } from '../../tools/soak.ts';
 import { until } from '../../tools/until.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-disaster-'));
@@ -156,7 +155,7 @@ test('a backup of a running cluster is verified, and restores a new cluster with
   await client.close();
 });
 
-test.each(isSoak ? ['memory', 'disk'] : ['disk'])(
+test.each(['memory', 'disk'])(
   'two of three are killed and their disks gone: the survivor goes on, others join, the old are kept out (state: %s)',
   async (state) => {
     // The puts are few entries.

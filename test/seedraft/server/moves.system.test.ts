@@ -11,7 +11,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, connect } from 'seedraft/client';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
-import { isSoak } from '../../tools/soak.ts';
 import { until } from '../../tools/until.ts';
 import { isReady, ServedMember, statusAt } from './served-member.ts';
 
@@ -48,7 +47,7 @@ function load(client: Client) {
   return { seen, goesOn, end };
 }
 
-test.runIf(isSoak)('members can move to new addresses one by one, and all at once', async () => {
+test('members can move to new addresses one by one, and all at once', async () => {
   const base = await freePorts(90);
   /** Returns a member's peer, client and metrics addresses at its `home`th location. */
   const at = (id: number, home: number, kind: number) =>

@@ -11,7 +11,6 @@ import { afterAll, expect, test } from 'vitest';
 import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import { BIN } from '../../tools/command.ts';
-import { isSoak } from '../../tools/soak.ts';
 import { until } from '../../tools/until.ts';
 import { isReady, ServedMember, statusAt } from './served-member.ts';
 
@@ -51,52 +50,49 @@ test('a lone survivor that continues at a new address has that address recorded'
   });
 });
 
-test.runIf(isSoak)(
-  'a member that was added to --members of a running cluster is told how to join; the directory of another cluster is refused',
-  async () => {
-    const base = await freePorts(50);
-    const at = (id: number, kind: number) => `127.0.0.1:${base + 10 * id + kind}`;
-    const home = (id: number) => [
-      '--data',
-      `d${id}`,
-      '--peer-listen',
-      at(id, 0),
-      '--client-listen',
-      at(id, 1),
-      '--http-listen',
-      at(id, 2),
-    ];
-    const list = (...ids: number[]) => ids.map((id) => `${id}=${at(id, 0)}/${at(id, 1)}`).join();
-    const first = (cluster: string, id: number, ...ids: number[]) => [
-      '--bootstrap',
-      '--cluster',
-      cluster,
-      '--id',
-      `${id}`,
-      '--members',
-      list(...ids),
-    ];
-    serve(...home(1), ...first('red', 1, 1));
-    await until('red has begun', () => isReady(at(1, 2)));
+test('a member that was added to --members of a running cluster is told how to join; the directory of another cluster is refused', async () => {
+  const base = await freePorts(50);
+  const at = (id: number, kind: number) => `127.0.0.1:${base + 10 * id + kind}`;
+  const home = (id: number) => [
+    '--data',
+    `d${id}`,
+    '--peer-listen',
+    at(id, 0),
+    '--client-listen',
+    at(id, 1),
+    '--http-listen',
+    at(id, 2),
+  ];
+  const list = (...ids: number[]) => ids.map((id) => `${id}=${at(id, 0)}/${at(id, 1)}`).join();
+  const first = (cluster: string, id: number, ...ids: number[]) => [
+    '--bootstrap',
+    '--cluster',
+    cluster,
+    '--id',
+    `${id}`,
+    '--members',
+    list(...ids),
+  ];
+  serve(...home(1), ...first('red', 1, 1));
+  await until('red has begun', () => isReady(at(1, 2)));
 
-    const late = serve(...home(2), ...first('red', 2, 1, 2));
-    expect(await late.ended).not.toBe(0);
-    const [, address] = /without member 2: to let it join, start it with --join (\S+)/.exec(
-      late.output,
-    )!;
-    serve(...home(2), '--join', address!);
-    await until('it is a voter', async () => {
-      const members = (await statusAt(at(1, 2)))?.configuration.members ?? [];
-      return members.length === 2 && members.every(({ role }) => role === 'voter');
-    });
+  const late = serve(...home(2), ...first('red', 2, 1, 2));
+  expect(await late.ended).not.toBe(0);
+  const [, address] = /without member 2: to let it join, start it with --join (\S+)/.exec(
+    late.output,
+  )!;
+  serve(...home(2), '--join', address!);
+  await until('it is a voter', async () => {
+    const members = (await statusAt(at(1, 2)))?.configuration.members ?? [];
+    return members.length === 2 && members.every(({ role }) => role === 'voter');
+  });
 
-    const blue = serve(...home(3), ...first('blue', 3, 3));
-    await until('blue has begun', () => isReady(at(3, 2)));
-    await blue.end('SIGTERM');
-    const strayed = serve(...home(3), '--join', at(1, 1));
-    expect(await strayed.ended).toBe(EXIT.usage);
-    expect(strayed.output).toMatch(/member 3 of cluster "blue", and the cluster at \S+ is "red"/);
-    serve(...home(3));
-    await until('without --join it is what it was', () => isReady(at(3, 2)));
-  },
-);
+  const blue = serve(...home(3), ...first('blue', 3, 3));
+  await until('blue has begun', () => isReady(at(3, 2)));
+  await blue.end('SIGTERM');
+  const strayed = serve(...home(3), '--join', at(1, 1));
+  expect(await strayed.ended).toBe(EXIT.usage);
+  expect(strayed.output).toMatch(/member 3 of cluster "blue", and the cluster at \S+ is "red"/);
+  serve(...home(3));
+  await until('without --join it is what it was', () => isReady(at(3, 2)));
+});

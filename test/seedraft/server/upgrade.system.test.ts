@@ -22,7 +22,6 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
-import { isSoak } from '../../tools/soak.ts';
 
 const run = promisify(execFile);
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
@@ -112,7 +111,7 @@ async function statusOf(address: string): Promise<MemberStatus> {
   }
 }
 
-test.each(isSoak ? VERSIONS : VERSIONS.slice(-1))(
+test.each(VERSIONS)(
   'a cluster of %s is upgraded and rolled back, one member at a time',
   async (version) => {
     const released = builds[version];

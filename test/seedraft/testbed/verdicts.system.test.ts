@@ -4,7 +4,6 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { isSoak } from '../../tools/soak.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 
 const project = new TempProject('test/seedraft/testbed/verdicts');
@@ -61,7 +60,7 @@ test('a machine that depends on when its file was loaded is refused', async () =
   expect(text).toMatch(/loaded.mjs:3:\d+ uses Date\(\) .* gives another result for invoice/);
 });
 
-const ENDLESS = ['fuzz calm --seeds 1', ...(isSoak ? ['run calm --seed 1'] : [])];
+const ENDLESS = ['fuzz calm --seeds 1', 'run calm --seed 1'];
 
 test.each(ENDLESS)('%s names the line of an endless loop', async (command) => {
   const { code, text } = await seedraft(`${command} --config endless.mjs`);
