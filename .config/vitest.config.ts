@@ -5,7 +5,6 @@
  * - `x.sim.test.ts` has long seeded runs.
  * - `x.system.test.ts` needs processes, servers, browsers or compilers.
  *
- * `x.soak.test.ts` is a system test that CI has no time for; `npm run soak -- tests` runs those.
  * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
  */
 import { availableParallelism } from 'node:os';
@@ -13,11 +12,8 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { SIMULATOR_FLAGS } from '../packages/seedraft/src/support/simulator-flags.ts';
-import { setV8Flags } from '../packages/seedraft/src/support/v8-flags.ts';
-
-// The workers are threads of this process.
-setV8Flags(SIMULATOR_FLAGS);
+import { CostReporter } from './vitest.costs.ts';
+import { replaceableForks } from './vitest.pool.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -29,7 +25,7 @@ const SHARED = {
   // CI services ask for colours, and tests read the output of processes.
   env: { NO_COLOR: '1' },
   setupFiles: path.join(root, '.config/vitest.setup.ts'),
-  pool: 'threads',
+  pool: replaceableForks,
   // Modules hold no state, so files share them. Importing them anew would double the run time.
   isolate: false,
   // These limits only end what hangs. A busy machine is many times slower than an idle one.
@@ -84,7 +80,7 @@ function compiledTier(name: string, include: string[]): TestProjectInlineConfigu
 }
 
 /** Tiers with longer files start first, so that no worker is left alone with one at the end. */
-const ORDER = ['soak', 'system', 'sim', 'bookkeeping', 'quick'];
+const ORDER = ['system', 'sim', 'bookkeeping', 'quick'];
 class SlowTiersFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = (file: TestSpecification): number => ORDER.indexOf(file.project.name);
@@ -96,12 +92,12 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,soak,bookkeeping}.test.ts']),
+      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,bookkeeping}.test.ts']),
       sourceTier('bookkeeping', 'test/**/*.bookkeeping.test.ts'),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
-      compiledTier('soak', ['test/**/*.soak.test.ts']),
     ],
+    reporters: ['default', new CostReporter()],
     sequence: { sequencer: SlowTiersFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),

@@ -1,7 +1,41 @@
-/**
- * Fixes the seed of fast-check, so that property tests get the same inputs on every machine.
- * SEEDRAFT_PROPERTIES sets another seed; `npm run soak -- tests` draws a fresh one.
- */
+/** Runs in the worker before each test file. */
+import { existsSync, readFileSync } from 'node:fs';
+import type { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
+import { afterAll } from 'vitest';
+import { SIMULATOR_FLAGS } from '../packages/seedraft/src/support/simulator-flags.ts';
+import { setV8Flags } from '../packages/seedraft/src/support/v8-flags.ts';
 
+/** A worker that is larger than this after a file is replaced. */
+const MAX_WORKER_BYTES = 500 * 2 ** 20;
+
+// These are set here, and not in `execArgv`, since threads that tests start would inherit them.
+setV8Flags(SIMULATOR_FLAGS);
+
+// Property tests get the same inputs on every machine, unless SEEDRAFT_PROPERTIES sets another seed.
 fc.configureGlobal({ seed: Number(process.env.SEEDRAFT_PROPERTIES ?? 1) });
+
+/** The CPU time of this process and, on Linux, of its descendants that have exited. */
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  const own = (user + system) / 1e6;
+  if (!existsSync('/proc/self/stat')) return own;
+  // The fields are cutime and cstime of proc(5), in hundredths of a second.
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');
+  return own + (Number(fields[13]) + Number(fields[14])) / 100;
+}
+
+const before = cpuSeconds();
+const threads: Worker[] = [];
+const onThread = (thread: Worker): void => void threads.push(thread);
+process.on('worker', onThread);
+
+// biome-ignore lint/correctness/noEmptyPattern: Vitest demands a pattern as the first parameter.
+afterAll(({}, file) => {
+  process.off('worker', onThread);
+  Object.assign(file.meta, { cpuSeconds: cpuSeconds() - before });
+  // A config with programs keeps its threads, and with them its database servers.
+  const hasThreads = threads.some(({ threadId }) => threadId !== -1);
+  if (hasThreads || process.memoryUsage.rss() > MAX_WORKER_BYTES)
+    process.send!({ replaceWorker: true });
+});
