@@ -17,13 +17,22 @@ import { replaceableForks } from './vitest.pool.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
+/** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
+const isPatched = process.env.PATCHED_BUILD !== undefined;
+
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
 
 /** The options of every tier. With `extends: true`, a tier would also ignore `--maxWorkers`. */
 const SHARED = {
-  // CI services ask for colours, and tests read the output of processes.
-  env: { NO_COLOR: '1' },
+  env: {
+    // CI services ask for colours, and tests read the output of processes.
+    NO_COLOR: '1',
+    // Node 20 parses these certificates at every start, which takes three times as long as the rest
+    // of it. Only the tools that reach a registry need them, and take them from the second variable.
+    NODE_EXTRA_CA_CERTS: '',
+    REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '',
+  },
   setupFiles: path.join(root, '.config/vitest.setup.ts'),
   pool: replaceableForks,
   // Modules hold no state, so files share them. Importing them anew would double the run time.
@@ -37,13 +46,13 @@ const SHARED = {
 /** A tier that imports the package from its sources. */
 function sourceTier(
   name: string,
-  include: string,
+  include: string[],
   exclude: string[] = [],
 ): TestProjectInlineConfiguration {
   return {
     root,
     ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
-    test: { ...SHARED, name, include: [include], exclude: [...EXCLUDED, ...exclude] },
+    test: { ...SHARED, name, include, exclude: [...EXCLUDED, ...exclude] },
   };
 }
 
@@ -64,7 +73,11 @@ const importsFromDist = {
  * import through an object, which makes the simulator a third slower. The global setup compiles
  * first, so that a stale build cannot pass.
  */
-function compiledTier(name: string, include: string[]): TestProjectInlineConfiguration {
+function compiledTier(
+  name: string,
+  include: string[],
+  exclude: string[] = [],
+): TestProjectInlineConfiguration {
   return {
     root,
     plugins: [importsFromDist],
@@ -72,12 +85,14 @@ function compiledTier(name: string, include: string[]): TestProjectInlineConfigu
       ...SHARED,
       name,
       include,
-      exclude: EXCLUDED,
-      globalSetup: path.join(root, '.config/vitest.build.ts'),
+      exclude: [...EXCLUDED, ...exclude],
+      globalSetup: isPatched ? [] : path.join(root, '.config/vitest.build.ts'),
       server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
     },
   };
 }
+
+const quickTier = isPatched ? compiledTier : sourceTier;
 
 /** Tiers with longer files start first, so that no worker is left alone with one at the end. */
 const ORDER = ['system', 'sim', 'bookkeeping', 'quick'];
@@ -92,8 +107,8 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,bookkeeping}.test.ts']),
-      sourceTier('bookkeeping', 'test/**/*.bookkeeping.test.ts'),
+      quickTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping}.test.ts']),
+      sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
     ],

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
-import { afterAll } from 'vitest';
+import { afterAll, expect } from 'vitest';
 import { SIMULATOR_FLAGS } from '../packages/seedraft/src/support/simulator-flags.ts';
 import { setV8Flags } from '../packages/seedraft/src/support/v8-flags.ts';
 
@@ -14,6 +14,13 @@ setV8Flags(SIMULATOR_FLAGS);
 
 // Property tests get the same inputs on every machine, unless SEEDRAFT_PROPERTIES sets another seed.
 fc.configureGlobal({ seed: Number(process.env.SEEDRAFT_PROPERTIES ?? 1) });
+
+// Under `npm run coverage`, each file has its own log of probes (test/coverage/probes.ts).
+if (process.env.PROBE_LOGS !== undefined) {
+  const name = encodeURIComponent(expect.getState().testPath!);
+  process.env.PROBE_LOG = `${process.env.PROBE_LOGS}/${name}`;
+  (globalThis as { $probes?: { reopen(): void } }).$probes?.reopen();
+}
 
 /** The CPU time of this process and, on Linux, of its descendants that have exited. */
 function cpuSeconds(): number {

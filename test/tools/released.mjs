@@ -38,6 +38,9 @@ const cache = path.join(
 const folder = path.join(cache, COMMIT.slice(0, 7));
 const lock = `${folder}.lock`;
 
+// Under Vitest, the host's certificates are in another variable.
+process.env.NODE_EXTRA_CA_CERTS ||= process.env.REGISTRY_CA_CERTS ?? '';
+
 function run(cwd, program, ...args) {
   const env = { ...process.env, npm_config_loglevel: 'error' };
   return execFileSync(program, args, { cwd, env, stdio: 'pipe', maxBuffer: 256 * 1024 * 1024 });

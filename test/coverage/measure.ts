@@ -1,0 +1,50 @@
+/** Runs tests on a copy of the repository whose build has probes, and records what they reach. */
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type Reporter, startVitest } from 'vitest/node';
+import { ROOT } from '../mutants/root.ts';
+import { copyRepository } from '../tools/repository-copy.ts';
+import { compiledFile, type Module } from './build.ts';
+import { writeRecord } from './records.ts';
+
+/** `filters` choose test files, as for Vitest, which sets the exit code if a test fails. */
+export async function measure(
+  modules: readonly Module[],
+  filters: string[],
+  folder: string,
+): Promise<void> {
+  const [copy, logs] = [path.join(folder, 'repository'), path.join(folder, 'logs')];
+  // Some tests run processes as another user.
+  chmodSync(folder, 0o755);
+  mkdirSync(logs);
+  copyRepository(copy);
+  for (const { file, code } of modules) writeFileSync(path.join(copy, compiledFile(file)), code);
+
+  const keys = modules.flatMap(({ places }) => places.map(({ key }) => key));
+  const recorder: Reporter = {
+    onTestModuleEnd(file) {
+      const log = path.join(logs, encodeURIComponent(file.moduleId));
+      const { buffer } = new Uint8Array(existsSync(log) ? readFileSync(log) : []);
+      const { collectDuration, duration } = file.diagnostic();
+      writeRecord(ROOT, {
+        test: file.relativeModuleId,
+        isPassed: file.ok(),
+        cpuSeconds: (file.meta() as { cpuSeconds?: number }).cpuSeconds ?? 0,
+        realSeconds: (collectDuration + duration) / 1000,
+        reached: [...new Set(new Uint32Array(buffer))].map((probe) => keys[probe]!),
+      });
+    },
+  };
+
+  // The files in .config read these.
+  Object.assign(process.env, { PATCHED_BUILD: '1', PROBE_LOGS: logs });
+  process.chdir(copy);
+  const vitest = await startVitest('test', filters, {
+    config: '.config/vitest.config.ts',
+    project: ['quick', 'sim', 'system'],
+    watch: false,
+    reporters: ['default', recorder],
+  });
+  await vitest.close();
+  process.chdir(ROOT);
+}
