@@ -89,12 +89,13 @@ function isGlobal(bin: string): boolean {
     .some((file) => existsSync(file) && realpathSync(file) === realpathSync(bin));
 }
 
-let known: string | undefined;
+let known: { readonly cwd: string; readonly program: string } | undefined;
 
 /** For example `npx seedraft replay runs/calm-seed-1`. */
 export function commandLine(...words: readonly string[]): string {
-  known ??= program();
-  return [known, ...words.map(shellWord)].join(' ');
+  const cwd = process.cwd();
+  if (known?.cwd !== cwd) known = { cwd, program: program() };
+  return [known.program, ...words.map(shellWord)].join(' ');
 }
 
 /**

@@ -1,0 +1,48 @@
+/** Runs a command line, and turns any error into a message and an exit code. */
+import { CommanderError } from 'commander';
+import pc from 'picocolors';
+import { S3Failure } from '../server/s3/failure.ts';
+import { environmentFailure } from '../support/environment-failure.ts';
+import { sanitize } from '../support/escape.ts';
+import { EXIT, UsageError } from '../support/exit-codes.ts';
+import { withLocalCommands } from '../support/shell.ts';
+import { note, outObject, remark } from './output.ts';
+import { program } from './program.ts';
+
+/** Runs the command that the words after `seedraft` name, and sets `process.exitCode`. */
+export async function execute(words: readonly string[]): Promise<void> {
+  try {
+    await (await program(words[0] ?? '--help')).parseAsync(words, { from: 'user' });
+  } catch (error) {
+    // Help and version also arrive as errors.
+    const isHelp = error instanceof CommanderError && error.exitCode === 0;
+    process.exitCode = isHelp ? EXIT.pass : reportError(error, words);
+  }
+}
+
+/** Describes the error on stderr, and as an object on stdout if --json was given. */
+export function reportError(error: unknown, words: readonly string[]): number {
+  const { code, message, isInternal } = classify(error);
+  const shown = sanitize(withLocalCommands(message));
+  if (isInternal) {
+    note(error instanceof Error ? sanitize(error.stack ?? message) : shown);
+    note(
+      'seedraft itself failed; this is not a finding about your cluster. Please report it with the command line and the lines above.',
+    );
+  } else if (!(error instanceof CommanderError)) remark(`${pc.red('error:')} ${shown}`);
+
+  if (words.includes('--json')) outObject({ error: message, exitCode: code });
+  return code;
+}
+
+function classify(error: unknown): { code: number; message: string; isInternal: boolean } {
+  const environment = environmentFailure(error);
+  if (environment !== null) return { ...environment, isInternal: false };
+
+  const message = (error instanceof Error ? error.message : String(error)).replace(/^error: /, '');
+  if (error instanceof S3Failure) {
+    return { code: EXIT.refused, message: `${error.code}: ${message}.`, isInternal: false };
+  }
+  const isUsage = error instanceof UsageError || error instanceof CommanderError;
+  return { code: isUsage ? EXIT.usage : EXIT.internal, message, isInternal: !isUsage };
+}
