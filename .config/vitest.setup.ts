@@ -12,7 +12,8 @@ const MAX_WORKER_BYTES = 500 * 2 ** 20;
 // These are set here, and not in `execArgv`, since threads that tests start would inherit them.
 setV8Flags(SIMULATOR_FLAGS);
 
-// Property tests get the same inputs on every machine, unless SEEDRAFT_PROPERTIES sets another seed.
+// Property tests get the same inputs on every machine, unless SEEDRAFT_PROPERTIES sets another
+// seed.
 fc.configureGlobal({ seed: Number(process.env.SEEDRAFT_PROPERTIES ?? 1) });
 
 // Under `npm run coverage`, each file has its own log of probes (test/coverage/probes.ts).

@@ -57,7 +57,9 @@ function functionName(node: FunctionNode, parent: AnyNode, code: string): string
   return named ? code.slice(named.start, named.end) : '(anonymous)';
 }
 
-/** The probes are numbered from `first`. The code keeps its lines, and with them its stack traces. */
+/**
+ * The probes are numbered from `first`. The code keeps its lines, and with them its stack traces.
+ */
 export function instrument(
   file: string,
   code: string,

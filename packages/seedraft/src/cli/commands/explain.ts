@@ -24,7 +24,7 @@ import {
   type SelectRunFlags,
   selectRun,
 } from '../shared/select-run.ts';
-import { verdictExit } from './run.ts';
+import { assertNoMistake, verdictExit } from './run.ts';
 
 interface ExplainFlags extends SelectRunFlags {
   readonly format: string;
@@ -76,6 +76,7 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   const explanation = explain(recording, flags.all === true);
   if (flags.json) outObject(explanationJson(explanation));
   else out(formatExplanation(format, explanation, result, flags.verbose === true));
+  assertNoMistake(result);
   return verdictExit(result);
 }
 

@@ -17,7 +17,7 @@ import { loadScenario, RACES } from '../../testbed/scenarios.ts';
 import type { CliCommand } from '../command.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 import { prepareJunit, writeJunit } from '../shared/publish.ts';
-import { verdictExit } from './run.ts';
+import { assertNoMistake, verdictExit } from './run.ts';
 
 interface RacesFlags {
   readonly seed: string;
@@ -60,7 +60,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
 
   const plan = scenarioToPlan(loadScenario(RACES), flags.seed, planOptions(config));
   const { result, saved } = search(plan, flags.out, activeConfig);
-  if (result.verdict === 'mistake') throw new UsageError(sanitizeBlock(result.sentence!));
+  assertNoMistake(result);
 
   const again = commandLine('explain', 'races', '--seed', flags.seed, ...activeConfig.words);
   if (flags.json) outObject(jsonOf(result, saved, flags.seed));

@@ -1,6 +1,7 @@
 /** `seedraft run`: runs one scenario with one seed. */
 
 import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
+import { sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
@@ -65,6 +66,11 @@ const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
 };
 
 export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
+
+/** Throws UsageError if a mistake in the user's config ended the run. */
+export function assertNoMistake({ verdict, reason }: RunResult): void {
+  if (verdict === 'mistake') throw new UsageError(sanitizeBlock(reason!).replace(/\.?$/, '.'));
+}
 
 /** Derives the plan for a scenario and a seed. */
 export function planFor(

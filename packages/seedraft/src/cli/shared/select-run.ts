@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan, RunResult } from 'seedraft/sim';
 import { sanitizeBlock } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { UsageError } from '../../support/exit-codes.ts';
 import { type ActiveConfig, findConfig } from '../../testbed/config/load.ts';
 import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
 import type { CliCommand } from '../command.ts';
-import { planFor, verdictExit } from '../commands/run.ts';
+import { assertNoMistake, planFor, verdictExit } from '../commands/run.ts';
 import { note } from '../output.ts';
 import type { ScenarioFlags } from './scenario-flags.ts';
 
@@ -87,9 +87,11 @@ export function refuseUnbroken(
   result: RunResult,
   action: 'explained' | 'shrunk',
 ): number {
+  assertNoMistake(result);
   const why = result.sentence ?? result.reason;
   const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
-  note(`${name}: ${result.verdict}${suffix}. Only a broken rule can be ${action}.`);
-  if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;
+  const message = `${name}: ${result.verdict}${suffix}. Only a broken rule can be ${action}.`;
+  if (result.verdict === 'pass' && recordedElsewhere === null) throw new UsageError(message);
+  note(message);
   return verdictExit(result);
 }
