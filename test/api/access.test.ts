@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import type { Access, ProtocolName } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { ask } from './http-client.ts';
-import { exchange } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 
 const ROLES: Readonly<Record<string, Access>> = { reader: 'read', writer: 'write', boss: 'admin' };
 const access = (token: string): Access => ROLES[token] ?? 'none';

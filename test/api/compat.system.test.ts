@@ -2,22 +2,41 @@
  * Proves that the launchers work as in each system's quick start: real processes on one port each
  * are started, queried, killed, wiped and restarted.
  */
-import { rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
+import { launch } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 import { ask } from './http-client.ts';
-import { exchange, Launchers } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 
 /** These run concurrently, since they mostly wait for processes to start and for elections. */
-function launching(name: string, story: (launchers: Launchers) => Promise<void>): void {
-  test.concurrent(name, async () => {
-    const launchers = new Launchers();
-    try {
-      await story(launchers);
-    } finally {
-      await launchers.stop();
-    }
+function launching(name: string, story): void {
+  test.concurrent(name, async ({ onTestFinished }) => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-compat-'));
+    const members = [];
+    const lines = () => members.flatMap(({ output }) => output.split('\n'));
+    onTestFinished(async () => {
+      await Promise.all(members.map((member) => member.end('SIGKILL')));
+      rmSync(folder, { recursive: true });
+    });
+    await story({
+      folder,
+      lines,
+      start(words, env) {
+        members.push(launch(words, folder, env));
+        return members.at(-1);
+      },
+      // A request fails until the member listens.
+      until: (what, look) =>
+        until(
+          what,
+          () => look().catch(() => false),
+          () => lines().join('\n'),
+        ),
+    });
   });
 }
 
@@ -36,9 +55,9 @@ launching(
     const members = ports.map(start);
     const put = { type: 'put', key: 'name', value: 'Fred', namespace: 'people' };
     await launchers.until('a put', async () => (await exchange(ports[1]!, put)).success === true);
-    const warnings = () => launchers.lines.filter((line) => line.includes('NO AUTHENTICATION'));
+    const warnings = () => launchers.lines().filter((line) => line.includes('NO AUTHENTICATION'));
     await expect.poll(warnings).toHaveLength(3);
-    await launchers.end(members[2]!, 'SIGKILL');
+    await members[2]!.end('SIGKILL');
     rmSync(path.join(launchers.folder, '.seedraft', 'raftnode', `127.0.0.1-${ports[2]}`), {
       recursive: true,
     });
@@ -50,11 +69,11 @@ launching(
     });
     await launchers.until('its old place is given up', async () => {
       const { peers } = (await exchange(ports[0]!, { type: 'peers' })) as { peers: string[] };
-      return launchers.lines.some((line) => /a voter$/.test(line)) && peers.length === 2;
+      return launchers.lines().some((line) => /a voter$/.test(line)) && peers.length === 2;
     });
-    expect(await launchers.end(again, 'SIGTERM')).toBe(0);
+    expect(await again.end('SIGTERM')).toBe(0);
     // Restart all at once with the same commands: nothing is lost, and the third keeps its role.
-    await Promise.all([members[0]!, members[1]!].map((member) => launchers.end(member, 'SIGKILL')));
+    await Promise.all([members[0]!, members[1]!].map((member) => member.end('SIGKILL')));
     for (const port of ports) start(port);
     await launchers.until('all is there again', async () => {
       const { data } = (await exchange(ports[2]!, get)) as { data?: { value: unknown } };
@@ -166,8 +185,8 @@ launching(
       body: 64,
     });
     expect((await status(third)).id).toBe(3);
-    expect(await launchers.end(members[0]!, 'SIGTERM')).toBe(0);
-    expect(await new Promise((resolve) => start(1, '-b').once('exit', resolve))).toBe(64);
+    expect(await members[0]!.end('SIGTERM')).toBe(0);
+    expect(await start(1, '-b').ended).toBe(64);
     start(1);
     await launchers.until('it is back', async () => {
       return (await ask(first, 'GET', '/kv/beep')).body === 'boop';
@@ -217,12 +236,12 @@ launching(
       SEEDRAFT_CLUSTER_SECRET: secret,
     });
     await launchers.until('they say why', async () => {
-      return launchers.lines.some((line) => /belongs to cluster/.test(line));
+      return launchers.lines().some((line) => /belongs to cluster/.test(line));
     });
-    await launchers.end(first, 'SIGKILL');
+    await first.end('SIGKILL');
     launchers.start(['raftnode', '--ip', at(port!), '--peers', at(other!)]);
     await launchers.until('its data is refused for the other set', async () => {
-      return launchers.lines.some((line) => /belongs to another set of members/.test(line));
+      return launchers.lines().some((line) => /belongs to another set of members/.test(line));
     });
   },
 );

@@ -7,7 +7,7 @@ import type { KvValue } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
-import { exchange } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 
 const THERE = '127.0.0.1:9002';
 let api: OpenedApi;

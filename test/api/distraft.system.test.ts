@@ -3,7 +3,7 @@
  * leader, at a follower, and with no leader.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 import { ask, idleConnections, raw } from './http-client.ts';
 
 let cluster: ApiCluster;

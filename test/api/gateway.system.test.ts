@@ -6,7 +6,7 @@ import { MemberGateway } from 'seedraft/api';
 import { get, increment, type KvResult, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 

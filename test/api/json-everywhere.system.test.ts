@@ -9,7 +9,7 @@ import { canonical } from 'seedraft/check';
 import { type Client, connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 
 let cluster: ApiCluster;
 let client: Client;

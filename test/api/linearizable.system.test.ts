@@ -5,9 +5,9 @@
  */
 import { casRegister, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 import { ask } from './http-client.ts';
-import { exchange } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 
 /** `fail` means certainly not applied; `info` means that the outcome is unknown. */
 type End = { readonly type: 'ok'; readonly output: unknown } | { readonly type: 'fail' | 'info' };

@@ -9,7 +9,7 @@ import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
-import { exchange } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 import { RedisPeer } from './redis-peer.ts';
 
 const UNKNOWN: ClientReply = { type: 'Unknown', index: 0, term: 0 };

@@ -3,7 +3,7 @@
  * report. Uses real sockets and three real members.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 import { ask, idleConnections, raw } from './http-client.ts';
 
 let cluster: ApiCluster;

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 
 let cluster: ApiCluster;
 

@@ -4,7 +4,7 @@
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 import { isMissing, run } from './redis-programs.ts';
 
 let cluster: ApiCluster;

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vi
 import { TransactionState } from '../../packages/api/src/resp/optimistic/state.ts';
 import { TimeLimit } from '../../packages/api/src/resp/optimistic/time-limit.ts';
 import { OptimisticTransaction } from '../../packages/api/src/resp/optimistic/transaction.ts';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { bulk, RedisPeer } from './redis-peer.ts';
 
 const KEYS = 1000;

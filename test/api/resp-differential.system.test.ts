@@ -6,7 +6,7 @@
  */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { CommandDraws, type DrawnCommand, type Sameness } from './redis-commands.ts';
 import { RedisPeer } from './redis-peer.ts';
 import { isMissing, startRedisServer } from './redis-programs.ts';

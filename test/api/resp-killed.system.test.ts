@@ -5,7 +5,7 @@
  */
 import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
-import { Cluster, type Member } from '../soak/cluster.ts';
+import { type Member, ProcessCluster } from '../tools/members.ts';
 import { isMissing } from './redis-programs.ts';
 import { PYTHON, type RedisUser, redisPyUser, Shared, usersAt, Wrong } from './redis-users.ts';
 
@@ -17,7 +17,7 @@ const raft = {
   heartbeatInterval: 50,
   forwardProposals: true,
 };
-let cluster: Cluster | null = null;
+let cluster: ProcessCluster | null = null;
 afterAll(() => cluster?.end());
 
 /**
@@ -49,7 +49,7 @@ async function work(users: readonly RedisUser[]): Promise<void> {
 }
 
 test('clients of every library at every member survive the leader being killed', async () => {
-  cluster = await Cluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
+  cluster = await ProcessCluster.start({ size: 3, options: { raft }, protocols: ['redis'] });
   const addresses = cluster.members.map((member) => ({
     host: '127.0.0.1',
     port: member.port('redis'),

@@ -10,7 +10,7 @@ import Keyv from 'keyv';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { isMissing, run } from './redis-programs.ts';
 import { PYTHON, Redlock } from './redis-users.ts';
 

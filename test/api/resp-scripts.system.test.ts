@@ -3,7 +3,7 @@
  * despite concurrent writers.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';
 
 let cluster: ApiCluster;

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { put } from 'seedraft/kv';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { type Argument, bulk, encoded, RedisPeer } from './redis-peer.ts';
 
 let cluster: ApiCluster;

@@ -15,9 +15,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
 import { freePort } from '../node/free-ports.ts';
 import { RawClient } from '../node/raw.ts';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { ask } from './http-client.ts';
-import { exchange } from './launcher.ts';
+import { exchange } from './raftnode-client.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-restored-'));
 const raft = { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 };

@@ -4,7 +4,7 @@
  */
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { bulk, RedisPeer } from './redis-peer.ts';
 
 const MEGABYTE = 'x'.repeat(1_000_000);

@@ -7,8 +7,8 @@ import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';
 import { encodeClient, FrameDecoder, readClientFrame, WIRE_VERSION } from 'seedraft/wire';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ApiCluster } from './api-cluster.ts';
-import { exchange } from './launcher.ts';
+import { ApiCluster } from '../tools/members.ts';
+import { exchange } from './raftnode-client.ts';
 
 let cluster: ApiCluster;
 let address: string;

@@ -13,7 +13,7 @@ import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { Credentials, type TlsMaterial } from 'seedraft/node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Apis, openApis } from '../../packages/seedraft/src/server/serve/apis.ts';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { isMissing, run } from './redis-programs.ts';
 
 const file = (name: string): string =>

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { ApiCluster } from './api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 
 let cluster: ApiCluster;
 let socket: TestSocket;

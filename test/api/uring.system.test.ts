@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { acceptance } from '../soak/protocols/acceptance.ts';
-import { ApiCluster, type ApiMember } from './api-cluster.ts';
+import { ApiCluster, type ApiMember } from '../tools/members.ts';
 import { ask, idleConnections, raw } from './http-client.ts';
 
 let cluster: ApiCluster;

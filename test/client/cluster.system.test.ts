@@ -5,9 +5,9 @@
  */
 import { connect, type Kv, SeedraftError } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
-import { Cluster } from '../soak/cluster.ts';
+import { ProcessCluster } from '../tools/members.ts';
 
-let cluster: Cluster | null = null;
+let cluster: ProcessCluster | null = null;
 afterAll(() => cluster?.end());
 
 class Workload {
@@ -49,7 +49,7 @@ async function follow(kv: Kv): Promise<Set<string>> {
 
 test('a client under load survives repeated kills of the leader', async () => {
   const raft = { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 };
-  cluster = await Cluster.start({ size: 3, options: { raft } });
+  cluster = await ProcessCluster.start({ size: 3, options: { raft } });
   // One address: the others are learned.
   const client = await connect({ endpoints: [cluster.endpoints[0]!] });
   const kv = client.kv('work');

@@ -4,8 +4,8 @@
  */
 import { connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
 import { freePort } from '../node/free-ports.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster.stop());

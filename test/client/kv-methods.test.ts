@@ -4,7 +4,7 @@
  */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 let client: Client;

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster;
 const clients = [];

@@ -4,7 +4,7 @@
  */
 import { connect, openBackup } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 const warnings: Error[] = [];

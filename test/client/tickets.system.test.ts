@@ -11,8 +11,8 @@ import { type Client, connect, type Ticket } from 'seedraft/client';
 import type { Configuration } from 'seedraft/core';
 import { KvMachine, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
 import { freePort } from '../node/free-ports.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 const open: { close(): Promise<void> }[] = [];

@@ -10,12 +10,12 @@ import { Redis } from 'ioredis';
 import { afterAll, expect, test } from 'vitest';
 import { Tally } from '../api/redis-users.ts';
 import { freePorts } from '../node/free-ports.ts';
-import { isReady, ServedMember } from '../seedraft/server/served-member.ts';
+import { isReady, type MemberProcess, serve } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { hasProgram } from './required.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-balancer-'));
-const members: ServedMember[] = [];
+const members: MemberProcess[] = [];
 let balancer: ChildProcess | undefined;
 afterAll(async () => {
   balancer?.kill('SIGKILL');
@@ -34,7 +34,7 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
       const begin = ['--bootstrap', '--cluster', 'b', '--id', `${one + 1}`, '--members', all];
       const listen = ['--peer-listen', at(one, 0), '--client-listen', at(one, 1)];
       const more = ['--http-listen', at(one, 2), '--api', `redis=${at(one, 3)}`];
-      members.push(new ServedMember(['--data', `${one}`, ...begin, ...listen, ...more], folder));
+      members.push(serve(['--data', `${one}`, ...begin, ...listen, ...more], folder));
     }
     for (const one of [0, 1, 2]) await until(`${one} is ready`, () => isReady(at(one, 2)));
 

@@ -3,7 +3,7 @@
  * the others get, whichever member leads.
  */
 import { afterAll, expect, test } from 'vitest';
-import { ApiCluster } from '../api/api-cluster.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { ExamplePrograms } from './example-program.ts';
 
 let cluster: ApiCluster | null = null;

@@ -6,8 +6,8 @@
 import { once } from 'node:events';
 import { type KvChange, type KvRing, watch } from 'seedraft/kv';
 import { afterAll, expect, test } from 'vitest';
-import { ApiCluster } from '../api/api-cluster.ts';
 import { ask } from '../api/http-client.ts';
+import { ApiCluster } from '../tools/members.ts';
 import { ExamplePrograms } from './example-program.ts';
 
 let cluster: ApiCluster | null = null;

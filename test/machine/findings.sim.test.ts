@@ -11,8 +11,8 @@ import { z } from 'zod';
 import { searchWithoutCluster } from '../../packages/seedraft/src/testbed/campaign/solo.ts';
 import { machineSystemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { findScenarios } from '../../packages/seedraft/src/testbed/scenarios.ts';
-import { temporaryFolder } from '../served/members.ts';
 import { recordingOf } from '../sim/recording/mistakes.ts';
+import { temporaryFolder } from '../tools/members.ts';
 import { SHORT } from './fixtures.ts';
 
 const jobs = (more = {}) =>

@@ -5,7 +5,7 @@
 import { type FirstMember, type NodeOptions, startNode } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';
-import { NodeCluster } from './cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 let cluster: NodeCluster;

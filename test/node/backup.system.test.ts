@@ -6,7 +6,7 @@ import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { command, NodeCluster, type Overrides } from './cluster.ts';
+import { command, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 
 let cluster: NodeCluster;

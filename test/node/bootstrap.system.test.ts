@@ -3,7 +3,7 @@
  * nobody votes, and the missing members are reported.
  */
 import { afterEach, expect, test } from 'vitest';
-import { NodeCluster } from './cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster.stop());

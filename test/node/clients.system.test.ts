@@ -6,7 +6,7 @@ import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
 import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
-import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from './cluster.ts';
+import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 
 let cluster: NodeCluster;

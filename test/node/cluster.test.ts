@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { get, KvMachine, put } from 'seedraft/kv';
 import type { ApplyContext } from 'seedraft/replica';
 import { afterEach, expect, test, vi } from 'vitest';
-import { command, DEFAULT_TIMES, NodeCluster } from './cluster.ts';
+import { command, DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster | null = null;
 afterEach(async () => {

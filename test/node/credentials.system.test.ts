@@ -17,7 +17,7 @@ import {
 import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
 import { dial } from '../../packages/node/src/net/frame-socket.ts';
-import { NodeCluster } from './cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { Raw, RawClient } from './raw.ts';
 
 let cluster: NodeCluster;

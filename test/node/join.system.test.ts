@@ -7,7 +7,7 @@ import { startNode } from 'seedraft/node';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { TestServer } from '../client/server.ts';
-import { NodeCluster } from './cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 let cluster: NodeCluster;

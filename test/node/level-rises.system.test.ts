@@ -5,7 +5,7 @@
 import { connect } from 'seedraft/client';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { DEFAULT_TIMES, NodeCluster } from './cluster.ts';
+import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster.stop());

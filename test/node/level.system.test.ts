@@ -8,7 +8,7 @@ import path from 'node:path';
 import { get, KvMachine, put } from 'seedraft/kv';
 import { type NodeEvent, type NodeOptions, type RunningNode, startNode } from 'seedraft/node';
 import { afterEach, expect, test } from 'vitest';
-import { command, startAgain } from './cluster.ts';
+import { command, startAgain } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';
 
 const made: string[] = [];

@@ -6,7 +6,7 @@
 import { get, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
 import { fire } from '../soak/fire.ts';
-import { command, NodeCluster } from './cluster.ts';
+import { command, NodeCluster } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 
 let cluster: NodeCluster;

@@ -21,7 +21,7 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { afterEach, describe, expect, test } from 'vitest';
-import { NodeCluster, type Overrides } from './cluster.ts';
+import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 import { TcpProxy } from './proxy.ts';
 import { Raw } from './raw.ts';

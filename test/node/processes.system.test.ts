@@ -9,12 +9,11 @@ import { get, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import type { MemberStatus, RequestFrame } from 'seedraft/wire';
 import { afterAll, expect, test } from 'vitest';
-import { Cluster } from '../soak/cluster.ts';
+import { command, ProcessCluster } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { command } from './cluster.ts';
 import { RawClient } from './raw.ts';
 
-let cluster: Cluster | null = null;
+let cluster: ProcessCluster | null = null;
 afterAll(() => cluster?.end());
 
 /** Returns null if the outcome is unknown. */
@@ -77,7 +76,7 @@ test('no acknowledged write is lost, whenever a process is killed', async () => 
     raft: { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 },
     snapshot: { everyEntries: 300, everyBytes: 1e9, keep: 10 },
   };
-  cluster = await Cluster.start({ size: 3, options });
+  cluster = await ProcessCluster.start({ size: 3, options });
   const workload = new Workload();
   const clients = ['a', 'b', 'c', 'a', 'b'].map((key) => workload.run(key));
   for (let cycle = 0; cycle < 4; cycle += 1) {

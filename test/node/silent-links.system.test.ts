@@ -4,7 +4,7 @@
  * that a process has ended.
  */
 import { afterEach, expect, test } from 'vitest';
-import { NodeCluster, type Overrides } from './cluster.ts';
+import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';
 import { TcpProxy } from './proxy.ts';
 

@@ -1,7 +1,7 @@
 /** Proves: limits reach the leader over real connections, whichever member has started last. */
 import { put } from 'seedraft/kv';
 import { expect, onTestFinished, test } from 'vitest';
-import { command, DEFAULT_TIMES, NodeCluster } from './cluster.ts';
+import { command, DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 
 test('the leader enforces the state limit of a follower, and its new limit after a restart', async () => {
   const cluster = await NodeCluster.start(3, DEFAULT_TIMES);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { TlsMaterial } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
 import { describeFailure } from '../../packages/node/src/net/dial-failure.ts';
-import { NodeCluster, type Overrides } from './cluster.ts';
+import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';
 
 let cluster: NodeCluster;

@@ -9,8 +9,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
 import { readBackup } from '../../packages/store/src/level/index.ts';
-import { freeAddress, temporaryFolder } from '../served/members.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';
+import { freeAddress, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { importReleased, releasedBuild } from './build.ts';
 

@@ -1,7 +1,7 @@
 /** Proves: clients of 0.2.0 and of this version exclude each other at one lock. */
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
 const released = await releasedBuild('0.2.0');

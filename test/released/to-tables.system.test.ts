@@ -10,8 +10,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { convertToTables } from '#machine';
 import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
 import { documented } from '../served/documented.ts';
-import { freeAddress, startMember, temporaryFolder } from '../served/members.ts';
 import { runProgram, runSeedraft } from '../tools/command.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
 const { defineMachine, table } = current;

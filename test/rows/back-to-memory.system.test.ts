@@ -10,10 +10,9 @@ import { count, KvMachine, put } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { encodeBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, expect, test } from 'vitest';
-import { command } from '../node/cluster.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
-import { ServedMember } from '../seedraft/server/served-member.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { command, serve } from '../tools/members.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -137,7 +136,7 @@ test('a state larger than the heap is refused at the start, and commands print t
     'off',
   ];
   for (const data of ['large', 'restored']) {
-    const refused = new ServedMember(['--data', data, ...listen], root, env);
+    const refused = serve(['--data', data, ...listen], root, env);
     expect(await refused.ended).toBe(64);
     expect(refused.output).toMatch(/does not fit into memory.*with --state disk/);
   }

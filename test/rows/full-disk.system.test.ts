@@ -12,7 +12,7 @@ import { startNode } from 'seedraft/node';
 import { ClusterTime, ReplicatedState } from 'seedraft/replica';
 import { beginJoin, createDirectory, openDirectory } from 'seedraft/store/level';
 import { expect, onTestFinished, test } from 'vitest';
-import { command } from '../node/cluster.ts';
+import { command } from '../tools/members.ts';
 
 async function memberWithDisk(disk: { isFull: boolean }) {
   const directory = mkdtempSync(path.join(tmpdir(), 'seedraft-full-'));

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { openBackup } from 'seedraft/client';
 import { put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { command, NodeCluster } from '../node/cluster.ts';
+import { command, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster?.stop());

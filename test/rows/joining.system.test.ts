@@ -10,7 +10,7 @@ import { FrozenRows } from '../../packages/replica/src/rows/frozen-rows.ts';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
 import { StateOnDisk } from '../../packages/replica/src/rows/state-on-disk.ts';
 import type { Sessions } from '../../packages/replica/src/sessions/sessions.ts';
-import { command, NodeCluster } from '../node/cluster.ts';
+import { command, NodeCluster } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 afterEach(() => cluster?.stop());

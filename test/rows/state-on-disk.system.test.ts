@@ -20,9 +20,9 @@ import {
   type StoreEvents,
 } from 'seedraft/store';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startAgain } from '../node/cluster.ts';
 import { freePort } from '../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
+import { startAgain } from '../tools/members.ts';
 import { Counters } from './counters.mjs';
 import { system } from './system.mjs';
 

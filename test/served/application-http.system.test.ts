@@ -7,7 +7,8 @@ import { defineMachine, reject } from 'seedraft';
 import { MemberGateway, openMachineApi } from 'seedraft/api';
 import { connect } from 'seedraft/browser';
 import { expect, onTestFinished, test } from 'vitest';
-import { ADA, BOB, notesOf, startMembers, until, worldOf } from './applications.ts';
+import { startMembers } from '../tools/members.ts';
+import { ADA, BOB, notesOf, until, worldOf } from './applications.ts';
 
 const apis = { http: '127.0.0.1:0' };
 const urlOf = (node) => `http://${node.apis.http}`;

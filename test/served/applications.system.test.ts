@@ -5,7 +5,8 @@ import { defineMachine } from 'seedraft';
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState, resultOf } from '#machine';
-import { ADA, BOB, notesOf, startMembers, until, worldOf } from './applications.ts';
+import { startMembers } from '../tools/members.ts';
+import { ADA, BOB, notesOf, until, worldOf } from './applications.ts';
 
 test("a live query includes the client's own commands, and outlives a leader that is cut off", async () => {
   const { nodes, client } = await startMembers(notesOf(worldOf()), 3);

@@ -1,12 +1,6 @@
-/** A definition with callers, an effect and live queries, on members in this process. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { createNode, defineMachine, reject, table } from 'seedraft';
-import { connect } from 'seedraft/client';
-import { onTestFinished } from 'vitest';
+/** A definition with callers, an effect and live queries. */
+import { defineMachine, reject, table } from 'seedraft';
 import { z } from 'zod';
-import { freePorts } from '../node/free-ports.ts';
 
 /** `world` is what the handlers reach outside: valid tokens, and a provider. */
 export function notesOf(world) {
@@ -56,37 +50,6 @@ export function notesOf(world) {
       seconds: (_, __, { time }) => Math.floor(time / 1000),
     },
   });
-}
-
-export async function startMembers(machine, count, options = {}) {
-  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-applications-'));
-  const port = await freePorts(2 * count);
-  const all = Array.from({ length: count }, (_, n) => ({
-    id: n + 1,
-    address: `127.0.0.1:${port + 2 * n}`,
-    clientAddress: `127.0.0.1:${port + 2 * n + 1}`,
-  }));
-  const nodes = await Promise.all(
-    all.map((self) =>
-      createNode({
-        ...self,
-        peers: all.filter((other) => other !== self),
-        data: path.join(folder, `n${self.id}`),
-        machine,
-        log: () => {},
-        ...options,
-      }),
-    ),
-  );
-  const endpoints = all.map(({ clientAddress }) => clientAddress);
-  const client = await connect({ endpoints, machine, timeouts: { call: 60_000, connect: 60_000 } });
-  onTestFinished(async () => {
-    await client.close({ within: 0 });
-    await Promise.all(nodes.map((node) => node.stop()));
-    rmSync(folder, { recursive: true, force: true });
-  });
-  await client.queries.count();
-  return { nodes, client, endpoints, folder };
 }
 
 export const ADA = 'the-token-of-ada-0123456789';

@@ -7,8 +7,8 @@ import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { whyNotReady } from '../../packages/seedraft/src/server/serve/http.ts';
 import { reportRows } from '../../packages/seedraft/src/server/tables-view.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { freeAddress, startMember, temporaryFolder } from './members.ts';
 
 const counter = (more = {}) =>
   defineMachine({

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { BIN } from '../tools/command.ts';
-import { temporaryFolder } from './members.ts';
+import { temporaryFolder } from '../tools/members.ts';
 
 const MACHINE = `import { defineMachine, table } from 'seedraft';
   const state = () => ({ n: 0 });

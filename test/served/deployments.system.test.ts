@@ -15,10 +15,9 @@ import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { openRow, sealRow } from '../../packages/store/src/rows/sealed-row.ts';
-import { isReady, ServedMember, statusAt } from '../seedraft/server/served-member.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { freeAddress, isReady, serve, statusAt } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { freeAddress } from './members.ts';
 import payments, { withCents } from './payments.ts';
 
 const NODES = [process.execPath, ...(process.env.OTHER_NODES?.split(',') ?? [])];
@@ -47,7 +46,7 @@ async function addMember() {
 function start(member, ...flags) {
   const { id, peer, clients, http, data, release } = member;
   const listen = ['--peer-listen', peer, '--client-listen', clients, '--http-listen', http];
-  member.process = new ServedMember(
+  member.process = serve(
     [
       '--machine',
       MACHINE,

@@ -5,8 +5,8 @@
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { runSeedraft } from '../tools/command.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { ADA, notesOf, until, worldOf } from './applications.ts';
-import { freeAddress, startMember, temporaryFolder } from './members.ts';
 
 const eventually = (read) => expect.poll(read, { timeout: 60_000 });
 const problemsOf = (node) => node.status().problems.map(({ code }) => code);

@@ -5,10 +5,9 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isReady, ServedMember, statusAt } from '../seedraft/server/served-member.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { freeAddress, isReady, serve, statusAt, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
-import { freeAddress, temporaryFolder } from './members.ts';
 
 /** `FEE` stands for a change of the code, or for a host that differs. */
 const MACHINE = `import { defineMachine } from 'seedraft';
@@ -42,7 +41,7 @@ async function clusterOf(size) {
     start(more = '', environment = {}) {
       const { id, peer, client, http, api, data } = member;
       const flags = `--bootstrap --cluster c --id ${id} --members ${list} --data ${data} --machine m.ts --peer-listen ${peer} --client-listen ${client} --http-listen ${http} --api http=${api} --election-timeout 500ms --log-format text ${more}`;
-      const served = new ServedMember(flags.trim().split(' '), cwd, environment);
+      const served = serve(flags.trim().split(' '), cwd, environment);
       onTestFinished(() => served.end('SIGKILL'));
       this.process = served;
       return this;

@@ -4,7 +4,8 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, test } from 'vitest';
-import { Counter, startMember } from './members.ts';
+import { startMember } from '../tools/members.ts';
+import { Counter } from './counter.ts';
 import seats from './seats.ts';
 
 const apis = { http: '127.0.0.1:0' };

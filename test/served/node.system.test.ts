@@ -10,8 +10,9 @@ import { defineMachine } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { loadMachine } from '../../packages/seedraft/src/server/load-machine.ts';
 import { BIN } from '../tools/command.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { findChromium, silentPages } from '../viewer/browser.ts';
-import { Counter, freeAddress, startMember, temporaryFolder } from './members.ts';
+import { Counter } from './counter.ts';
 import seats from './seats.ts';
 
 const counter = (more) =>

@@ -11,8 +11,8 @@ import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
-import { isReady, ServedMember } from '../seedraft/server/served-member.ts';
 import { BIN } from '../tools/command.ts';
+import { isReady, serve } from '../tools/members.ts';
 import seats from './seats.ts';
 
 const SEATS = path.join(import.meta.dirname, 'seats.ts');
@@ -104,7 +104,7 @@ test('served, called, the leader killed, a backup restored', async () => {
     64,
     expect.stringContaining('belongs to the machine seats'),
   ]);
-  const restored = new ServedMember([...flags, '--http-listen', http], cwd, {
+  const restored = serve([...flags, '--http-listen', http], cwd, {
     SEEDRAFT_MACHINE: SEATS,
   });
   onTestFinished(() => restored.end('SIGTERM'));

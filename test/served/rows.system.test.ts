@@ -13,9 +13,9 @@ import { z } from 'zod';
 import { encodeImport } from '#machine';
 import { S3Server } from '../seedraft/server/s3-server.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { documented } from './documented.ts';
-import { freeAddress, startMember, temporaryFolder } from './members.ts';
 
 const ODD_NAME = 'a"b\\\n<i>';
 

@@ -9,7 +9,7 @@ import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { connect } from 'seedraft/client';
-import { Cluster, type Member } from './cluster.ts';
+import { type Member, ProcessCluster } from '../tools/members/processes.ts';
 import { megabytes, Report } from './report.ts';
 import { Writers } from './writers.ts';
 
@@ -41,7 +41,7 @@ interface Sample {
 
 async function main(): Promise<number> {
   const report = new Report('endurance', flags.json);
-  const cluster = await Cluster.start({ size: 3 });
+  const cluster = await ProcessCluster.start({ size: 3 });
   const leader = await cluster.leader();
   const late = cluster.members.find((member) => member !== leader)!;
   const client = await connect({ endpoints: cluster.endpoints });
@@ -72,7 +72,7 @@ async function main(): Promise<number> {
   }
   const seconds = elapsed() / 1000;
   await writers.end();
-  const state = await cluster.agreement();
+  const state = await cluster.converged();
   const { events } = await late.stats();
 
   const growth = Object.fromEntries(

@@ -9,7 +9,8 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Client, connect } from 'seedraft/client';
-import { Cluster } from './cluster.ts';
+import { CLUSTER_ID } from '../tools/members/cluster.ts';
+import { ProcessCluster } from '../tools/members/processes.ts';
 import type { FireOptions } from './fire.ts';
 import type { FireMessage } from './fire-main.ts';
 import { megabytes, quantile, Report } from './report.ts';
@@ -101,7 +102,7 @@ function fireFromElsewhere(
 async function main(): Promise<number> {
   const report = new Report('frames', flags.json);
   const frames = Number(flags.frames);
-  const cluster = await Cluster.start({
+  const cluster = await ProcessCluster.start({
     size: 3,
     options: {
       security: { peers: { kind: 'secret', secret: SECRET }, clients: { tokens: TOKENS } },
@@ -112,7 +113,7 @@ async function main(): Promise<number> {
   const good = new GoodClient(client);
   const before = await leader.stats();
   const target = {
-    clusterId: 'soak',
+    clusterId: CLUSTER_ID,
     client: leader.clientAddress,
     peer: leader.peerAddress,
     token: 'shot',
@@ -132,10 +133,10 @@ async function main(): Promise<number> {
   const seconds = report.seconds;
   const after = await leader.stats();
   await good.end();
-  const state = await cluster.agreement();
+  const state = await cluster.converged();
   await leader.killed();
   await leader.start();
-  const stateAgain = await cluster.agreement();
+  const stateAgain = await cluster.converged();
 
   const wrong: string[] = [];
   const judged = sum(Object.values(verdicts));

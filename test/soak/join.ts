@@ -7,16 +7,7 @@
  * for the next run. `--profile` saves CPU profiles of the members.
  */
 import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  linkSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { cpSync, existsSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,7 +16,7 @@ import { type Client, connect } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
 import { firstMembers, member, ON_DISK, ours } from '../bench/node/contestants.ts';
 import { Load } from '../bench/node/load.ts';
-import type { MemberProcess } from '../bench/node/processes.ts';
+import type { MeasuredProcess } from '../bench/node/processes.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { Report } from './report.ts';
 import { Writers, type Writing } from './writers.ts';
@@ -62,7 +53,7 @@ const FULL_ROW_LOG_BYTES = 40e6;
 const FULL_FILE_BYTES = 32 << 20;
 
 class Members {
-  readonly all: MemberProcess[];
+  readonly all: MeasuredProcess[];
   /** The peak private memory of any member. */
   megabytes = 0;
   readonly #client: Client;
@@ -72,13 +63,13 @@ class Members {
     }
   }, POLL_MS);
 
-  constructor(all: readonly MemberProcess[], client: Client) {
+  constructor(all: readonly MeasuredProcess[], client: Client) {
     this.all = [...all];
     this.#client = client;
   }
 
   /** Resolves with the ms that this took. */
-  async start(one: MemberProcess): Promise<number> {
+  async start(one: MeasuredProcess): Promise<number> {
     const began = performance.now();
     one.start();
     await this.running(one);
@@ -86,11 +77,11 @@ class Members {
   }
 
   /** Resolves when it answers and knows the leader. */
-  async running(one: MemberProcess): Promise<void> {
+  async running(one: MeasuredProcess): Promise<void> {
     while (((await this.#status(one))?.leader ?? 0) === 0) await this.#wait(one);
   }
 
-  async caughtUp(one: MemberProcess): Promise<void> {
+  async caughtUp(one: MeasuredProcess): Promise<void> {
     for (;;) {
       const [own, known] = await Promise.all([this.#status(one), this.#status(this.all[0]!)]);
       if (own !== null && known !== null && known.commitIndex - own.appliedIndex < BEHIND) return;
@@ -99,17 +90,16 @@ class Members {
   }
 
   /** Resolves when its files with matching paths reach the given size. */
-  async written(one: MemberProcess, pattern: RegExp, bytes: number): Promise<void> {
+  async written(one: MeasuredProcess, pattern: RegExp, bytes: number): Promise<void> {
     while (bytesOf(one, pattern) < bytes) await this.#wait(one, 10 * POLL_MS);
   }
 
-  #status({ client: address }: MemberProcess): Promise<MemberStatus | null> {
+  #status({ client: address }: MeasuredProcess): Promise<MemberStatus | null> {
     return this.#client.status({ address, timeout: 1000 }).catch(() => null);
   }
 
-  async #wait(one: MemberProcess, ms = POLL_MS): Promise<void> {
-    if (!one.isRunning)
-      throw new Error(`a member exited unexpectedly:\n${readFileSync(one.log, 'utf8')}`);
+  async #wait(one: MeasuredProcess, ms = POLL_MS): Promise<void> {
+    if (!one.isRunning) throw new Error(`a member exited unexpectedly:\n${one.output}`);
     await pause(ms);
   }
 
@@ -141,8 +131,7 @@ function filesBelow(folder: string): readonly string[] {
 }
 
 /** Size of the member's files whose paths match. */
-function bytesOf({ log }: MemberProcess, pattern: RegExp): number {
-  const home = path.dirname(log);
+function bytesOf({ folder: home }: MeasuredProcess, pattern: RegExp): number {
   const files = filesBelow(home).filter((file) => pattern.test(file));
   const sizes = files.map(
     (file) => statSync(path.join(home, file), { throwIfNoEntry: false })?.size ?? 0,
@@ -151,7 +140,7 @@ function bytesOf({ log }: MemberProcess, pattern: RegExp): number {
 }
 
 /** Three stopped members with the given number of keys each. */
-async function filled(report: Report, folder: string): Promise<MemberProcess[]> {
+async function filled(report: Report, folder: string): Promise<MeasuredProcess[]> {
   const port = await freePorts(6);
   const kept = flags.kept && path.join(flags.kept, `${KEYS}`);
   if (kept !== undefined && existsSync(kept)) {
@@ -212,7 +201,7 @@ async function main(folder: string): Promise<number> {
   };
   const restart = async (
     what: string,
-    one: MemberProcess,
+    one: MeasuredProcess,
     signal: NodeJS.Signals,
   ): Promise<void> => {
     await one.end(signal);

@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { connect } from 'seedraft/client';
-import { Cluster } from './cluster.ts';
+import { ProcessCluster } from '../tools/members/processes.ts';
 import { acceptance } from './protocols/acceptance.ts';
 import { ATTACKS, CONNECTION_ALLOWANCE, type Scale, type Verdict } from './protocols/attacks.ts';
 import { send } from './protocols/http-speaker.ts';
@@ -88,7 +88,11 @@ function maxConnections(): number {
 
 async function attacks(): Promise<void> {
   const scale = scaleOf();
-  const cluster = await Cluster.start({ size: 3, protocols: PROTOCOLS, options: FORWARDING });
+  const cluster = await ProcessCluster.start({
+    size: 3,
+    protocols: PROTOCOLS,
+    options: FORWARDING,
+  });
   for (const [attack, carryOut] of Object.entries(ATTACKS)) {
     await onEach(async (row) => {
       const verdict = await carryOut(cluster, row, scale);
@@ -113,7 +117,11 @@ async function attacks(): Promise<void> {
  */
 async function fuzz(): Promise<void> {
   const apiLimits = flags.short ? { stall: 3000, idle: 6000 } : {};
-  const cluster = await Cluster.start({ size: 1, protocols: PROTOCOLS, options: { apiLimits } });
+  const cluster = await ProcessCluster.start({
+    size: 1,
+    protocols: PROTOCOLS,
+    options: { apiLimits },
+  });
   const client = await connect({ endpoints: cluster.endpoints });
   // Uses a namespace that these protocols do not write to.
   await client.kv('kept').put('k', 'as it was');
@@ -130,7 +138,7 @@ async function fuzz(): Promise<void> {
   await cluster.stop();
 }
 
-async function volleyAt(cluster: Cluster, row: Row): Promise<Verdict> {
+async function volleyAt(cluster: ProcessCluster, row: Row): Promise<Verdict> {
   const inputs = Number(flags.inputs ?? (flags.short ? 80 : 100_000));
   const [member] = cluster.members;
   const { verdicts, wrong, resident, slowest } = await volley(member!, row, {
@@ -152,7 +160,11 @@ async function volleyAt(cluster: Cluster, row: Row): Promise<Verdict> {
 
 async function suites(): Promise<void> {
   for (let n = 1; n <= Number(flags.suites); n += 1) {
-    const cluster = await Cluster.start({ size: 3, protocols: ['uring'], options: FORWARDING });
+    const cluster = await ProcessCluster.start({
+      size: 3,
+      protocols: ['uring'],
+      options: FORWARDING,
+    });
     const leader = await cluster.leader();
     const members = [leader, ...cluster.members.filter((one) => one !== leader)];
     const wrong = await acceptance(async (member, method, path, sent) => {

@@ -8,8 +8,8 @@
 import { parseArgs } from 'node:util';
 import { type Client, connect } from 'seedraft/client';
 import { defaultConfig } from 'seedraft/core';
+import { type Member, ProcessCluster } from '../tools/members/processes.ts';
 import { until } from '../tools/until.ts';
-import { Cluster, type Member } from './cluster.ts';
 import { megabytes, quantile, Report } from './report.ts';
 import { Wiretap } from './wiretap.ts';
 
@@ -83,7 +83,7 @@ async function main(): Promise<number> {
   const report = new Report('snapshot-gap', flags.json);
   const gaps = new Gaps();
   const taps: Wiretap[] = [];
-  const cluster = await Cluster.start({
+  const cluster = await ProcessCluster.start({
     size: 3,
     options: LARGE,
     advertise: async (id, port) => {
@@ -148,7 +148,13 @@ async function snapshots(report: Report, client: Client, leader: Member, gaps: G
 }
 
 /** A follower misses more than the leader's log keeps, and is sent everything. */
-async function send(report: Report, cluster: Cluster, client: Client, leader: Member, gaps: Gaps) {
+async function send(
+  report: Report,
+  cluster: ProcessCluster,
+  client: Client,
+  leader: Member,
+  gaps: Gaps,
+) {
   const late = cluster.members.find((member) => member !== leader)!;
   await late.killed();
   for (let n = 0; n < 1100; n += 1) await client.kv('small').put('k', n);
@@ -170,7 +176,7 @@ async function send(report: Report, cluster: Cluster, client: Client, leader: Me
 }
 
 /** No member's newest snapshot changes any more. */
-async function isQuiet(cluster: Cluster): Promise<boolean> {
+async function isQuiet(cluster: ProcessCluster): Promise<boolean> {
   const snapshotIndexes = async () => {
     const all = await Promise.all(cluster.members.map((member) => member.stats()));
     return all.map(({ status }) => status.snapshotIndex).join();
@@ -180,7 +186,7 @@ async function isQuiet(cluster: Cluster): Promise<boolean> {
   return (await snapshotIndexes()) === before;
 }
 
-async function electionsOf(cluster: Cluster): Promise<number> {
+async function electionsOf(cluster: ProcessCluster): Promise<number> {
   const all = await Promise.all(cluster.members.map((member) => member.stats()));
   return Math.max(...all.map(({ status }) => status.term));
 }

@@ -1,7 +1,7 @@
 /** Waits for a condition, so that no test depends on how long something takes. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-type Found<T> = T | null | undefined | false;
+export type Found<T> = T | null | undefined | false;
 
 /**
  * Polls until `poll` returns a value. Throws after two minutes, with `details` in the message.

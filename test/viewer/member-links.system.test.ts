@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
-import { ServedMember } from '../seedraft/server/served-member.ts';
+import { serve } from '../tools/members.ts';
 
 test('the page of one member has the address of the page of the other', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-links-'));
@@ -16,7 +16,7 @@ test('the page of one member has the address of the page of the other', async ()
     const flags =
       `--bootstrap --cluster c --id ${id} --members ${members} --data n${id} ` +
       `--peer-listen ${peer(id)} --client-listen ${client(id)} --http-listen ${http(id)}`;
-    const member = new ServedMember(flags.split(' '), folder);
+    const member = serve(flags.split(' '), folder);
     onTestFinished(() => member.end('SIGKILL'));
   }
   const links = async () => {

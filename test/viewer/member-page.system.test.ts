@@ -14,7 +14,7 @@ import {
 } from '../../packages/seedraft/src/server/serve/http.ts';
 import { MonitoredMember } from '../../packages/seedraft/src/server/serve/monitored-member.ts';
 import { ROOT } from '../mutants/root.ts';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from '../tools/members.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();

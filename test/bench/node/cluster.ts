@@ -3,6 +3,7 @@
  * which system they run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Command } from '../../tools/members/process.ts';
 import {
   type FailureSignal,
   Load,
@@ -11,7 +12,7 @@ import {
   type Outage,
   type Throughput,
 } from './load.ts';
-import type { Command, MemberProcess } from './processes.ts';
+import type { MeasuredProcess } from './processes.ts';
 
 /** The system under test. */
 export interface Contestant {
@@ -20,7 +21,7 @@ export interface Contestant {
   /** How many library clients, each with its own connections, serve this many closed loops best. */
   connections(clients: number): number;
   /** Creates the members without starting them. They keep their data under `folder`. */
-  members(folder: string, electionTimeoutMs: number): Promise<MemberProcess[]>;
+  members(folder: string, electionTimeoutMs: number): Promise<MeasuredProcess[]>;
 }
 
 /** One operation at one number of clients, once. */
@@ -56,14 +57,14 @@ const IDLE_SECONDS = 0.3;
 
 export class Cluster {
   readonly contestant: Contestant;
-  readonly #members: readonly MemberProcess[];
+  readonly #members: readonly MeasuredProcess[];
   readonly #load: Load;
   readonly #bytes: number;
   #keys = 0;
 
   private constructor(
     contestant: Contestant,
-    members: readonly MemberProcess[],
+    members: readonly MeasuredProcess[],
     { bytes }: Contents,
   ) {
     this.#bytes = bytes;
@@ -189,7 +190,7 @@ export class Cluster {
     };
   }
 
-  async #leader(): Promise<MemberProcess> {
+  async #leader(): Promise<MeasuredProcess> {
     const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const { leader } = await this.#load.ask<{ leader: string }>({

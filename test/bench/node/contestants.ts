@@ -4,8 +4,9 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ROOT } from '../../mutants/root.ts';
 import { freePorts } from '../../node/free-ports.ts';
+import type { Command } from '../../tools/members/process.ts';
 import type { Contestant } from './cluster.ts';
-import { type Command, MemberProcess } from './processes.ts';
+import { MeasuredProcess } from './processes.ts';
 
 const IDS = [1, 2, 3];
 /** More clients do not raise its throughput. */
@@ -47,7 +48,7 @@ export function firstMembers(
   first: number,
   flags: readonly string[],
   profile: string | null = null,
-): MemberProcess[] {
+): MeasuredProcess[] {
   const peer = (id: number): string => `127.0.0.1:${first + 2 * id - 2}`;
   const client = (id: number): string => `127.0.0.1:${first + 2 * id - 1}`;
   const all = IDS.map((id) => `${id}=${peer(id)}/${client(id)}`).join(',');
@@ -67,7 +68,7 @@ export function member(
   port: number,
   flags: readonly string[],
   profile: string | null = null,
-): MemberProcess {
+): MeasuredProcess {
   const client = `127.0.0.1:${port + 1}`;
   const command = node(
     profile,
@@ -87,7 +88,7 @@ export function member(
     'warn',
     ...flags,
   );
-  return new MemberProcess(client, command, home);
+  return new MeasuredProcess(client, command, home);
 }
 
 /**
@@ -147,7 +148,7 @@ export function etcd(
           ...flags,
         ];
         const address = client(id).slice('http://'.length);
-        return new MemberProcess(address, { file: 'etcd', args }, home);
+        return new MeasuredProcess(address, { file: 'etcd', args }, home);
       });
     },
   };

@@ -5,9 +5,10 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../node/free-ports.ts';
+import type { Command } from '../../tools/members/process.ts';
 import { median } from '../rounds.ts';
 import { type Cell, Cluster, type Contestant } from './cluster.ts';
-import { type Command, MemberProcess } from './processes.ts';
+import { MeasuredProcess } from './processes.ts';
 
 const WARM_UP = { warmMs: 0, measureMs: 12_000, toLeader: true };
 const ROUND = { warmMs: 200, measureMs: 2000, toLeader: true };
@@ -28,7 +29,7 @@ const BARE: Contestant = {
       const home = path.join(folder, port);
       const followers = n === 0 ? ports.slice(1) : [];
       const command = script('./bare-member.js', port, path.join(home, 'data'), ...followers);
-      return new MemberProcess(`127.0.0.1:${port}`, command, home);
+      return new MeasuredProcess(`127.0.0.1:${port}`, command, home);
     });
   },
 };

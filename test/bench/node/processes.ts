@@ -1,9 +1,7 @@
-/**
- * Starts, kills and restarts member processes of both systems, and reads their memory and CPU use.
- */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
-import path from 'node:path';
+/** Reads the memory and CPU use of the member processes of both systems. */
+import { spawn } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { type Command, MemberProcess } from '../../tools/members/process.ts';
 
 /** Linux counts CPU time in these, whatever the kernel's own tick is. */
 const TICKS_PER_SECOND = 100;
@@ -11,66 +9,31 @@ const TICKS_PER_SECOND = 100;
 /** The time allowed for a graceful stop. */
 const TIMEOUT_MS = 12_000;
 
-const running = new Set<ChildProcess>();
-process.once('exit', () => {
-  for (const child of running) child.kill('SIGKILL');
-});
-
-export interface Command {
-  readonly file: string;
-  readonly args: readonly string[];
-}
-
 /** Keeps one core busy until this process ends. */
 export function spin(): void {
   const loop = `while (process.ppid === ${process.pid}) for (let n = 0; n < 1e8; n += 1);`;
-  const child = spawn(process.execPath, ['-e', loop], { stdio: 'ignore' });
-  child.unref();
-  running.add(child);
+  spawn(process.execPath, ['-e', loop], { stdio: 'ignore' }).unref();
 }
 
-export class MemberProcess {
+export class MeasuredProcess extends MemberProcess {
+  /** The address at which the member serves clients. */
   readonly client: string;
-  readonly #command: Command;
-  /** The file with what it prints. */
-  readonly log: string;
-  #child: ChildProcess | null = null;
+  readonly folder: string;
 
-  /** `client`: where it serves clients. */
   constructor(client: string, command: Command, folder: string) {
+    super(command);
     this.client = client;
-    this.#command = command;
+    this.folder = folder;
     mkdirSync(folder, { recursive: true });
-    this.log = path.join(folder, 'log');
   }
 
   get pid(): number {
-    return this.#child?.pid ?? 0;
+    return this.child?.pid ?? 0;
   }
 
-  get isRunning(): boolean {
-    return this.#child !== null && this.#child.exitCode === null && this.#child.signalCode === null;
-  }
-
-  start(): void {
-    const log = openSync(this.log, 'a');
-    const { file, args } = this.#command;
-    const child = spawn(file, args, { stdio: ['ignore', log, log] });
-    closeSync(log);
-    running.add(child);
-    child.once('exit', () => running.delete(child));
-    this.#child = child;
-  }
-
-  /** Resolves when the process is gone. */
-  async end(signal: NodeJS.Signals): Promise<void> {
-    const child = this.#child;
-    if (child === null || !this.isRunning) return;
-    const gone = new Promise((resolve) => child.once('exit', resolve));
-    child.kill(signal);
-    const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
-    await gone;
-    clearTimeout(timer);
+  override end(signal: NodeJS.Signals): Promise<number | null> {
+    const timer = setTimeout(() => this.signal('SIGKILL'), TIMEOUT_MS);
+    return super.end(signal).finally(() => clearTimeout(timer));
   }
 
   /** CPU seconds it has used. */

@@ -7,7 +7,8 @@ import { connect } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
 import { ROOT } from '../../mutants/root.ts';
 import { freePorts } from '../../node/free-ports.ts';
-import { MemberProcess } from '../node/processes.ts';
+import { statusAt } from '../../tools/members/process.ts';
+import { MeasuredProcess } from '../node/processes.ts';
 import bank from './bank.ts';
 
 export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
@@ -19,7 +20,7 @@ export class BankMember {
   readonly peer: string;
   readonly client: string;
   readonly folder: string;
-  process!: MemberProcess;
+  process!: MeasuredProcess;
   readonly #http: string;
   readonly #nodeFlags: readonly string[];
   readonly #pauses: string;
@@ -53,7 +54,7 @@ export class BankMember {
     ];
     const serve = [BIN, 'serve', '--machine', MACHINE, '--data', this.data, ...listening, ...flags];
     const args = [...variables, process.execPath, ...this.#nodeFlags, ...serve];
-    this.process = new MemberProcess(this.client, { file: 'env', args }, this.folder);
+    this.process = new MeasuredProcess(this.client, { file: 'env', args }, this.folder);
     this.process.start();
   }
 
@@ -77,9 +78,8 @@ export class BankMember {
 
   async status(): Promise<MemberStatus | null> {
     if (!this.process.isRunning)
-      throw new Error(`a member has ended: ${readFileSync(this.process.log, 'utf8').slice(-2000)}`);
-    const response = await fetch(`http://${this.#http}/status`).catch(() => null);
-    return response?.ok ? ((await response.json()) as MemberStatus) : null;
+      throw new Error(`a member has ended: ${this.process.output.slice(-2000)}`);
+    return statusAt(this.#http);
   }
 
   async until(holds: (status: MemberStatus) => boolean): Promise<MemberStatus> {

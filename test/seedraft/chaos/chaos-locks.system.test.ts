@@ -2,7 +2,7 @@
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
 import { Lockers } from '../../../packages/seedraft/src/chaos/lockers.ts';
-import { NodeCluster } from '../../node/cluster.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 test('a lock that vanishes under its holder, and a token out of order, are findings', async () => {
   const cluster = await NodeCluster.start(1);

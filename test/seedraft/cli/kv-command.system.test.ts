@@ -6,8 +6,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NodeCluster } from '../../node/cluster.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 const KEYS = 10_500;
 let cluster: NodeCluster;

@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { listProcesses } from '../../../packages/seedraft/src/cli/job/process-table.ts';
-import { NodeCluster } from '../../node/cluster.ts';
 import { BIN } from '../../tools/command.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 let cluster;
 let client;

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { takeLock } from 'seedraft/kv/lock';
 import { test } from 'vitest';
-import { NodeCluster } from '../../node/cluster.ts';
 import { BIN } from '../../tools/command.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 async function setUp({ onTestFinished }, members = 1) {
   const cluster = await NodeCluster.start(members);

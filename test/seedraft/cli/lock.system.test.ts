@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { NodeCluster } from '../../node/cluster.ts';
 import { BIN } from '../../tools/command.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 let cluster;
 let env;

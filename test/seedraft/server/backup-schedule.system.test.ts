@@ -14,7 +14,7 @@ import {
 import type { Logger } from '../../../packages/seedraft/src/server/serve/log.ts';
 import { metricsText } from '../../../packages/seedraft/src/server/serve/metrics.ts';
 import { NO_METRICS } from '../../deploy/no-metrics.ts';
-import { NodeCluster } from '../../node/cluster.ts';
+import { NodeCluster } from '../../tools/members.ts';
 import { S3Server } from './s3-server.ts';
 
 const HOUR = 3_600_000;

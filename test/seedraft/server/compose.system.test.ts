@@ -10,8 +10,8 @@ import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { freePorts } from '../../node/free-ports.ts';
+import { isReady, type MemberProcess, serve } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
-import { isReady, ServedMember } from './served-member.ts';
 
 interface Service {
   readonly environment: Readonly<Record<string, string>>;
@@ -22,7 +22,7 @@ interface Service {
 const file = readFileSync(new URL('../../../deploy/compose.yaml', import.meta.url), 'utf8');
 const { services } = parse(file, { merge: true }) as { services: Record<string, Service> };
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-compose-'));
-const running: ServedMember[] = [];
+const running: MemberProcess[] = [];
 afterAll(async () => {
   await Promise.all(running.map((member) => member.end('SIGKILL')));
   rmSync(folder, { recursive: true, force: true });
@@ -49,7 +49,7 @@ test('clients on the host reach any leader', async () => {
     expect(ports, name).toContain(`${reported}:${listened}`);
     published.push(here(reported));
     const settings = Object.entries(environment).map(([key, value]) => [key, here(value)]);
-    running.push(new ServedMember(['--data', name], folder, Object.fromEntries(settings)));
+    running.push(serve(['--data', name], folder, Object.fromEntries(settings)));
   }
   for (const id of [1, 2, 3]) await until(`${id} is ready`, () => isReady(at(id, 2)));
   for (const endpoint of published) {

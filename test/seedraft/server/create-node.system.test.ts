@@ -8,9 +8,9 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readNodeOptions } from '../../../packages/seedraft/src/server/read-node-options.ts';
 import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
 import { mergeSettings } from '../../../packages/seedraft/src/server/serve/settings.ts';
-import { command } from '../../node/cluster.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { runProgram, runSeedraft } from '../../tools/command.ts';
+import { command } from '../../tools/members.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-create-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

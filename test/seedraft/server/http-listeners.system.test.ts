@@ -14,7 +14,7 @@ import {
   openHttpListener,
 } from '../../../packages/seedraft/src/server/serve/http.ts';
 import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/monitored-member.ts';
-import { NodeCluster } from '../../node/cluster.ts';
+import { NodeCluster } from '../../tools/members.ts';
 
 const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
 const LOOPBACK = { host: '127.0.0.1', port: 0 };

@@ -10,8 +10,8 @@ import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { freePorts } from '../../node/free-ports.ts';
+import { isReady, type MemberProcess, serve, statusAt } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
-import { isReady, ServedMember, statusAt } from './served-member.ts';
 
 interface Container {
   readonly args: readonly string[];
@@ -27,7 +27,7 @@ const containers = parseAllDocuments(readFileSync(manifest, 'utf8')).flatMap((do
 });
 const { args, env } = containers[0]!;
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-pods-'));
-const running: ServedMember[] = [];
+const running: MemberProcess[] = [];
 afterAll(async () => {
   await Promise.all(running.map((pod) => pod.end('SIGKILL')));
   rmSync(folder, { recursive: true, force: true });
@@ -57,7 +57,7 @@ test('one set of settings serves the first start, later ones, an empty volume an
     const settings = env.flatMap(({ name, value }) =>
       value === undefined ? [] : [[name, here(value)]],
     );
-    running[pod] = new ServedMember(words.map(here), folder, Object.fromEntries(settings));
+    running[pod] = serve(words.map(here), folder, Object.fromEntries(settings));
   };
   const ready = (pod: number) => until(`pod ${pod} is ready`, () => isReady(port(pod, '2')));
   const idOf = (pod: number) =>

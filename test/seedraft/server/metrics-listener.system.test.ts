@@ -3,27 +3,26 @@
  * admission to a cluster, or the other initial members. It answers liveness probes even while the
  * member's thread is busy, and answers every path.
  */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { afterAll, expect, test } from 'vitest';
 import { openHttpListener } from '../../../packages/seedraft/src/server/serve/http.ts';
 import { RawClient } from '../../node/raw.ts';
-import { BIN } from '../../tools/command.ts';
+import { type MemberProcess, serve } from '../../tools/members.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-door-'));
-const children: ChildProcess[] = [];
+const children: MemberProcess[] = [];
 afterAll(() => {
-  for (const child of children) child.kill('SIGKILL');
+  for (const child of children) child.signal('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
 });
 
 /** Resolves with the member's metrics address. */
-function serve(...flags: string[]): Promise<string> {
+function metricsAddress(...flags: string[]): Promise<string> {
   return serving(...flags).then(({ figures: metrics }) => metrics);
 }
 
@@ -33,26 +32,19 @@ interface Doors {
   readonly uring: string;
 }
 
-function serving(...flags: string[]): Promise<Doors> {
+async function serving(...flags: string[]): Promise<Doors> {
   const all = ['--peer-listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'];
-  const child = spawn(
-    process.execPath,
-    [BIN, 'serve', ...all, '--http-listen', '127.0.0.1:0', ...flags],
-    { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, NO_COLOR: '1' } },
+  const member = serve([...all, '--http-listen', '127.0.0.1:0', ...flags], folder);
+  children.push(member);
+  const output = await member.said(
+    flags.includes('--api') ? /^.*serves uring at .*\n/s : /^.*metrics at .*\n/s,
   );
-  children.push(child);
-  return new Promise((resolve, reject) => {
-    const output: string[] = [];
-    const isAll = flags.includes('--api');
-    createInterface({ input: child.stderr! }).on('line', (line) => {
-      output.push(line);
-      const found = (what: RegExp) => what.exec(output.join('\n'))?.[1] ?? '';
-      const metrics = found(/metrics at (http:\/\/[^/]+)/);
-      const [clients, uring] = [found(/clients at (\S+)/), found(/serves uring at (\S+)/)];
-      if (isAll ? uring !== '' : metrics !== '') resolve({ figures: metrics, clients, uring });
-    });
-    child.once('exit', () => reject(new Error(output.join('\n'))));
-  });
+  const found = (what: RegExp) => what.exec(output)?.[1] ?? '';
+  return {
+    figures: found(/metrics at (http:\/\/[^/]+)/),
+    clients: found(/clients at (\S+)/),
+    uring: found(/serves uring at (\S+)/),
+  };
 }
 
 async function get(url: string): Promise<readonly [number, string]> {
@@ -61,7 +53,7 @@ async function get(url: string): Promise<readonly [number, string]> {
 }
 
 test('a member that cannot join is alive but not ready, and reports what it waits for', async () => {
-  const at = await serve('--join', '127.0.0.1:1', '--data', 'joiner');
+  const at = await metricsAddress('--join', '127.0.0.1:1', '--data', 'joiner');
   expect(await get(`${at}/healthz`)).toEqual([200, 'alive\n']);
   await expect
     .poll(() => get(`${at}/readyz`))
@@ -74,8 +66,8 @@ test('a member that cannot join is alive but not ready, and reports what it wait
 });
 
 test('a member that cannot join can still be stopped during startup', async () => {
-  await serve('--join', '127.0.0.1:1', '--data', 'early-leaver');
-  const child = children.at(-1)!;
+  await metricsAddress('--join', '127.0.0.1:1', '--data', 'early-leaver');
+  const { child } = children.at(-1)!;
   const gone = once(child, 'exit');
   child.kill('SIGTERM');
   expect(await gone).toEqual([130, null]);

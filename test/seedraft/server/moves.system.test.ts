@@ -11,11 +11,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, connect } from 'seedraft/client';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
+import { isReady, type MemberProcess, serve, statusAt } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
-import { isReady, ServedMember, statusAt } from './served-member.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-moves-'));
-const running: ServedMember[] = [];
+const running: MemberProcess[] = [];
 const ids = [1, 2, 3];
 afterAll(async () => {
   await Promise.all(running.map((member) => member?.end('SIGKILL')));
@@ -61,7 +61,7 @@ test('members can move to new addresses one by one, and all at once', async () =
     at(id, home, 2),
   ];
   const start = (id: number, home: number, ...more: string[]): void => {
-    running[id] = new ServedMember(['--data', `${id}`, ...flagsAt(id, home), ...more], folder);
+    running[id] = serve(['--data', `${id}`, ...flagsAt(id, home), ...more], folder);
   };
   /** Waits until the log has all three members at that location. */
   const known = (home: number) =>
@@ -113,7 +113,7 @@ test('members can move to new addresses one by one, and all at once', async () =
   cpSync(path.join(folder, '3'), path.join(folder, 'copy'), { recursive: true });
   start(3, 2);
   await until('3 is back', () => isReady(at(3, 2, 2)));
-  running[4] = new ServedMember(['--data', 'copy', ...flagsAt(3, 0)], folder);
+  running[4] = serve(['--data', 'copy', ...flagsAt(3, 0)], folder);
   expect(await running[4].ended).not.toBe(0);
   expect(running[4].output).toContain(
     'two processes run as member 3; was its data directory copied?',
@@ -142,7 +142,7 @@ test('members and clients find the new addresses by host name when all members m
       JSON.stringify(Object.fromEntries(ids.map((id) => [`n${id}.test`, host]))),
     );
     for (const id of ids) {
-      running[id] = new ServedMember(
+      running[id] = serve(
         [
           '--data',
           `named-${id}`,

@@ -14,8 +14,8 @@ import {
   type LocalMember,
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
+import { statusAt } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
-import { statusAt } from './served-member.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-old-copy-'));
 const lines: string[] = [];

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
-import { isReady, ServedMember } from './served-member.ts';
+import { isReady, type MemberProcess, serve } from '../../tools/members.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-ready-'));
-let member: ServedMember;
+let member: MemberProcess;
 afterAll(async () => {
   await member.end('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
@@ -19,10 +19,7 @@ test('a member that is ready has opened the ports of other protocols', async () 
   const at = (place: number) => `127.0.0.1:${port + place}`;
   const listen = ['--peer-listen', at(0), '--client-listen', at(1), '--http-listen', at(2)];
   const api = ['--api', `redis=${at(3)}`];
-  member = new ServedMember(
-    ['--bootstrap', '--cluster', 'c', '--data', 'd', ...listen, ...api],
-    folder,
-  );
+  member = serve(['--bootstrap', '--cluster', 'c', '--data', 'd', ...listen, ...api], folder);
   // Asked again at once: the moment between two ports is short.
   while (!(await isReady(at(2)))) {}
   const opened = new Promise((resolve) => {

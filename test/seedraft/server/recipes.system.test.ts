@@ -12,8 +12,8 @@ import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
 import { freePort, freePorts } from '../../node/free-ports.ts';
 import { runSeedraft } from '../../tools/command.ts';
+import { type MemberProcess, serve } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
-import { ServedMember } from './served-member.ts';
 
 const manual = ['deployment', 'operations', 'disaster-recovery', 'upgrades']
   .map((page) => readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8'))
@@ -54,7 +54,7 @@ const MEMBER = {
 
 let folder: string;
 /** By the host where each listens. */
-const members = new Map<string, ServedMember>();
+const members = new Map<string, MemberProcess>();
 /** The first of three ports in a row on this machine, which stand for a:7400 and the next ones. */
 const hosts = new Map<string, number>();
 
@@ -91,7 +91,7 @@ async function run(line: string): Promise<string> {
   const words = (await here(line)).split(' ').slice(1);
   if (words[0] === 'serve') {
     const host = /--peer-listen (\S+):/.exec(line)![1]!;
-    members.set(host, new ServedMember(words.slice(1), folder, MEMBER));
+    members.set(host, serve(words.slice(1), folder, MEMBER));
     return '';
   }
 
@@ -171,8 +171,8 @@ describe('a cluster of three', () => {
     await lose('a', 'b', 'c');
     const lines = recipe('seedraft restore');
     await Promise.all(lines.filter((line) => line.includes(' restore ')).map(run));
-    const serve = lines.find((line) => line.startsWith('seedraft serve'))!;
-    for (const host of ['a', 'b', 'c']) await run(serve.replaceAll(/\ba\b/g, host));
+    const serving = lines.find((line) => line.startsWith('seedraft serve'))!;
+    for (const host of ['a', 'b', 'c']) await run(serving.replaceAll(/\ba\b/g, host));
     await greetingAt('a:7401,b:7401,c:7401');
   });
 
@@ -184,7 +184,7 @@ describe('a cluster of three', () => {
       const host = / ticket (\w):/.exec(line)?.[1];
       if (host === undefined) continue;
       const start = /Start it with:\n.* serve (.*)$/m.exec(output)![1]!;
-      members.set(host, new ServedMember(start.split(' '), folder, MEMBER));
+      members.set(host, serve(start.split(' '), folder, MEMBER));
     }
     const list = () => run('seedraft member list --endpoints a:7401');
     await expect.poll(async () => (await list()).match(/ voter /g)).toHaveLength(5);

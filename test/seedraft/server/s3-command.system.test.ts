@@ -7,9 +7,9 @@ import {
   ProcessMember,
   type ReadyMessage,
 } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
-import { Launchers } from '../../api/launcher.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN, runProgram } from '../../tools/command.ts';
+import { launch, temporaryFolder } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 import { S3Server } from './s3-server.ts';
 
@@ -110,14 +110,16 @@ test('a backup to a bucket is verified and restored; an altered one is refused a
 });
 
 test("a member started by another system's launcher is backed up as its environment specifies", async () => {
-  const launchers = new Launchers();
   const words = ['raftnode', '--ip', `127.0.0.1:${await freePort()}`, '--peers', ''];
-  launchers.start(words, { ...server.environment, SEEDRAFT_BACKUP: 's3://launched/' });
+  const member = launch(words, temporaryFolder(), {
+    ...server.environment,
+    SEEDRAFT_BACKUP: 's3://launched/',
+  });
   try {
     const isThere = async () => server.keys('launched').length > 0;
-    await launchers.until('a backup', isThere);
+    await until('a backup', isThere, () => member.output);
   } finally {
-    await launchers.stop();
+    await member.end('SIGKILL');
   }
 });
 

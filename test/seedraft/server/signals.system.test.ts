@@ -10,20 +10,20 @@ import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
-import { ServedMember } from './served-member.ts';
+import { type MemberProcess, serve } from '../../tools/members.ts';
 
 const certificates = fileURLToPath(new URL('../../node/certificates', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-signals-'));
-const members: ServedMember[] = [];
+const members: MemberProcess[] = [];
 afterAll(async () => {
   await Promise.all(members.map((member) => member.end('SIGKILL')));
   rmSync(folder, { recursive: true, force: true });
 });
 
-function serve(data: string, port: number, ...flags: string[]): ServedMember {
+function startServing(data: string, port: number, ...flags: string[]): MemberProcess {
   const listen = ['--peer-listen', `127.0.0.1:${port}`, '--client-listen', `127.0.0.1:${port + 1}`];
   const own = ['--data', data, '--http-listen', 'off', ...listen];
-  const member = new ServedMember([...own, ...flags], folder);
+  const member = serve([...own, ...flags], folder);
   members.push(member);
   return member;
 }
@@ -47,11 +47,11 @@ test('signals are handled at every stage of a member process', async () => {
   writeFileSync(tokens, 'admin the-first\n');
   const port = await freePorts(4);
   // It waits for a cluster that is not there yet.
-  const joiner = serve('two', port + 2, '--join', `127.0.0.1:${port + 1}`, ...secured);
+  const joiner = startServing('two', port + 2, '--join', `127.0.0.1:${port + 1}`, ...secured);
   await joiner.said(/not yet/);
   joiner.signal('SIGHUP');
   await joiner.said(/SIGHUP: the certificate for members is unchanged, valid until 2126-10-28/);
-  const first = serve('one', port, '--bootstrap', '--cluster', 'signals', ...secured);
+  const first = startServing('one', port, '--bootstrap', '--cluster', 'signals', ...secured);
   await first.said(/leader/);
 
   writeFileSync(certificate, readFileSync(original).subarray(0, 300));
@@ -78,7 +78,7 @@ test('signals are handled at every stage of a member process', async () => {
   await first.said(/stopping|handing/i);
   first.signal('SIGHUP');
   expect(await first.end('SIGTERM')).toBe(0);
-  const late = serve('three', port, '--join', `127.0.0.1:${port + 1}`, ...secured);
+  const late = startServing('three', port, '--join', `127.0.0.1:${port + 1}`, ...secured);
   await late.said(/not yet/);
   expect(await late.end('SIGTERM')).toBe(130);
 });

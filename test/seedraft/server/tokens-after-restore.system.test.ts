@@ -18,9 +18,9 @@ import {
 } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { restoreMember } from '../../../packages/seedraft/src/server/restore.ts';
-import { startAgain } from '../../node/cluster.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { runSeedraft } from '../../tools/command.ts';
+import { startAgain } from '../../tools/members.ts';
 
 const JUMP = 1e9;
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-tokens-'));

@@ -3,9 +3,10 @@
  * errors means that the right answer came in time, other clients were served meanwhile, and nothing
  * leaked.
  */
+
+import type { Member, ProcessCluster } from '../../tools/members/processes.ts';
+import type { MemberMetrics } from '../../tools/members/program.ts';
 import { until } from '../../tools/until.ts';
-import type { Cluster, Member } from '../cluster.ts';
-import type { MemberMetrics } from '../node-member.ts';
 import { megabytes } from '../report.ts';
 import { ANSWER_MS, Line } from './line.ts';
 import type { Row } from './rows.ts';
@@ -25,7 +26,7 @@ export interface Scale {
 }
 
 /** An attack resolves with null if it does not apply to the protocol. */
-export type Attack = (cluster: Cluster, row: Row, scale: Scale) => Promise<Verdict | null>;
+export type Attack = (cluster: ProcessCluster, row: Row, scale: Scale) => Promise<Verdict | null>;
 
 /** The allowance for extra connections: those between members come and go. */
 export const CONNECTION_ALLOWANCE = 2;
@@ -43,7 +44,7 @@ export async function opened(member: Member, row: Row): Promise<Line> {
   return line;
 }
 
-async function follower(cluster: Cluster): Promise<Member> {
+async function follower(cluster: ProcessCluster): Promise<Member> {
   const leader = await cluster.leader();
   return cluster.members.find((one) => one !== leader && one.isRunning) ?? leader;
 }

@@ -4,9 +4,10 @@
  * must be one if the write was acknowledged, zero if it was refused, and at most one if its outcome
  * is unknown. Every answer must come in time, and the remaining members must serve.
  */
+
+import { ONCE } from '../../tools/members/counting-machine.ts';
+import type { Member, ProcessCluster } from '../../tools/members/processes.ts';
 import { until } from '../../tools/until.ts';
-import type { Cluster, Member } from '../cluster.ts';
-import { ONCE } from '../counting-machine.ts';
 import { quantile } from '../report.ts';
 import type { Verdict } from './attacks.ts';
 import { ANSWER_MS } from './line.ts';
@@ -30,7 +31,7 @@ let rounds = 0;
 
 /** Returns the results by name of row. */
 export async function killLeader(
-  cluster: Cluster,
+  cluster: ProcessCluster,
   rows: readonly Row[],
 ): Promise<Readonly<Record<string, Verdict>>> {
   const round = ++rounds;
@@ -72,7 +73,7 @@ export async function killLeader(
   await Promise.all(lanes);
 
   await leader.start();
-  await cluster.agreement();
+  await cluster.converged();
   const survivor = cluster.members.find((one) => one !== leader)!;
   const { writes } = await survivor.stats();
 
@@ -89,7 +90,11 @@ function speakTo(member: Member, row: Row): Speaker {
 }
 
 /** Reads the last acknowledged write at every member, including the one that was killed. */
-async function readBack(cluster: Cluster, row: Row, all: readonly Written[]): Promise<string[]> {
+async function readBack(
+  cluster: ProcessCluster,
+  row: Row,
+  all: readonly Written[],
+): Promise<string[]> {
   const key = all.findLast(({ outcome }) => outcome === 'done')!.key;
   const wrong: string[] = [];
   for (const member of cluster.members) {

@@ -4,7 +4,7 @@
  * protocols run at once, and their slow readers must not be confused.
  */
 import { connect } from 'seedraft/client';
-import type { Cluster, Member } from '../cluster.ts';
+import type { Member, ProcessCluster } from '../../tools/members/processes.ts';
 import {
   CONNECTION_ALLOWANCE,
   checkLeaks,
@@ -37,7 +37,7 @@ const READS = 200;
 
 /** Returns the results by name of row. */
 export async function slowReaders(
-  cluster: Cluster,
+  cluster: ProcessCluster,
   rows: readonly Row[],
   { readers, within, memory }: SlowReading,
 ): Promise<Readonly<Record<string, Verdict>>> {

@@ -3,7 +3,7 @@
  * connection must end in time. After each batch the member must serve, and must not have leaked
  * memory or connections. A failure is reported with the command that repeats it.
  */
-import type { Member } from '../cluster.ts';
+import type { Member } from '../../tools/members/processes.ts';
 import { megabytes } from '../report.ts';
 import { CONNECTION_ALLOWANCE, connectionsLeft, service } from './attacks.ts';
 import { inputOf } from './inputs.ts';

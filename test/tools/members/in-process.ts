@@ -2,9 +2,6 @@
  * Real members in one process, with real sockets and in-memory directories. All waits are for
  * events, never for a fixed time.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { KvMachine, put } from 'seedraft/kv';
 import {
   type FirstMember,
@@ -15,9 +12,10 @@ import {
   startNode,
 } from 'seedraft/node';
 import type { ClientReply } from 'seedraft/replica';
-import { probePort } from '../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
-import { freePort } from './free-ports.ts';
-import { MemoryStorage } from './memory-storage.ts';
+import { probePort } from '../../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
+import { MemoryStorage } from '../../node/memory-storage.ts';
+import type { Found } from '../until.ts';
+import { Cluster, planMembers } from './cluster.ts';
 
 const FAST = { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 };
 /**
@@ -35,23 +33,21 @@ export interface TestNode {
 
 export type Overrides = Partial<NodeOptions>;
 
-export class NodeCluster {
+export class NodeCluster extends Cluster<RunningNode> {
   readonly nodes: TestNode[] = [];
   readonly events: (NodeEvent & { readonly node: number })[] = [];
-  readonly first: FirstMember[] = [];
   /** Called with each event as it happens, like the listener of a node's owner. */
   onEvent: (event: NodeEvent, node: number) => void = () => {};
   readonly #waiters = new Set<() => void>();
   readonly #overrides: Overrides;
-  readonly directory = mkdtempSync(path.join(tmpdir(), 'seedraft-node-'));
 
-  private constructor(overrides: Overrides) {
+  private constructor(first: FirstMember[], overrides: Overrides) {
+    super(first);
     this.#overrides = overrides;
   }
 
   static async start(count: number, overrides: Overrides = {}): Promise<NodeCluster> {
-    const cluster = new NodeCluster(overrides);
-    for (let id = 1; id <= count; id += 1) await cluster.#name(id);
+    const cluster = new NodeCluster(await planMembers(count), overrides);
     for (const { id } of cluster.first) await cluster.boot(id);
     return cluster;
   }
@@ -64,13 +60,6 @@ export class NodeCluster {
     return this.nodes.flatMap(({ node }) => (node === null ? [] : [node]));
   }
 
-  async #name(id: number): Promise<void> {
-    const peerAddress = `127.0.0.1:${await freePort()}`;
-    const clientAddress = `127.0.0.1:${await freePort()}`;
-    this.first.push({ id, name: `n${id}`, peerAddress, clientAddress });
-    this.#add(id);
-  }
-
   #add(id: number): TestNode {
     const directory = this.directory;
     const node = { id, storage: new MemoryStorage(), directory, node: null };
@@ -79,14 +68,10 @@ export class NodeCluster {
   }
 
   options(id: number, overrides: Overrides = {}): NodeOptions {
-    const member = this.first.find((one) => one.id === id);
-    const port = (address: string | undefined) => Number(address?.split(':')[1] ?? 0);
     return {
       directory: this.directory,
       machine: () => new KvMachine(),
-      peerListen: { host: '127.0.0.1', port: port(member?.peerAddress) },
-      clientListen: { host: '127.0.0.1', port: port(member?.clientAddress) },
-      start: { how: 'bootstrap', clusterId: 'test', id, members: this.first },
+      ...this.bootstrapOptions(id),
       raft: FAST,
       ...this.#overrides,
       ...overrides,
@@ -132,9 +117,9 @@ export class NodeCluster {
    * Resolves with the first result of `look`. It is called after each event, and periodically for
    * changes that emit none.
    */
-  until<T>(
+  override until<T>(
     what: string,
-    look: () => T | null | undefined | false | Promise<T | false>,
+    look: () => Found<T> | Promise<Found<T>>,
     within = 60_000,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -172,26 +157,9 @@ export class NodeCluster {
     matches: (event: NodeEvent & { readonly type: T; readonly node: number }) => boolean = () =>
       true,
   ) {
-    type Found = NodeEvent & { readonly type: T; readonly node: number };
+    type Match = NodeEvent & { readonly type: T; readonly node: number };
     return this.until(type, () =>
-      this.events.find((event): event is Found => event.type === type && matches(event as Found)),
-    );
-  }
-
-  /**
-   * Returns a leader that has committed its log as first seen, and therefore an entry of its own
-   * term. Other writes may continue.
-   */
-  leader(): Promise<RunningNode> {
-    const held = new Map<string, number>();
-    return this.until('a leader', () =>
-      this.running().find((node) => {
-        const { id, role, term, commitIndex, lastIndex } = node.status();
-        if (role !== 'leader') return false;
-        const leadership = `${id} ${term}`;
-        if (!held.has(leadership)) held.set(leadership, lastIndex);
-        return commitIndex >= held.get(leadership)!;
-      }),
+      this.events.find((event): event is Match => event.type === type && matches(event as Match)),
     );
   }
 
@@ -204,15 +172,6 @@ export class NodeCluster {
     }
   }
 
-  /** Everyone has applied the same entries and holds the same state. */
-  converged(): Promise<true> {
-    return this.until('one state', () => {
-      const seen = this.running().map((node) => node.status());
-      const states = new Set(seen.map((s) => `${s.appliedIndex} ${s.stateDigest}`));
-      return states.size === 1 && seen.every((s) => s.appliedIndex === s.lastIndex);
-    });
-  }
-
   /**
    * Waits until the log binds each member to its data directory, after which no entry is added
    * automatically.
@@ -221,11 +180,6 @@ export class NodeCluster {
     const isBound = (node: RunningNode): boolean =>
       node.status().configuration.members.every(({ incarnation }) => incarnation !== '');
     return this.until('incarnations bound', () => this.running().every(isBound));
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.running().map((node) => node.stop()));
-    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

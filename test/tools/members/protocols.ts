@@ -1,4 +1,4 @@
-/** Three real members, each of which speaks one protocol on a port of its own. */
+/** Opens a port for another system's protocol on each member of a `NodeCluster`. */
 import {
   type ApiOptions,
   MemberGateway,
@@ -8,7 +8,7 @@ import {
   type TestingControls,
 } from 'seedraft/api';
 import type { RunningNode } from 'seedraft/node';
-import { NodeCluster } from '../node/cluster.ts';
+import { NodeCluster } from './in-process.ts';
 
 /**
  * Keeps the leader stable on a busy machine, since tests reuse the leader and followers that they

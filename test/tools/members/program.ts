@@ -1,7 +1,7 @@
 /**
  * Runs one member in a separate process, to be measured and killed. It takes its options as JSON in
- * argv, and prints a line when it runs and one when it ends. It answers each IPC message of its
- * parent with its metrics.
+ * argv, and prints only errors. It sends its metrics to its parent once it runs, and in answer to
+ * each IPC message.
  */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -53,17 +53,18 @@ for (const [protocol, port] of Object.entries(apis)) {
 process.on('SIGTERM', () => void node.stop());
 // The parent process has ended.
 process.on('disconnect', () => process.exit(1));
-process.on('message', () => {
-  void node.metrics().then((metrics) => {
-    const { writes } = machine;
-    const stats = { status: node.status(), metrics, events, writes, sockets: openSockets() };
-    process.send?.(stats satisfies MemberMetrics);
-  });
-});
-console.log('running');
+process.on('message', () => void sendMetrics());
+await sendMetrics();
 const { code, sentence } = await node.stopped;
-console.log(`${code}: ${sentence}`);
+if (code !== 'STOPPED') console.error(`${code}: ${sentence}`);
 process.exit(code === 'STOPPED' ? 0 : 1);
+
+async function sendMetrics(): Promise<void> {
+  const metrics = await node.metrics();
+  const { writes } = machine;
+  const stats = { status: node.status(), metrics, events, writes, sockets: openSockets() };
+  process.send?.(stats satisfies MemberMetrics);
+}
 
 /** Counts open sockets, which is the only way to see a leaked connection. */
 function openSockets(): number {
