@@ -2,20 +2,12 @@
  * Encodes the values of users' machines with cbor-x. The bytes are opaque to the rest of seedraft,
  * and not canonical: equal values may differ in them.
  */
-import { clearSource, Decoder, Encoder } from 'cbor-x/index-no-eval';
 import { copyBytes } from 'seedraft/codec';
+import { readCbor, writeCbor } from './cbor-x.ts';
 import { isSafeCbor } from './scan.ts';
 import { assertStorable, type Traits, UnstorableError } from './storable.ts';
 import { overlapping, withTags } from './tags.ts';
 import { unwrapReferences } from './wrapped-references.ts';
-
-const OPTIONS = {
-  useRecords: false,
-  mapsAsObjects: true,
-  variableMapSize: true,
-  tagUint8Array: false,
-  copyBuffers: true,
-} as const;
 
 /**
  * The decoder makes a DataView for each new source, which costs more than a small value. So small
@@ -23,11 +15,6 @@ const OPTIONS = {
  */
 const scratch = new Uint8Array(1024);
 const scratchViews = Array.from<Uint8Array | undefined>({ length: scratch.length + 1 });
-
-const compact = new Encoder(OPTIONS);
-/** Keeps -0, which the compact encoder writes as 0. */
-const floats = new Encoder({ ...OPTIONS, alwaysUseFloat: true });
-const decoder = new Decoder(OPTIONS);
 
 /**
  * More than a reply may have. It bounds the work for a small value that refers to its parts very
@@ -39,7 +26,7 @@ const MAX_STATE_LENGTH = 2 ** 31;
 
 function encode(value: unknown, { hasNegativeZero }: Traits): Uint8Array {
   // A copy, since the encoder returns a view of its own buffer.
-  return copyBytes((hasNegativeZero ? floats : compact).encode(value));
+  return copyBytes(writeCbor(value, hasNegativeZero));
 }
 
 /** Decodes bytes that this module has encoded. */
@@ -49,10 +36,10 @@ export function decodeWritten(bytes: Uint8Array): unknown {
     scratchViews[length] ??= scratch.subarray(0, length);
     const view = scratchViews[length];
     view.set(bytes);
-    return decoder.decode(view);
+    return readCbor(view);
   }
   // A fresh view, since the decoder adds a property to it, and makes Buffers from a Buffer.
-  return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, length));
+  return readCbor(new Uint8Array(bytes.buffer, bytes.byteOffset, length));
 }
 
 /** Encodes an input or a result. Throws UnstorableError, whose path begins with `root`. */
@@ -115,11 +102,6 @@ export function encodeRow(row: unknown, maxBytes: number, root: () => string): U
   const traits = assertStorable(row, 'state', root);
   return traits.length > maxBytes ? null : encodeChecked(row, traits, true).bytes;
 }
-
-/**
- * A decoder that was interrupted would take each later call for a nested one, and copy its input.
- */
-export const resetDecoder: () => void = clearSource;
 
 /**
  * Decodes what `encodeState` wrote; snapshots have checksums, so the bytes are trusted. Throws

@@ -3,7 +3,6 @@
  */
 import type { Supervisor, TransactionReport } from 'seedraft/replica';
 import { Rejection } from '../../rejection.ts';
-import { resetDecoder } from '../../values/cbor.ts';
 import { decodeKey } from '../rows/keys.ts';
 import { exceeded, SMALLER_STEPS } from '../transactions/limits.ts';
 import { describeThrown } from './answers.ts';
@@ -43,7 +42,6 @@ export class Supervised {
     if (this.supervisor.inTime(action)) return true;
     this.executor.abort();
     this.#clearCaches();
-    resetDecoder();
     return false;
   }
 
