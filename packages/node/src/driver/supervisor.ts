@@ -3,11 +3,11 @@
  * the problems for its failures, and the counts for the metrics. `wake` and `propose` are set once
  * there is a driver.
  */
-import { createContext, Script } from 'node:vm';
 import type { Supervisor, TransactionKind, TransactionReport } from 'seedraft/replica';
 import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
+import { timeLimit } from '../runtime/time-limit.ts';
 
 type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
 
@@ -34,11 +34,11 @@ export class TableSupervisor implements Supervisor {
   readonly #metrics = new Map<string, HandlerMetrics>();
   readonly #problems: Problems;
   readonly #log: EventLog;
-  readonly #script = new Script('action()');
-  readonly #context = createContext({ action: null });
+  readonly #inTime: Supervisor['inTime'];
 
   constructor(electionTimeout: number, problems: Problems, log: EventLog) {
     this.timeout = Math.ceil(SHARE_OF_ELECTION_TIMEOUT * electionTimeout);
+    this.#inTime = timeLimit(this.timeout).inTime;
     this.#problems = problems;
     this.#log = log;
   }
@@ -53,17 +53,7 @@ export class TableSupervisor implements Supervisor {
       action();
       return true;
     }
-    this.#context.action = action;
-    try {
-      this.#script.runInContext(this.#context, { timeout: this.timeout, displayErrors: false });
-      return true;
-    } catch (thrown) {
-      if ((thrown as NodeJS.ErrnoException | null)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT')
-        throw thrown;
-      return false;
-    } finally {
-      this.#context.action = null;
-    }
+    return this.#inTime(action);
   }
 
   onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {

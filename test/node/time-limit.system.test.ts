@@ -1,0 +1,56 @@
+/** Proves that code which is stopped while it prints leaves stdout and stderr working. */
+import { expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { runProgram } from '../tools/command.ts';
+
+const run = (code) =>
+  runProgram(
+    process.execPath,
+    ['--input-type=module', '-e', `import { timeLimit } from '#time-limit'; ${code}`],
+    { cwd: ROOT },
+  );
+
+test.each(["console.log('.'), console.error('.')", "kept('.')"])(
+  'both streams print after 40 stops in %s',
+  async (print) => {
+    const { stdout, stderr } = await run(`
+      const kept = process.stderr.write.bind(process.stderr), { inTime } = timeLimit(2);
+      let stops = 0;
+      for (let round = 0; round < 40; round += 1) {
+        if (!inTime(() => { for (;;) ${print}; })) stops += 1;
+        for (const stream of [process.stdout, process.stderr]) await new Promise((done) => stream.write('', done));
+      }
+      console.log(stops); console.error(stops);`);
+    expect([stdout.slice(-3), stderr.slice(-3)]).toEqual(['40\n', '40\n']);
+    expect(stderr).toContain('.');
+  },
+);
+
+test('output keeps its order, and a mistaken write throws in the code that made it', async () => {
+  const result = await run(`
+    let kept;
+    timeLimit(60_000).inTime(() => {
+      kept = process.stdout.write;
+      console.log('first');
+      process.stdout.write('6869', 'hex', () => kept(' done'));
+      for (const args of [[1], ['', 'no-encoding']])
+        try { process.stdout.write(...args); } catch ({ code }) { console.error(code); }
+    });`);
+  expect(result).toEqual({
+    code: 0,
+    stdout: 'first\nhi done',
+    stderr: 'ERR_INVALID_ARG_TYPE\nERR_UNKNOWN_ENCODING\n',
+  });
+});
+
+test.each([
+  [10_000, 1],
+  [4, 2 ** 20],
+])('after %i writes of %i bytes, the rest is dropped and counted', async (count, length) => {
+  const { stdout, stderr } = await run(`
+    timeLimit(60_000).inTime(() => {
+      for (let at = 0; at < ${count} + 3; at += 1) process.stdout.write(Buffer.alloc(${length}, 'x'));
+    });`);
+  expect(stdout.length).toBe(count * length);
+  expect(stderr).toContain(' 3 further writes');
+});
