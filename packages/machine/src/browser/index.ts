@@ -27,6 +27,13 @@ export type Client<Definition> =
         readonly queries: Methods<Queries, Omit<QueryOptions, 'token'>>;
         /** Yields the result of a query, and then each new one. Leave the loop to end it. */
         readonly live: LiveMethods<Queries, Pick<CallOptions, 'signal'>>;
+        /**
+         * Call this after a login or logout. Live queries start again at once with the new token,
+         * and calls that are under way keep the previous token for their retries.
+         */
+        userChanged(): void;
+        /** Ends all live queries. Calls that are under way, and later ones, fail with `ABORTED`. */
+        close(): void;
         /** Whether the machine has rejected an operation with this error. Narrows its `code`. */
         isRejection(
           error: unknown,
@@ -51,6 +58,14 @@ export function connect<Definition>(options: ConnectOptions): Client<Definition>
     commands: methods((name, input, given?: CommandOptions) => members.command(name, input, given)),
     queries: methods((name, input, given?: QueryOptions) => members.query(name, input, given)),
     live: methods((name, input, given?: CallOptions) => stream.follow(name, input, given?.signal)),
+    userChanged(): void {
+      members.userChanged();
+      stream.restart();
+    },
+    close(): void {
+      members.close();
+      stream.close();
+    },
     isRejection: (error: unknown): boolean => error instanceof RejectedError,
   };
   return client as Client<Definition>;

@@ -2,6 +2,9 @@
  * All live queries of a client share one stream, since a browser opens only six connections to a
  * host. A member begins a stream with linearizable reads, so opening it anew brings every query up
  * to date: after a failure, for a new query, and for a result that lacks the client's last command.
+ *
+ * A stream answers for the token with which it was opened. That token is compared with the current
+ * one before a result is given out, so that a page never gets the data of its previous user.
  */
 import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
@@ -14,6 +17,7 @@ import {
   isTransient,
   type Members,
   RequestError,
+  requestHeaders,
   sleep,
 } from './members.ts';
 
@@ -33,15 +37,49 @@ interface Followed {
   end: { readonly error: Error | null } | null;
 }
 
+interface StreamEvent {
+  /** The position of the query in the request, or -1 if the event concerns the whole stream. */
+  readonly at: number;
+  readonly index: number;
+  readonly body: Body;
+}
+
+/** Returns no event for a comment. */
+function parseEvent(text: string): StreamEvent[] {
+  const data = /(?:^|\n)data: ([^\n]*)/.exec(text)?.[1];
+  if (data === undefined) return [];
+  const { at = -1, ...body } = JSON.parse(data) as Body & { readonly at?: number };
+  return [{ at, index: Number(/^id: (\d+)/.exec(text)?.[1]), body }];
+}
+
 export class LiveStream {
   readonly #members: Members;
   readonly #followed = new Set<Followed>();
   #controller: AbortController | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #mustReopen = false;
+  /** The token of the latest stream, or null if its results were discarded. */
+  #token: string | null = null;
+  /** The number of comparisons in a row that have found another token. */
+  #tokenChanges = 0;
 
   constructor(members: Members) {
     this.#members = members;
+    members.onToken = (token) => {
+      if (token !== this.#token && !this.#isTokenAlwaysNew()) void this.#checkToken();
+    };
+  }
+
+  /** Discards the stream and its unread results, and opens another with the current token. */
+  restart(): void {
+    this.#controller?.abort();
+    this.#useToken(null);
+    this.#reopenSoon();
+  }
+
+  close(): void {
+    for (const one of this.#followed) this.#end(one, null);
+    this.#controller?.abort();
   }
 
   follow(
@@ -71,14 +109,18 @@ export class LiveStream {
     this.#followed.add(one);
     this.#reopenSoon();
     signal?.addEventListener('abort', stop);
-    if (signal?.aborted) stop();
+    if (signal?.aborted || this.#members.isClosed) stop();
 
-    const serve = (): void => this.#serve(one);
+    const serve = async (): Promise<void> => {
+      // The user may have changed while the result waited to be read.
+      if (one.latest !== null) await this.#checkToken();
+      this.#serve(one);
+    };
     const iterator: AsyncIterableIterator<unknown> = {
       [Symbol.asyncIterator]: () => iterator,
       next() {
         const next = one.reads.add();
-        serve();
+        void serve();
         return next;
       },
       return: () => {
@@ -87,6 +129,29 @@ export class LiveStream {
       },
     };
     return iterator;
+  }
+
+  #useToken(token: string | null): void {
+    if (token !== this.#token) for (const one of this.#followed) one.latest = null;
+    this.#token = token;
+  }
+
+  /** Restarts the stream if its token is no longer the current one, or if that is unknown. */
+  async #checkToken(): Promise<void> {
+    const opened = this.#token;
+    if (opened === null || this.#followed.size === 0) return;
+    const current = await this.#members.token().catch(() => null);
+    if (opened !== this.#token) return;
+    this.#tokenChanges = current === opened ? 0 : this.#tokenChanges + 1;
+    if (current !== opened) this.restart();
+  }
+
+  /**
+   * Whether the function seems to sign a new token at each call. No comparison can then succeed, so
+   * a stream's first result of each query is given out without one, and each update opens a stream.
+   */
+  #isTokenAlwaysNew(): boolean {
+    return this.#tokenChanges > 2;
   }
 
   #serve(one: Followed): void {
@@ -151,10 +216,7 @@ export class LiveStream {
     closed.addEventListener('abort', abort);
     try {
       const body = JSON.stringify(all.map(({ name, input }) => ({ name, input })));
-      const headers = await this.#members.headers().catch((error: Error) => {
-        for (const one of all) this.#end(one, error);
-        throw error;
-      });
+      const headers = await this.#authorize(all, closed);
       const { lastIndex } = this.#members;
       const response = await fetch(`${url}/live`, {
         method: 'POST',
@@ -168,6 +230,7 @@ export class LiveStream {
       }
 
       const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+      const answered = new Set<number>();
       let rest = '';
       for (
         let read = await reader.read();
@@ -181,12 +244,31 @@ export class LiveStream {
         if (!read.value.includes('\n')) continue;
         const events = rest.split('\n\n');
         rest = events.pop()!;
-        if (!events.every((event) => this.#onEvent(all, event, lastIndex))) return;
+        const parsed = events.flatMap(parseEvent);
+        const hasUpdate = parsed.some(({ at }) => answered.has(at));
+        for (const { at } of parsed) answered.add(at);
+        if (hasUpdate || !this.#isTokenAlwaysNew()) await this.#checkToken();
+        if (closed.aborted || !parsed.every((event) => this.#onEvent(all, event, lastIndex)))
+          return;
       }
     } finally {
       clearTimeout(silence);
       closed.removeEventListener('abort', abort);
       abort();
+    }
+  }
+
+  /** Returns the headers of a new stream. */
+  async #authorize(all: readonly Followed[], closed: AbortSignal): Promise<Headers> {
+    try {
+      const token = await this.#members.token();
+      if (!closed.aborted) this.#useToken(token);
+      return requestHeaders(token);
+    } catch (error) {
+      // A query that has had a result waits for the next attempt, since the page may be offline.
+      for (const one of all)
+        if (one.lastRead === null && !closed.aborted) this.#end(one, error as Error);
+      throw error;
     }
   }
 
@@ -197,10 +279,7 @@ export class LiveStream {
   }
 
   /** `lastIndex` is from before the stream. Returns false if that is to be opened again. */
-  #onEvent(all: readonly Followed[], event: string, lastIndex: number): boolean {
-    const data = /(?:^|\n)data: ([^\n]*)/.exec(event)?.[1];
-    if (data === undefined) return true;
-    const { at = -1, ...body } = JSON.parse(data) as Body & { readonly at?: number };
+  #onEvent(all: readonly Followed[], { at, index, body }: StreamEvent, lastIndex: number): boolean {
     const one = all[at];
     // An error of the whole stream: the token may have been renewed since, or another member has
     // room.
@@ -209,7 +288,6 @@ export class LiveStream {
     if (body.error !== undefined) this.#end(one, errorOf(one.name, body.error));
     else {
       const text = JSON.stringify(body);
-      const index = Number(/^id: (\d+)/.exec(event)![1]);
       // Only a cluster that was created anew, as in development, reads at a lower index.
       if (index < lastIndex) this.#members.lastIndex = Math.min(this.#members.lastIndex, index);
       one.latest = text === one.lastRead ? null : { index, text };

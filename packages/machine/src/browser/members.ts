@@ -6,7 +6,10 @@ import { fromJson, toJson } from '../values/json.ts';
 export interface ConnectOptions {
   /** The HTTP ports of the members, or a load balancer in front of them. */
   readonly urls: readonly string[];
-  /** A function is called for each request, so it can renew the token. */
+  /**
+   * A function is called for each request and each update of the live queries, so it can renew the
+   * token or return that of another user. It should cache the token.
+   */
   readonly token?: string | (() => string | undefined | Promise<string | undefined>);
   /** Of a call with all its retries, in milliseconds. Default 30,000. */
   readonly timeout?: number;
@@ -84,10 +87,25 @@ export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>
   });
 }
 
+/** Throws for a token or key that no header can hold, which must not count as a lost request. */
+export function requestHeaders(token: string, key?: string): Headers {
+  return new Headers({
+    'content-type': 'application/json',
+    ...(token && { authorization: `Bearer ${token}` }),
+    ...(key !== undefined && { 'idempotency-key': JSON.stringify(key) }),
+  });
+}
+
 export class Members {
   /** The index of the latest command that was answered. */
   lastIndex = 0;
+  isClosed = false;
+  /** This listener gets the token of each attempt of a call. */
+  onToken: (token: string) => void = () => {};
   readonly #options: ConnectOptions;
+  /** Each function aborts one call that is under way. */
+  readonly #aborts = new Set<() => void>();
+  #userChanges = 0;
   /** Counts upwards. Requests stay with one member for as long as it answers. */
   #current: number;
 
@@ -102,15 +120,19 @@ export class Members {
     this.#current = Math.floor(Math.random() * options.urls.length);
   }
 
-  /** Throws for a token or key that no header can hold, which must not count as a lost request. */
-  async headers(key?: string): Promise<Headers> {
-    const { token: given } = this.#options;
-    const token = typeof given === 'function' ? await given() : given;
-    return new Headers({
-      'content-type': 'application/json',
-      ...(token && { authorization: `Bearer ${token}` }),
-      ...(key !== undefined && { 'idempotency-key': JSON.stringify(key) }),
-    });
+  /** Returns the current token, which is empty if there is none. */
+  async token(): Promise<string> {
+    const { token } = this.#options;
+    return (typeof token === 'function' ? await token() : token) || '';
+  }
+
+  userChanged(): void {
+    this.#userChanges += 1;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const abort of this.#aborts) abort();
   }
 
   /** The member to ask, and a function that moves on from it unless another request has. */
@@ -153,9 +175,43 @@ export class Members {
     options: CallOptions,
     key?: string,
   ): Promise<unknown> {
+    const controller = new AbortController();
+    const abort = (): void => controller.abort();
+    if (this.isClosed || options.signal?.aborted) abort();
+    options.signal?.addEventListener('abort', abort);
+    this.#aborts.add(abort);
+    try {
+      return await this.#retry(name, path, input, { ...options, signal: controller.signal }, key);
+    } finally {
+      this.#aborts.delete(abort);
+      options.signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  /** Returns a function that makes the headers of each attempt of one call. */
+  #headersOfCall(key: string | undefined): () => Promise<Headers> {
+    const userChanges = this.#userChanges;
+    let token: string | undefined;
+    return async () => {
+      const current = await this.token();
+      this.onToken(current);
+      // With the next user's token, a retry would run the command again in that user's name.
+      if (token === undefined || userChanges === this.#userChanges) token = current;
+      return requestHeaders(token, key);
+    };
+  }
+
+  async #retry(
+    name: string,
+    path: string,
+    input: unknown,
+    options: CallOptions,
+    key?: string,
+  ): Promise<unknown> {
     const { timeout = this.#options.timeout ?? DEFAULT_TIMEOUT, signal } = options;
     const deadline = performance.now() + timeout;
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
+    const nextHeaders = this.#headersOfCall(key);
     let outcome: Outcome = 'not applied';
     let last: NonNullable<Body['error']> = {
       code: 'TIMEOUT',
@@ -164,11 +220,12 @@ export class Members {
     };
 
     for (let failures = 1; !signal?.aborted && performance.now() < deadline; failures += 1) {
-      const headers = await this.headers(key).catch((thrown: unknown) => {
+      const headers = await nextHeaders().catch((thrown: unknown) => {
         if (outcome === 'not applied') throw thrown;
         // An earlier attempt may have run, so the caller needs its key.
         throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
       });
+      if (signal?.aborted) break;
       const { url, leave } = this.choose();
       const answer = await attempt(
         url + path,
@@ -194,6 +251,8 @@ export class Members {
       leave();
       await sleep(Math.min(this.backoff(failures), deadline - performance.now()), signal);
     }
+    if (this.isClosed)
+      throw new RequestError('ABORTED', 'the client is closed. Call connect() again', outcome, key);
     if (signal?.aborted)
       throw new RequestError('ABORTED', 'the call was aborted by its signal', outcome, key);
     throw errorOf(name, last, outcome, key);

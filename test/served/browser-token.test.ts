@@ -1,0 +1,140 @@
+/** Proves that the client for browsers follows its token, so that no user gets another's data. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { connect } from 'seedraft/browser';
+import { expect, onTestFinished, test, vi } from 'vitest';
+
+/** A page that follows one query. Its member answers with the token of the request. */
+async function openPage(token = (page) => page.user) {
+  const page = { user: 'ada', note: 'first', streams: [], calls: [], status: () => 200 };
+  vi.stubGlobal('fetch', (url, { headers, signal }) => {
+    const user = headers.get('authorization')?.split(' ')[1] ?? 'nobody';
+    if (url !== '/live') {
+      page.calls.push(user);
+      const init = { status: page.status(), headers: { 'seedraft-index': 1 } };
+      return Promise.resolve(Response.json({ result: user }, init));
+    }
+    const body = new ReadableStream({
+      start(controller) {
+        const write = (text) => signal.aborted || controller.enqueue(Buffer.from(`${text}\n\n`));
+        const send = () => write(`id: 1\ndata: {"at":0,"result":"${user}: ${page.note}"}`);
+        signal.addEventListener('abort', () => controller.error(signal.reason));
+        page.streams.push({ signal, write, send });
+        send();
+      },
+    });
+    return Promise.resolve(
+      new Response(body, { headers: { 'content-type': 'text/event-stream' } }),
+    );
+  });
+  page.client = connect({ urls: [''], token: () => token(page) });
+  onTestFinished(() => {
+    page.client.close();
+    vi.unstubAllGlobals();
+  });
+  page.live = page.client.live.mine();
+  page.next = async () => (await page.live.next()).value;
+  page.update = (note) => {
+    page.note = note;
+    page.streams.at(-1).send();
+  };
+  expect(await page.next()).toBe('ada: first');
+  return page;
+}
+
+test.each([
+  ['bob', 'bob: secret'],
+  [undefined, 'nobody: secret'],
+])('an update for the previous user is discarded once the token is %s', async (user, shown) => {
+  const page = await openPage();
+  const next = page.next();
+  page.user = user;
+  page.update('secret');
+  expect(await next).toBe(shown);
+  expect(page.streams.map(({ signal }) => signal.aborted)).toEqual([true, false]);
+});
+
+test('a result that was not yet read is discarded too', async () => {
+  const page = await openPage();
+  page.update('secret');
+  await turn();
+  page.user = 'bob';
+  expect(await page.next()).toBe('bob: secret');
+});
+
+test.each([
+  ['userChanged()', (page) => page.client.userChanged()],
+  ['a call', (page) => page.client.queries.mine()],
+  ['a heartbeat', (page) => page.streams.at(-1).write(':')],
+])('%s makes live queries switch to each new user', async (_, act) => {
+  const page = await openPage();
+  for (const user of ['bob', 'eve', 'ada', 'joe', 'kim']) {
+    const { signal } = page.streams.at(-1);
+    page.user = user;
+    await act(page);
+    await turn();
+    expect(signal.aborted).toBe(true);
+    expect(await page.next()).toBe(`${user}: first`);
+  }
+});
+
+test('the same token keeps its stream', async () => {
+  const page = await openPage();
+  await page.client.queries.mine();
+  page.update('second');
+  expect(await page.next()).toBe('ada: second');
+  expect(page.streams).toHaveLength(1);
+});
+
+test('with a new token at each call, queries go on and still follow the user', async () => {
+  let serial = 0;
+  const page = await openPage(({ user }) => `${user} ${serial++}`);
+  const stream = page.streams.at(-1);
+  stream.write(':');
+  await page.client.queries.mine();
+  await turn();
+  expect(stream.signal.aborted).toBe(false);
+
+  const next = page.next();
+  page.user = 'bob';
+  page.update('secret');
+  expect(await next).toBe('bob: secret');
+});
+
+test('while the token function throws, a query shows nothing and waits', async () => {
+  let failures = 0;
+  const page = await openPage(({ user }) => (failures-- > 0 ? Promise.reject(new Error()) : user));
+  [failures, page.user] = [3, 'bob'];
+  page.update('secret');
+  expect(await page.next()).toBe('bob: secret');
+  expect(failures).toBeLessThan(0);
+});
+
+test.each([
+  ['takes a renewed token', false, ['ada', 'new']],
+  ['keeps its token after userChanged()', true, ['ada', 'ada']],
+])('the retry of a command %s', async (_, isOtherUser, calls) => {
+  const page = await openPage();
+  page.status = () => {
+    page.user = 'new';
+    if (isOtherUser) page.client.userChanged();
+    return page.calls.length === 1 ? 503 : 200;
+  };
+  await page.client.commands.pay();
+  expect(page.calls).toEqual(calls);
+});
+
+test('close() ends live queries and calls, and nothing is sent after it', async () => {
+  const page = await openPage();
+  const { client } = page;
+  const next = page.live.next();
+  page.status = () => {
+    client.close();
+    return 503;
+  };
+  const failure = { code: 'ABORTED', message: expect.stringContaining('closed') };
+  await expect(client.commands.pay()).rejects.toMatchObject({ ...failure, outcome: 'unknown' });
+  await expect(client.commands.pay()).rejects.toMatchObject({ ...failure, outcome: 'not applied' });
+  expect([(await next).done, (await client.live.mine().next()).done]).toEqual([true, true]);
+  expect(page.calls).toHaveLength(1);
+  expect(page.streams.map(({ signal }) => signal.aborted)).toEqual([true]);
+});
