@@ -86,7 +86,9 @@ export class Credentials {
       this.#clients = { ...this.#clients, tls: clients };
     }
     if (tokens !== undefined) {
-      this.#clients = { ...this.#clients, tokens };
+      // Revoking the last token must not make everybody an admin.
+      const isClosed = tokens.length === 0 && this.#tokens.roleOf('') === 'none';
+      this.#clients = { ...this.#clients, tokens, ...(isClosed && { anonymous: 'none' }) };
       this.#tokens = new Tokens(this.#clients);
     }
 

@@ -46,7 +46,7 @@ const OPTION_NAMES: SettingNames = {
   apis: 'apis',
   api: (protocol) => `apis.${protocol}`,
   secret: 'secret',
-  tokens: 'tokens',
+  tokens: 'tokens (at least one)',
   insecure: 'set insecure: true',
 };
 
@@ -71,7 +71,9 @@ function openPort(
     const port = `${names.peerListen} ${formatAddress(peerListen)}`;
     return refusal(port, 'act as a member', names.secret);
   }
-  if (credentials.clients.tokens !== undefined) return null;
+  // With an empty list of tokens everybody is an admin, unless `anonymous` names another role.
+  const { tokens, anonymous = 'admin' } = credentials.clients;
+  if (tokens !== undefined && (tokens.length > 0 || anonymous !== 'admin')) return null;
   if (isExposed(clientListen)) {
     return refusal(`${names.clientListen} ${formatAddress(clientListen)}`, 'write', names.tokens);
   }
