@@ -18,7 +18,7 @@ import { replaceableForks } from './vitest.pool.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
-const isPatched = process.env.PATCHED_BUILD !== undefined;
+const isPatched = process.env.USE_BUILD !== undefined;
 
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];

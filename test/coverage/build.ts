@@ -13,6 +13,7 @@ export interface Module {
   readonly file: string;
   /** The compiled code, with probes. They are numbered through all modules, in their order. */
   readonly code: string;
+  /** Inner places come before those around them. */
   readonly places: readonly Place[];
 }
 

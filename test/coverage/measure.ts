@@ -37,7 +37,7 @@ export async function measure(
   };
 
   // The files in .config read these.
-  Object.assign(process.env, { PATCHED_BUILD: '1', PROBE_LOGS: logs });
+  Object.assign(process.env, { USE_BUILD: '1', PROBE_LOGS: logs });
   process.chdir(copy);
   const vitest = await startVitest('test', filters, {
     config: '.config/vitest.config.ts',

@@ -24,6 +24,7 @@ const USAGE = `npm run mutants -- [ID...] [options]
   IDs               mutants (M1, LEASE-RESTART, ...), bugs of checkers (CHECK-S10, ...) and of programs (DEAD-LINK, ...); none: all of them
   --smoke           the subset that CI runs every time, in the swarm only
   --only COLUMNS    of swarm,scenarios,outside (default: all three; outside: only S1, S5, S16, S21, linearizability, liveness)
+  --since COMMIT    mutants of a change, against the tests that reach them; add --help for more
   --programs        only the program bugs, each checked by its test
   --only members    those that \`seedraft fuzz members\` can find, hunted there by --seeds N (default 10)
   --seeds N         seeds of the swarm within which a mutant must die (default: its own budget)

@@ -4,17 +4,15 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { copyRepository } from '../tools/repository-copy.ts';
 import type { Outcome } from './checkers.ts';
 import type { MembersFinding, MembersHunt } from './members-hunt.ts';
 import { applyMutant, type ProgramMutant, patchesOf } from './mutant.ts';
 import { PROGRAMS } from './planted/programs.ts';
-import { ROOT } from './root.ts';
 
-/** Folders that are not copied. */
-const LEFT_OUT = new Set(['.git', 'node_modules', 'runs']);
 /** Longer than any of these tests takes with the bug in it. */
 const TIMEOUT_MS = 300_000;
 
@@ -65,25 +63,6 @@ async function trial(
   const message = by instanceof Error ? by.message : by;
   const caught = typeof by === 'string';
   return { id, title: mutant.title, caught, by: message === null ? [] : [message], seconds };
-}
-
-export function copyRepository(copy: string): void {
-  for (const name of readdirSync(ROOT)) {
-    if (!LEFT_OUT.has(name))
-      cpSync(path.join(ROOT, name), path.join(copy, name), {
-        recursive: true,
-        preserveTimestamps: true,
-      });
-  }
-  // node_modules/seedraft is a relative link, and must lead into the copy. The other packages are
-  // shared.
-  const modules = path.join(ROOT, 'node_modules');
-  mkdirSync(path.join(copy, 'node_modules'));
-  for (const name of readdirSync(modules)) {
-    const [from, to] = [path.join(modules, name), path.join(copy, 'node_modules', name)];
-    if (name === 'seedraft') cpSync(from, to, { recursive: true, verbatimSymlinks: true });
-    else symlinkSync(from, to);
-  }
 }
 
 function plant(mutant: ProgramMutant, copy: string): void {

@@ -11,6 +11,17 @@ const filesOf = (planted: Planted): string[] => [
   ...new Set(patchesOf(planted).map(({ file }) => path.join(ROOT, file))),
 ];
 
+/** A person who made a generated change would also remove the names that it leaves unused. */
+export const LENIENT: ts.CompilerOptions = { noUnusedLocals: false, noUnusedParameters: false };
+
+/** Throws if the file has errors by itself, since none of its mutants would seem to compile. */
+export function compiles(types: TypeChecker, mutant: Planted): boolean {
+  if (types.errorsWith(mutant).length === 0) return true;
+  const [error] = types.errorsWith({ ...mutant, replace: mutant.find });
+  if (error !== undefined) throw new Error(`without a mutation: ${error}`);
+  return false;
+}
+
 export class TypeChecker {
   /** All files that any of the bugs changes. */
   readonly #files: readonly string[];

@@ -12,13 +12,15 @@ const compiler = fileURLToPath(
   new URL('../../node_modules/@typescript/native/bin/tsc', import.meta.url),
 );
 const args = process.argv.slice(2);
-const name = args.includes('--generated') ? 'generated/main' : 'main';
+const has = (flag) => args.some((word) => word.split('=')[0] === flag);
+const name = has('--since') ? 'change/main' : has('--generated') ? 'generated/main' : 'main';
 const program = fileURLToPath(new URL(`../dist/mutants/${name}.js`, import.meta.url));
-const byHand = args.some((word) => /^--(plant|uproot)(=|$)/.test(word));
+const byHand = has('--plant') || has('--uproot');
 
 /** Runs Node and returns its exit code. */
 const run = (...nodeArgs) =>
   spawnSync(process.execPath, nodeArgs, { cwd: root, stdio: 'inherit' }).status ?? 1;
 
-const compiled = byHand && existsSync(program) ? 0 : run(compiler, '-b');
+const build = () => run(compiler, '-b') || (has('--since') ? run('packages/viewer/build.mjs') : 0);
+const compiled = byHand && existsSync(program) ? 0 : build();
 process.exitCode = compiled === 0 ? run(program, ...args) : compiled;

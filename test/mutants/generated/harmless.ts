@@ -59,7 +59,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '0350ae7801': 'A record with another length fails its checksum, and is damaged too.',
   '25ab07ac61':
     'Followers that get one array of entries get them at one index, and messages without entries are not shared.',
-  '39fe45e3ed': 'The first call measures the state anyway, and clears the flag.',
 };
 
 export const isHarmless = ({ id, file }: { readonly id: string; readonly file: string }): boolean =>

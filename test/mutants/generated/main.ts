@@ -1,16 +1,15 @@
 /**
  * `npm run mutants -- --generated` samples generated mutations, and reports which of them the swarm
- * or the tests find. See test/mutants/README.md.
+ * finds. See test/mutants/README.md.
  */
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';
+import { positive, runCommand } from '../../tools/developer-command.ts';
 import type { Planted } from '../mutant.ts';
 import { MUTANTS } from '../mutants.ts';
 import { mapConcurrently } from '../parallel.ts';
-import { TypeChecker } from '../types.ts';
+import { compiles, LENIENT, TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
 import {
   drawn,
@@ -22,18 +21,14 @@ import {
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';
-import { SUITES, SuiteTrials } from './suites.ts';
 import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMutation } from './trial.ts';
-
-const SWARM_PACKAGES = Object.keys(SOURCE_FOLDERS).filter((name) => !(name in SUITES));
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
 
   IDs             mutants to test, even harmless ones (default: a sample)
   --sample N      number of mutants to sample (default 60)
   --draw TEXT     the seed of the sample (default 1)
-  --rooms NAMES   packages to mutate, out of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: those that the swarm runs).
-                  ${Object.keys(SUITES).join(',')} are checked by their test files, one mutant at a time
+  --rooms NAMES   packages to mutate, out of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: all)
   --seeds N       swarm seeds to run per mutant (default 240: at most a minute of one core)
   --seconds N     in place of --seeds: as many as one core runs in this time (default with --race: 30)
   --workers N     mutants to test in parallel (default 2)
@@ -51,7 +46,7 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean', default: false },
     sample: { type: 'string', default: '60' },
     draw: { type: 'string', default: '1' },
-    rooms: { type: 'string', default: SWARM_PACKAGES.join(',') },
+    rooms: { type: 'string', default: Object.keys(SOURCE_FOLDERS).join(',') },
     seeds: { type: 'string', default: '240' },
     seconds: { type: 'string' },
     workers: { type: 'string', default: '2' },
@@ -64,12 +59,6 @@ const { values, positionals } = parseArgs({
 
 /** More seeds than any core runs in a second. */
 const MAX_PER_SECOND = 50;
-
-function positive(name: string, text: string): number {
-  const value = Number(text);
-  if (Number.isSafeInteger(value) && value > 0) return value;
-  throw new UsageError(`--${name} takes a positive integer, not ${text}`);
-}
 
 function packagesOf(text: string): PackageName[] {
   return text.split(',').map((name) => {
@@ -112,10 +101,7 @@ function describeFate(fate: Fate): string {
   if (rule === NOT_COMPILED) return rule;
   if (rule !== null) return seed === 0 ? rule : `${rule} in seed ${seed}`;
   if (isHarmless(fate)) return 'harmless';
-  const unit = fate.room in SUITES ? 'test file' : 'seed';
-  return occasions === 0
-    ? `ALIVE, no ${unit} reaches it`
-    : `ALIVE, reached in ${occasions} ${unit}s`;
+  return occasions === 0 ? 'ALIVE, no seed reaches it' : `ALIVE, reached in ${occasions} seeds`;
 }
 
 function lineOf(fate: Fate): string {
@@ -163,25 +149,10 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
     if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify(fate)}\n`);
   };
   const open = (): Mutation[] => mutations.filter(({ id }) => !fates.has(id));
-  // A person who made this change would also remove the names that it leaves unused.
-  const lenient = { noUnusedLocals: false, noUnusedParameters: false };
-  const usesNode = mutations.some(({ room }) => room in SUITES);
-  const types = new TypeChecker(open(), { ...lenient, ...(usesNode && { types: ['node'] }) });
-  // Otherwise every mutant of such a file would seem not to compile.
-  for (const mutation of new Map(open().map((one) => [one.file, one])).values()) {
-    const [error] = types.errorsWith({ ...mutation, replace: mutation.find });
-    if (error !== undefined) throw new Error(`without a mutation: ${error}`);
-  }
+  const types = new TypeChecker(open(), LENIENT);
   for (const mutation of open()) {
-    if (types.errorsWith(mutation).length > 0)
-      note(fateOf(mutation, { rule: NOT_COMPILED, seed: 0 }));
+    if (!compiles(types, mutation)) note(fateOf(mutation, { rule: NOT_COMPILED, seed: 0 }));
     else if (positionals.length === 0 && isHarmless(mutation)) note(fateOf(mutation, ALIVE));
-  }
-  const tested = open().filter(({ room }) => room in SUITES);
-  const trials = tested.length === 0 ? null : new SuiteTrials(search.folder);
-  for (const area of new Set(tested.map(({ room }) => room))) {
-    for await (const fate of trials!.fatesOf(tested.filter(({ room }) => room === area)))
-      note(fate);
   }
 
   const occasions = await occasionsOf(open(), { lists: [seeds], ...search });
@@ -193,7 +164,7 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
   return scoreOf(mutations.map(({ id }) => fates.get(id)!));
 }
 
-async function main(): Promise<void> {
+async function main(folder: string): Promise<void> {
   if (values.help) {
     console.log(USAGE);
     return;
@@ -204,22 +175,11 @@ async function main(): Promise<void> {
   const seeds =
     secondsEach === undefined ? positive('seeds', values.seeds) : secondsEach * MAX_PER_SECOND;
   const workers = positive('workers', values.workers);
-  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mutants-'));
-  try {
-    const options = { seeds, workers, folder };
-    const lines = isRace
-      ? await race(await racers(), { ...options, files: values.race, secondsEach: secondsEach! })
-      : await score({ ...options, ...(secondsEach && { secondsEach }) });
-    console.log(`\n${lines.join('\n')}`);
-  } finally {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-  }
+  const options = { seeds, workers, folder };
+  const lines = isRace
+    ? await race(await racers(), { ...options, files: values.race, secondsEach: secondsEach! })
+    : await score({ ...options, ...(secondsEach && { secondsEach }) });
+  console.log(`\n${lines.join('\n')}`);
 }
 
-try {
-  await main();
-} catch (thrown) {
-  if (!(thrown instanceof UsageError)) throw thrown;
-  console.error(thrown.message);
-  process.exitCode = 64;
-}
+await runCommand(main);

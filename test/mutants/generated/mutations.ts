@@ -10,8 +10,7 @@ import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
 /**
- * The folders that are mutated. The simulator runs the first six, except `OUTSIDE` and the folders
- * of `store` that read files. The others have test files (suites.ts).
+ * The folders that the simulator runs, except `OUTSIDE` and those of `store` that read files.
  */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
@@ -20,18 +19,19 @@ export const SOURCE_FOLDERS = {
   store: 'packages/store/src',
   wire: 'packages/wire/src',
   client: 'packages/client/src/engine',
-  machine: 'packages/machine/src',
-  servers: 'packages/programs/src/servers',
-  kernel: 'packages/programs/src/kernel',
 } as const;
 export type PackageName = keyof typeof SOURCE_FOLDERS;
 
-export interface Mutation extends Planted {
-  readonly room: PackageName;
+export interface FileMutation extends Planted {
   readonly line: number;
+  readonly column: number;
   readonly at: number;
   /** `value`: an expression that may be wrapped in a call. */
   readonly kind: 'block' | 'value' | 'other';
+}
+
+export interface Mutation extends FileMutation {
+  readonly room: PackageName;
 }
 
 const READS_FILES = /^packages\/store\/src\/(level|leveldb-reader)\//;
@@ -83,7 +83,6 @@ const LOGGER = {
  */
 export async function mutationsIn(packages: readonly PackageName[]): Promise<Mutation[]> {
   const found: Mutation[] = [];
-  const ids = new Map<string, number>();
   for (const packageName of packages) {
     const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[packageName]), {
       recursive: true,
@@ -93,17 +92,13 @@ export async function mutationsIn(packages: readonly PackageName[]): Promise<Mut
       if (!name.endsWith('.ts') || name === 'index.ts') continue;
       const file = `${SOURCE_FOLDERS[packageName]}/${name}`;
       if (OUTSIDE.has(file) || READS_FILES.test(file)) continue;
-      for (const mutation of await mutationsOf(packageName, file)) {
-        const count = (ids.get(mutation.id) ?? 0) + 1;
-        ids.set(mutation.id, count);
-        found.push(count === 1 ? mutation : { ...mutation, id: `${mutation.id}-${count}` });
-      }
+      for (const one of await mutationsInFile(file)) found.push({ ...one, room: packageName });
     }
   }
   return found;
 }
 
-async function mutationsOf(packageName: PackageName, file: string): Promise<Mutation[]> {
+export async function mutationsInFile(file: string): Promise<FileMutation[]> {
   const text = readFileSync(path.join(ROOT, file), 'utf8');
   const lines = text.split('\n');
   const starts = [0];
@@ -115,6 +110,7 @@ async function mutationsOf(packageName: PackageName, file: string): Promise<Muta
   const realistic = mutants.filter(
     ({ status, replacement }) => status !== 'Ignored' && !replacement.includes('Stryker was here'),
   );
+  const counts = new Map<string, number>();
   return realistic.map(({ location: { start, end }, mutatorName, replacement }) => {
     const at = starts[start.line]! + start.column;
     const find = text.slice(at, starts[end.line]! + end.column);
@@ -124,12 +120,15 @@ async function mutationsOf(packageName: PackageName, file: string): Promise<Muta
     const kind = mutatorName === 'BlockStatement' ? 'block' : isValue ? 'value' : 'other';
     const replace = isExpression ? `(${replacement})` : replacement;
     const shown = [lines[start.line]!.trim(), shorten(find), shorten(replacement)] as const;
-    const id = createHash('sha256')
+    const hash = createHash('sha256')
       .update([file, ...shown].join('\n'))
       .digest('hex')
       .slice(0, 10);
+    const count = (counts.get(hash) ?? 0) + 1;
+    counts.set(hash, count);
+    const id = count === 1 ? hash : `${hash}-${count}`;
     const title = `${shown[1]} becomes ${shown[2]}`;
-    return { id, title, room: packageName, file, line: start.line + 1, find, replace, at, kind };
+    return { id, title, file, line: start.line + 1, column: start.column, find, replace, at, kind };
   });
 }
 
@@ -142,9 +141,8 @@ function shorten(code: string): string {
  * Draws `count` mutations by `seed`. A change of the code replaces only the mutations that it
  * touches.
  */
-export function drawn(all: readonly Mutation[], count: number, seed: string): Mutation[] {
-  const rank = ({ id }: Mutation): string =>
-    createHash('sha256').update(`${seed}/${id}`).digest('hex');
+export function drawn<T extends Planted>(all: readonly T[], count: number, seed: string): T[] {
+  const rank = ({ id }: T): string => createHash('sha256').update(`${seed}/${id}`).digest('hex');
   return all
     .map((mutation) => ({ mutation, rank: rank(mutation) }))
     .sort((one, other) => (one.rank < other.rank ? -1 : 1))

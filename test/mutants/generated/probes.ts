@@ -43,10 +43,10 @@ function probeFor(mutation: Mutation): Probe | null {
   return { mutation, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
 }
 
-export const hasProbe = (mutation: Mutation): boolean => probeFor(mutation) !== null;
+const hasProbe = (mutation: Mutation): boolean => probeFor(mutation) !== null;
 
 /** A patch for each file with probes. `prelude` is code that defines `probes`. */
-export function probePatches(mutations: readonly Mutation[], prelude: string): Patch[] {
+function probePatches(mutations: readonly Mutation[], prelude: string): Patch[] {
   const probes = mutations.flatMap((mutation) => probeFor(mutation) ?? []);
   return [...new Set(probes.map(({ mutation }) => mutation.file))].map((file) =>
     patchOf(
