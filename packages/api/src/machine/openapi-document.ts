@@ -29,7 +29,7 @@ const ERROR = objectOf({
     {
       code: { type: 'string' },
       message: { type: 'string' },
-      outcome: { enum: ['not applied', 'unknown'] },
+      outcome: { enum: ['not applied', 'unknown', 'applied'] },
       details: {},
     },
     ['code', 'message', 'outcome'],
