@@ -195,6 +195,11 @@ export class TestCluster {
     }
   }
 
+  /** Sets the member's timer again, after its deadline has moved without an input. */
+  wake(id: number): void {
+    this.#arm(this.member(id));
+  }
+
   crash(id: number): void {
     const member = this.member(id);
     member.replica = null;

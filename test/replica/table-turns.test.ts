@@ -3,35 +3,16 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { decodeAnswer, encodeRequest } from '#machine';
 import { handlers } from '../tables/alone.ts';
-import { incarnationOf, TestCluster } from './cluster.ts';
+import { incarnationOf } from './cluster.ts';
+import { command, TableCluster } from './table-cluster.ts';
 
 const machine = defineMachine({
   state: () => ({ rows: table() }),
   commands: handlers({ add: ({ rows }, bytes) => rows.set(rows.size, 'x'.repeat(bytes)).size }),
 });
 
-const add = (bytes) => ({
-  type: 'Command',
-  sessionId: 0,
-  sequence: 0,
-  firstIncomplete: 0,
-  command: encodeRequest('add', bytes),
-});
-
-function start(options) {
-  const cluster = new TestCluster({ machine, own: () => ({ wallClock: () => 1e12 }), ...options });
-  cluster.introduce();
-  cluster.leader();
-  cluster.run(100);
-  return cluster;
-}
-
-const answerTo = (cluster, id) => {
-  const reply = cluster.replies.get(id);
-  return reply.type === 'Ok' ? decodeAnswer(reply.value) : reply.code;
-};
+const add = (bytes) => command('add', bytes);
 
 test('entries that are committed at once are applied over several inputs', () => {
   const most = { committed: 0, applied: 0 };
@@ -47,11 +28,11 @@ test('entries that are committed at once are applied over several inputs', () =>
       },
     };
   };
-  const cluster = start({ tracer, raft: { maxAppendBytes: 1 << 19 } });
+  const cluster = new TableCluster(machine, { tracer, raft: { maxAppendBytes: 1 << 19 } });
   const ids = cluster.askAll(cluster.leader(), Array(12).fill(add(20_000)));
   cluster.run(100);
 
-  expect(ids.map((id) => answerTo(cluster, id))).toEqual(ids.map((_, at) => at + 1));
+  expect(cluster.answers(ids)).toEqual(ids.map((_, at) => at + 1));
   expect(most.committed).toBe(12);
   expect(most.applied).toBeLessThan(6);
   expect(new Set(cluster.members.map(({ replica }) => replica.appliedIndex)).size).toBe(1);
@@ -61,7 +42,7 @@ test.each([
   ['are evaluated together', [0, 1, 2], [1, 2, 3]],
   ['are refused behind one that the core drops', [0, 0, 1, 2], [1, 'NOT_READY', 'NOT_READY']],
 ])('forwarded proposals of one turn %s', (_, arriving, answers) => {
-  const cluster = start({ raft: { forwardProposals: true } });
+  const cluster = new TableCluster(machine);
   const [leader, follower] = [cluster.leader(), cluster.follower()];
   const held = [];
   cluster.passes = (message) => message.type !== 'ForwardProposal' || !held.push(message);
@@ -82,7 +63,7 @@ test.each([
   cluster.run(100);
 
   expect(evaluated[0]).toBe(arriving.length);
-  expect(ids.map((id) => answerTo(cluster, id))).toEqual(answers);
-  const next = decodeAnswer(cluster.call(leader, add(1)).value);
+  expect(cluster.answers(ids)).toEqual(answers);
+  const next = cluster.command('add', 1);
   expect(next).toBe(answers.filter(Number).length + 1);
 });

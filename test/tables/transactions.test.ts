@@ -174,6 +174,21 @@ test('a command that moves rows along an index visits each once', () => {
   expect(alone.command('raise')).toBe(5);
 });
 
+test('an index follows a tuple of the row that a command changes in place between two reads', () => {
+  const move = ({ rows }) => {
+    const inRow = (row) => [...rows.by.seat.keys({ from: [row, 0], to: [row, 9] })];
+    rows.set('ada', { seat: [1, 5] });
+    const before = [inRow(1), inRow(2)];
+    rows.get('ada').seat[0] = 2;
+    return { before, after: [inRow(1), inRow(2)] };
+  };
+  const state = () => ({ rows: table().index('seat', (row) => row.seat) });
+  expect(aloneWith({ move }, { state }).command('move')).toEqual({
+    before: [['ada'], []],
+    after: [[], ['ada']],
+  });
+});
+
 test('taking the rows of a queue one by one reads each once', () => {
   const alone = aloneWith({
     drain({ rows }) {

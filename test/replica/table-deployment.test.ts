@@ -1,0 +1,186 @@
+/**
+ * Proves which member leads, evaluates and answers queries while versions of a definition differ.
+ */
+import { defineMachine, table } from 'seedraft';
+import { describe, expect, test, vi } from 'vitest';
+import { handlers } from '../tables/alone.ts';
+import { CONFIG } from './cluster.ts';
+import { intervals, TableCluster } from './table-cluster.ts';
+
+function toCents(price, from) {
+  if (price < 0) throw new RangeError('a price is negative');
+  return from < 2 ? 100 * price : price;
+}
+
+const version = (number) =>
+  defineMachine({
+    version: number,
+    state: () => ({ prices: table() }),
+    ...(number > 1 && { migrate: { prices: toCents } }),
+    commands: handlers({
+      set({ prices }, all) {
+        for (const [key, price] of all.entries()) prices.set(key, price);
+        return `version ${number}`;
+      },
+    }),
+    queries: handlers({ first: ({ prices }) => prices.get(0) }),
+  });
+
+function start(prices = [1], options = {}) {
+  const cluster = new TableCluster(version(1), options);
+  cluster.command('set', prices);
+  cluster.settle();
+  cluster.takeSteps();
+  return cluster;
+}
+
+const versionOfRows = (cluster) => cluster.evaluation(cluster.leader()).head().version;
+const transfers = (cluster) => cluster.takeSteps('TransferLeadership');
+
+test('a minority with a later version answers queries, and gives the leadership back', () => {
+  const cluster = start();
+  cluster.deploy(version(2), 2);
+  cluster.run(300);
+  expect([1, 2].map((id) => cluster.query(id, 'first'))).toEqual([1, 100]);
+  expect(transfers(cluster)).toEqual([]);
+
+  cluster.lead(2);
+  expect(transfers(cluster).map(({ target }) => target)).toEqual([2, 1]);
+  expect(cluster.command('set', [2])).toBe('version 1');
+});
+
+test('a majority with a later version takes over, and the earlier version serves no more', () => {
+  const cluster = start();
+  const followed = cluster.follow(1, 'first');
+  cluster.deploy(version(2), 2, 3);
+  cluster.run(100);
+  expect(transfers(cluster)).toMatchObject([{ member: 1, target: 2 }]);
+  expect([versionOfRows(cluster), cluster.query(3, 'first')]).toEqual([2, 100]);
+  expect([cluster.query(1, 'first'), followed]).toEqual(['NOT_READY', [1, 'lost']]);
+  expect(cluster.replica(1).whyNoQueries).toBe(
+    'This member runs version 1 of the machine, and the rows have version 2. Start it with version 2, or ask another member.',
+  );
+
+  cluster.lead(1);
+  cluster.run(2 * CONFIG.electionTimeoutMax);
+  expect([cluster.leader(), cluster.command('set', [2])]).toEqual([3, 'version 2']);
+});
+
+test('two different later versions are no majority', () => {
+  const cluster = start();
+  cluster.deploy(version(2), 2);
+  cluster.deploy(version(3), 3);
+  cluster.run(300);
+  expect([transfers(cluster), versionOfRows(cluster)]).toEqual([[], 1]);
+});
+
+test.each([
+  ['has disconnected', (cluster) => cluster.crash(3)],
+  [
+    'has not announced itself for 3 s',
+    (cluster) => {
+      cluster.passes = ({ type, from }) => type !== 'About' || from !== 3;
+      cluster.introduce = () => {};
+      cluster.run(3001);
+    },
+  ],
+])('a member that %s does not count for the majority', (_, lose) => {
+  const cluster = start();
+  cluster.deploy(version(2), 3);
+  cluster.run(100);
+  lose(cluster);
+  cluster.deploy(version(2), 2);
+  cluster.run(300);
+  expect([transfers(cluster), versionOfRows(cluster)]).toEqual([[], 1]);
+});
+
+test('a dry run that has failed holds the switch back, and is repeated after 10 s', () => {
+  const cluster = start([-1]);
+  cluster.deploy(version(2), 2, 3);
+  cluster.until(() => cluster.evaluation(2).dryRun()?.status === 'failed');
+  const failedAt = cluster.now;
+  expect(cluster.replica(2).whyNoQueries).toBe(
+    'This member runs version 2 of the machine, and the rows have version 1. Its dry run of the migration has not passed: ask another member, or see `npx seedraft status`.',
+  );
+  expect(cluster.command('set', [3])).toBe('version 1');
+
+  cluster.until(() => cluster.replica(2).whyNoQueries === null);
+  expect([cluster.now - failedAt, transfers(cluster)]).toEqual([expect.closeTo(10_000, -0.5), []]);
+  cluster.run(50);
+  expect([versionOfRows(cluster), cluster.query(2, 'first')]).toEqual([2, 300]);
+});
+
+test('a dry run takes a step each ms, and announces only its result', () => {
+  const cluster = start(Array(1100).fill(1), { raft: { maxEntryBytes: 1 << 18 } });
+  cluster.deploy(version(2), 2);
+  cluster.until(() => cluster.evaluation(2).dryRun()?.rows > 0);
+  const announced = [];
+  cluster.passes = ({ type, from, to, machine }) => {
+    if (type === 'About' && from === 2) announced.push([to, machine.tables.isReady]);
+    return true;
+  };
+  expect(cluster.until(() => announced.length > 0)).toBeOneOf([1, 2]);
+  expect(announced).toEqual([
+    [1, true],
+    [3, true],
+  ]);
+});
+
+test.each([
+  ['happens if they can be migrated', 2, 2],
+  ['does not happen if one cannot be migrated', -1, 1],
+])('the switch waits for the dry run of the last rows, and %s', (_, price, expected) => {
+  const cluster = start();
+  cluster.deploy(version(2), 2);
+  cluster.run(100);
+  // The dry run of member 2 has passed, and now falls behind the writes.
+  const dryRun = cluster.evaluation(2).dryRun();
+  const step = vi.spyOn(dryRun, 'step').mockImplementation(() => {});
+  cluster.command('set', [1, price]);
+  cluster.deploy(version(2), 3);
+  cluster.run(100);
+  expect([cluster.leader(), dryRun.status, dryRun.hasWork]).toEqual([2, 'passed', true]);
+  expect([cluster.command('set', []), versionOfRows(cluster)]).toEqual(['NOT_READY', 1]);
+
+  step.mockRestore();
+  cluster.run(100);
+  expect(cluster.command('set', [])).toBe(`version ${expected}`);
+});
+
+describe('if a transfer fails, the next one goes to another member', () => {
+  function failedTransfers(cluster) {
+    cluster.passes = ({ type }) => type !== 'TimeoutNow';
+    cluster.takeSteps();
+    cluster.run(1500);
+    const all = transfers(cluster).slice(0, 3);
+    return { targets: all.map(({ target }) => target), intervals: intervals(all) };
+  }
+
+  test('after a pause for clients, if the leader can serve them', () => {
+    const cluster = start();
+    cluster.deploy(version(2), 2, 3);
+    const pause = CONFIG.transferTimeout + 2 * CONFIG.electionTimeoutMax;
+    expect(failedTransfers(cluster)).toEqual({ targets: [2, 3, 2], intervals: [pause] });
+  });
+
+  test('without a pause, if it cannot', () => {
+    const cluster = start();
+    cluster.deploy(version(2), 2);
+    cluster.run(100);
+    cluster.ask(1, { type: 'TransferLeadership', target: 2 });
+    expect(failedTransfers(cluster)).toEqual({
+      targets: [1, 3, 1],
+      intervals: [CONFIG.transferTimeout],
+    });
+  });
+});
+
+test('sessions expire under a leader that cannot evaluate', () => {
+  const cluster = start([-1], { members: 1 });
+  cluster.openSession(1000);
+  const { clusterTime } = cluster.replica(1);
+  cluster.deploy(version(2), 1);
+  cluster.run(3000);
+  expect([cluster.command('set', []), versionOfRows(cluster)]).toEqual(['NOT_READY', 1]);
+  expect(cluster.replica(1).clusterTime).toBeGreaterThanOrEqual(clusterTime + 1000);
+});
