@@ -1,22 +1,8 @@
-/** Proves, without servers, how changed rows are compared and which orders are tried first. */
+/** Proves, without servers, how changed rows are compared. */
 import { expect, test } from 'vitest';
 import { tellingOf } from '../../packages/programs/src/run/races/findings.ts';
-import { holdsOf } from '../../packages/programs/src/run/races/orders.ts';
-import { factsOf } from '../../packages/programs/src/run/races/state.ts';
-import { Sequences } from '../../packages/programs/src/run/races/verdict.ts';
-
-const added = (table, after, ids = {}) => ({ table, before: null, after, ids });
-const updated = (table, before, after) => ({ table, before, after, ids: {} });
-const removed = (table, before) => ({ table, before, after: null, ids: {} });
-
-const trial = (outcomes, changes, statements = []) => ({
-  order: [0, 0],
-  replies: outcomes.split(' ').map((outcome) => ({ outcome, status: null, reason: '' })),
-  changes,
-  facts: factsOf(changes, () => false),
-  statements,
-  crash: null,
-});
+import { rankOf, Sequences } from '../../packages/programs/src/run/races/verdict.ts';
+import { added, removed, trial, updated } from './trial.ts';
 
 function judge(inTurn, atOnce) {
   const sequences = new Sequences(true);
@@ -104,17 +90,110 @@ test('a finding leaves out the columns of a row too many, and the value beside a
   ]);
 });
 
-test('a request is first held after the last read before a write', () => {
-  const statements = [
-    'BEGIN',
-    'SELECT 1 FROM users',
-    'SELECT stock FROM items',
-    'UPDATE items SET stock = 1',
-    'COMMIT',
-  ].map((text, event) => ({
-    request: 0,
-    statement: { text, commits: text === 'COMMIT' },
-    answer: { event },
-  }));
-  expect(holdsOf(trial('ok ok', [], statements))).toEqual([3, 4, 2]);
+test.each([
+  [
+    'JSON in a text',
+    [updated('t', { a: '{"n":0.1}' }, { a: '{"n":0.3}' })],
+    { 'value t.a.n': '0.3', 'amount t.a.n': '+0.2' },
+  ],
+  [
+    'a text that only begins like JSON',
+    [updated('t', { a: 1 }, { a: '[x' })],
+    { 'value t.a': '"[x"' },
+  ],
+  [
+    'a list',
+    [updated('t', { a: [1, 1, 2] }, { a: [3, 2, 1] })],
+    { 'value t.a[]': '3', 'removed t.a[]': '' },
+  ],
+  [
+    'an object with ids as keys',
+    [updated('t', { a: { u1: true } }, { a: { u2: null } })],
+    { 'value t.a.*': 'null', 'removed t.a.*': '' },
+  ],
+  [
+    'new times',
+    [updated('t', { a: null }, { a: ['2027-01-01 10:00', 1_798_761_700_000, '1798761700000000'] })],
+    { 'value t.a[]': 'a time,a time,a time', 'removed t.a': '' },
+  ],
+  [
+    'a foreign key',
+    [{ ...updated('t', { a: 1 }, { a: 2 }), ids: { a: 'u' } }],
+    { 'value t.a': '2' },
+  ],
+  ['a replaced row', [removed('t', { a: 1 }), added('t', { a: 2 })], { 'value t.a': '2' }],
+  [
+    'new ids, which are recognised in other columns only if they are long',
+    [
+      added('t', { id: 'abcdefgh' }, { id: 't' }),
+      added('t', { id: 'abcdefg' }, { id: 't' }),
+      added('t', { id: null }, { id: 't' }),
+      updated('u', {}, { a: 'abcdefgh', b: 'abcdefg' }),
+    ],
+    {
+      'rows t': '+3',
+      'value t.id': 'a new t,a new t,null',
+      'value u.a': 'a new t',
+      'value u.b': '"abcdefg"',
+    },
+  ],
+  [
+    'new rows with the same number',
+    Array(2).fill(added('t', { a: 'No. 7', b: 'x', c: 1 }, { c: 'u' })),
+    {
+      'rows t': '+2',
+      'value t.a': '"No. 7","No. 7"',
+      'repeats t.a': '',
+      'value t.b': '"x","x"',
+      'value t.c': '1,1',
+    },
+  ],
+  [
+    'old rows with the same number',
+    Array(2).fill(updated('t', {}, { a: 7 })),
+    { 'value t.a': '7,7' },
+  ],
+])('the facts about %s', (_, changes, expected) => {
+  const facts = [...trial('ok', changes).facts].map(([key, { values }]) => [key, values.join()]);
+  expect(Object.fromEntries(facts)).toEqual(expected);
+});
+
+test('two new rows must not share a number that differs in sequential trials', () => {
+  const bills = (...numbers) =>
+    trial(
+      'ok ok',
+      numbers.map((number) => added('bills', { number })),
+    );
+  expect(judge([bills(1, 2), bills(3, 4)], bills(5, 5)).differences).toMatchObject([
+    { aspect: 'repeats' },
+  ]);
+  expect(judge([bills(1, 1), bills(2, 2)], bills(3, 4))).toBeNull();
+  expect(judge([bills(1, 2), bills(3, 4)], bills(5, null)).differences).toMatchObject([
+    { found: ['*', 'null'] },
+  ]);
+});
+
+test('two requests may both succeed if they write only times and nulls', () => {
+  const logOut = (outcomes) =>
+    trial(outcomes, [updated('users', { token: 'a' }, { token: null, left: '2027-01-01 10:00' })]);
+  expect(judge([logOut('ok refused')], logOut('ok ok'))).toBeNull();
+});
+
+test.each(['judge', 'judgeRetry'])(
+  '%s lets both requests fail, if they leave no trace',
+  (method) => {
+    const sequences = new Sequences(true);
+    sequences.add(trial('ok ok', [added('orders', {})]));
+    expect(sequences[method](trial('refused refused', []))).toBeNull();
+    expect(sequences[method](trial('refused refused', [added('carts', {})])).cause).toBe('state');
+    expect(sequences[method](trial('refused ok', [])).cause).toBe('state');
+  },
+);
+
+test('failures are ranked by their cause, and then by what differs', () => {
+  const ranks = (cause, ...aspects) =>
+    aspects.map((aspect) => rankOf({ cause, differences: aspect ? [{ aspect }] : [] }));
+  expect(ranks('both succeed', 'amount', 'rows', null)).toEqual([0, 1, 2]);
+  expect(ranks('crash', null)).toEqual([3]);
+  expect(ranks('state', 'amount', 'rows', 'repeats', 'value')).toEqual([3, 4, 4, 5]);
 });

@@ -1,0 +1,488 @@
+/** Proves which races the search tries, what it reports, and why it leaves a race out. */
+import { program } from 'seedraft/programs';
+import { describe, expect, test } from 'vitest';
+import { FAILED, REFUSED, searchInMemory as search } from './memory-search.ts';
+
+/** These routes have races. */
+const increment = (key) => async (db) => db.set(key, (await db.get(key)) + 1);
+const deposit = increment('balance');
+const signUp = async (db, user) =>
+  (await db.get(`user:${user}`)) ? REFUSED : db.set(`user:${user}`, 'new');
+async function buy(db, user) {
+  // A user buys only once, so that only two users can race.
+  if (await db.setIfNew(`cart:${user}`, 'full')) return REFUSED;
+  return (await db.get('stock')) > 0 ? db.add('stock', -1) : REFUSED;
+}
+
+/** These have none. */
+const count = (db) => db.add('visits', 1);
+const look = (db) => db.get('balance');
+const save = (db, user) => db.set(`note:${user}`, 'saved');
+
+const data = { balance: 10, visits: 0, items: 0 };
+const TWICE = { kind: 'twice', step: 1 };
+const NONE = { twice: 0, pair: 0, users: 0, last: 0, retry: 0 };
+
+const isOk = ([statusLine]) => statusLine.includes('200');
+const described = ({ races }) => races.findings.map((one) => [one.headline, ...one.differences]);
+const notTried = ({ races }) =>
+  races.notTried.map(({ kind, name, reason }) => `${kind} ${name}: ${reason}`);
+
+/** Returns a route that calls `onOverlap` in a request that begins while another one runs. */
+function overlapping(onOverlap) {
+  let running = 0;
+  return async (db, _, tools) => {
+    const overlaps = running > 0;
+    running = overlaps ? 0 : 1;
+    if (overlaps) return onOverlap(db, tools);
+    await look(db);
+    await count(db);
+    running = 0;
+  };
+}
+
+describe('the search finds', () => {
+  test('a lost update, with the order of its statements and a plan that repeats it', async () => {
+    const result = await search({ deposit }, { data });
+    const headline = '"deposit" leaves wrong data if it is sent twice at once';
+    expect(result).toMatchObject({ verdict: 'violation', rule: 'RACE', sentence: headline });
+    expect(result.races).toMatchObject({
+      tried: { ...NONE, twice: 1, users: 1 },
+      orders: 4,
+      notes: [],
+      notTried: [],
+    });
+    expect(described(result)).toEqual([
+      [headline, 'Against the same requests in turn:', 'balance: +1 instead of +2'],
+    ]);
+    expect(result.progress).toEqual([
+      'learning the steps of the client',
+      'race 1 of 3: "deposit", twice',
+      'race 2 of 3: "deposit", users; 1 found',
+      'race 3 of 3: "deposit", last; 1 found',
+    ]);
+    const [{ race, requests, statements, alsoIn }] = result.races.findings;
+    expect([race, requests, alsoIn]).toEqual([
+      { ...TWICE, order: 1 },
+      ['first deposit', 'second deposit'],
+      [],
+    ]);
+    expect(
+      statements.map(({ request, text, hasWaited }) => [request, text.slice(0, 3), hasWaited]),
+    ).toEqual([
+      [0, 'GET', false],
+      [1, 'GET', false],
+      [1, 'SET', false],
+      [0, 'SET', false],
+    ]);
+
+    const again = await search({ deposit }, { data, only: race });
+    expect(again.races).toMatchObject({ orders: 1, findings: [{ race, headline }] });
+  });
+
+  test('the most severe race first, and each bug once', async () => {
+    const routes = { deposit, refund: deposit, signUp, stock: increment('items') };
+    const result = await search(routes, { data });
+    expect(result.races.findings.map(({ name, alsoIn }) => [name, alsoIn])).toEqual([
+      ['signUp', []],
+      ['deposit', ['refund', 'deposit + refund']],
+      ['stock', []],
+    ]);
+    expect(described(result)[0]).toEqual([
+      '"signUp" succeeds twice if it is sent twice at once',
+      'In turn, the second is refused: HTTP 409',
+    ]);
+  });
+
+  test('two bugs in the same data, if their steps send different statements', async () => {
+    const refund = (db) => db.get('rate').then(() => deposit(db));
+    const { races } = await search({ deposit, refund }, { data });
+    expect(races.findings.map(({ name }) => name)).toEqual(['deposit', 'refund']);
+  });
+
+  test.each([
+    [1, 'users', ''],
+    [4, 'last', ' for the last item'],
+    [25, 'last', ' for the last item'],
+  ])('that the last of %i items is sold to two users', async (stock, kind, suffix) => {
+    const client = async ({ step }) => isOk(await step('buy')) && step('count');
+    const result = await search({ buy, count }, { data: { ...data, stock }, client });
+    expect(described(result)).toEqual([
+      [
+        `"buy" succeeds twice if two users send it at once${suffix}`,
+        'In turn, the second is refused: HTTP 409',
+        'stock: -2 instead of -1',
+      ],
+    ]);
+    expect(result.races.tried.last).toBe(Number(kind === 'last'));
+    expect(result.races.findings[0]).toMatchObject({
+      race: { kind },
+      requests: ['buy of user 1', 'buy of user 2'],
+    });
+  });
+
+  test.each([
+    ['is refused', REFUSED, 'both succeed'],
+    ['changes nothing', undefined, 'leave wrong data'],
+  ])('a write skew whose second step %s after the first', async (_, late, verb) => {
+    const unless = (other, own) => async (db, user) =>
+      (await db.get(`${other}:${user}`)) ? late : db.set(`${own}:${user}`, true);
+    const { races } = await search({
+      ship: unless('cancelled', 'shipped'),
+      cancel: unless('shipped', 'cancelled'),
+    });
+    expect(races.findings).toMatchObject([
+      {
+        headline: `"ship" and "cancel" ${verb} if they are sent at once`,
+        requests: ['ship', 'cancel'],
+      },
+    ]);
+    expect([races.tried, races.orders]).toEqual([{ ...NONE, twice: 1, pair: 1 }, 5]);
+  });
+
+  test('a race of a toggle, whose two sequential requests change nothing', async () => {
+    const like = async (db, user) =>
+      (await db.delete(`like:${user}`)) || db.set(`like:${user}`, 'yes');
+    expect(described(await search({ like }))[0].slice(2)).toEqual([
+      'like:*: 1 new row instead of no new row',
+      '  "yes"',
+    ]);
+  });
+
+  test('a race in work that goes on after the answer', async () => {
+    async function later(db, _, { sleep }) {
+      const balance = await look(db);
+      await count(db);
+      void sleep(900)
+        .then(() => count(db))
+        .then(() => sleep(900))
+        .then(() => db.add('items', balance));
+      await db.set('balance', 0);
+    }
+    const fill = (db) => db.set('balance', 5);
+    const result = await search({ fill, later }, { data, only: { kind: 'twice', step: 2 } });
+    expect(described(result)[0].at(-1)).toBe('items: +10 instead of +5');
+  });
+
+  test.each([
+    ['throws', (_, { crash }) => crash('two at once'), 'two at once'],
+    ['exits', (_, { exit }) => exit(), 'shop-1 exits'],
+  ])('a service that %s, and goes on with the next step', async (_, end, text) => {
+    const [first, second] = described(await search({ pay: overlapping(end), deposit }, { data }));
+    expect(first.slice(0, 2)).toEqual([
+      '"pay" crashes shop-1 if it is sent twice at once',
+      expect.stringContaining(text),
+    ]);
+    expect(second[0]).toContain('"deposit" leaves wrong data');
+  });
+
+  test('a service that crashes on a sequential repetition', async () => {
+    const create = async (db, user, { crash }) =>
+      (await db.setIfNew(`user:${user}`, 1)) && crash('duplicate');
+    expect((await search({ create })).races).toMatchObject({
+      findings: [
+        { headline: '"create" crashes shop-1 if it is sent twice in turn', race: { order: 1 } },
+      ],
+      orders: 1,
+      ordersLeftOut: 0,
+      notes: [],
+    });
+  });
+});
+
+describe('a retry', () => {
+  const races = { retry: ['pay'] };
+
+  test('that takes effect again is a finding of its own, also for an allowed step', async () => {
+    const finding = [
+      '"pay" takes effect again if it is repeated after its answer was lost',
+      'The connection broke before the answer to the client. Against one request:',
+      'balance: +2 instead of +1',
+    ];
+    expect(described(await search({ pay: deposit }, { data, races })).slice(1)).toEqual([finding]);
+    const allowed = await search({ pay: deposit }, { data, races: { ...races, allow: ['pay'] } });
+    expect([described(allowed), allowed.races.findings[0].requests]).toEqual([
+      [finding],
+      ['pay', 'its retry'],
+    ]);
+  });
+
+  test('is also tried after each commit, as far as races.orders allows', async () => {
+    const pay = async (db, user) =>
+      (await db.get(`note:${user}`)) ?? count(db).then(() => save(db, user));
+    const only = { kind: 'retry', step: 1 };
+    const result = await search({ pay }, { data, races, only });
+    expect(result.races).toMatchObject({
+      orders: 3,
+      ordersLeftOut: 0,
+      notes: [],
+      findings: [{ race: { order: 2 } }],
+    });
+    expect(described(result)[0][1]).toContain('the answer of the database to a commit');
+    expect(await search({ pay }, { data, only, races: { ...races, orders: 1 } })).toMatchObject({
+      verdict: 'pass',
+      races: { orders: 1, ordersLeftOut: 2 },
+    });
+  });
+
+  test('that meets a dead service is noted', async () => {
+    const pay = (db, user, { crash }) => save(db, user).catch(() => crash('no database'));
+    const result = await search({ pay, look }, { races });
+    expect(result.races.notes).toEqual([
+      expect.stringMatching(/^"pay": a retry met no service, since shop-1 .*$/),
+    ]);
+    expect(result.races.tried.retry).toBe(1);
+  });
+});
+
+describe('the option', () => {
+  test.each([
+    ['item', 'violation'],
+    ['other', 'violation'],
+    ['items.so', 'violation'],
+    ['items', 'pass'],
+    ['items.sold', 'pass'],
+    ['items.sold[]', 'pass'],
+  ])('ignore takes %s as a whole name', async (name, verdict) => {
+    const sell = async (db) => db.set('items', { sold: [...(await db.get('items')).sold, 'one'] });
+    const options = {
+      data: { items: { sold: [] } },
+      races: { ignore: ['unused', name] },
+      only: TWICE,
+    };
+    const result = await search(
+      { sell: (db, user) => save(db, user).then(() => sell(db)) },
+      options,
+    );
+    expect(result.verdict).toBe(verdict);
+  });
+
+  test('allow exempts steps and pairs, and notes an unknown name', async () => {
+    const races = { allow: ['deposit', 'deposit + count', 'count + look', 'depot'] };
+    const result = await search({ deposit, count, look }, { data, races });
+    expect([result.verdict, result.races.notes]).toEqual([
+      'pass',
+      ['races.allow names "depot", which is no step of the client'],
+    ]);
+    expect(notTried(result)).toEqual([
+      'twice deposit: races.allow names it',
+      'twice look: it changes nothing',
+      'pair deposit + count: races.allow names it',
+    ]);
+  });
+
+  test.each([
+    [undefined, 'twice', 13, 2],
+    [3, 'twice', 4, 11],
+    [3, 'pair', 5, 24],
+  ])(
+    'orders: %s limits the held statements of a race of the kind %s',
+    async (limit, kind, orders, ordersLeftOut) => {
+      async function long(db) {
+        for (let n = 0; n < 15; n += 1) await count(db);
+      }
+      const options = { data, races: { orders: limit }, only: { kind, step: 1 } };
+      expect((await search({ long, other: long }, options)).races).toMatchObject({
+        orders,
+        ordersLeftOut,
+      });
+    },
+  );
+});
+
+test('a plan may repeat the earlier races, and reports only its own', async () => {
+  const only = { kind: 'twice', step: 2, afterOthers: true };
+  const { races } = await search({ signUp, deposit }, { data, only });
+  expect(races).toMatchObject({ tried: { ...NONE, twice: 2 }, findings: [{ name: 'deposit' }] });
+});
+
+describe('the search passes, and notes', () => {
+  const notes = async (pay) => {
+    const { verdict, races } = await search({ pay }, { data, only: TWICE });
+    expect(verdict).toBe('pass');
+    return races.notes;
+  };
+
+  test('a server error that only concurrent requests get', async () => {
+    expect(await notes(overlapping(() => FAILED))).toEqual([
+      '"pay": a request fails with a server error only at once: HTTP 500',
+    ]);
+    expect(await notes(overlapping(() => REFUSED))).toEqual([]);
+    expect(
+      await notes(async (db, user) => (await db.setIfNew(`user:${user}`, 1)) && FAILED),
+    ).toEqual([]);
+  });
+
+  test('a number that changes by another amount each time', async () => {
+    let amount = 0;
+    expect(await notes((db) => db.add('balance', ++amount))).toEqual([
+      '"pay": balance could not be compared, since the change is another one each time',
+    ]);
+  });
+
+  test('a difference that does not repeat', async () => {
+    const amounts = [5];
+    expect(await notes(overlapping((db) => db.add('visits', amounts.pop() ?? 1)))).toEqual([
+      '"pay": visits differed once, and not when that order was repeated',
+    ]);
+  });
+});
+
+describe('the search says why it has not tried', () => {
+  test('steps that read, always fail, share no data, or depend on each other', async () => {
+    const publish = async (db, user) => ((await db.get(`note:${user}`)) ? count(db) : REFUSED);
+    const result = await search(
+      { save, publish, deny: async () => ({ status: 400 }), look },
+      { data },
+    );
+    expect(result).toMatchObject({
+      verdict: 'pass',
+      restarts: 0,
+      races: { tried: { ...NONE, twice: 2, users: 1, pair: 1 } },
+    });
+    expect(notTried(result)).toEqual([
+      'twice deny: it is refused in every iteration: HTTP 400',
+      'twice look: it changes nothing',
+      'users save: they share no data',
+      'pair publish + deny: the second step needs the first',
+    ]);
+  });
+
+  test('anything, and is then inconclusive', async () => {
+    expect(await search({ look, peek: look }, { races: { retry: ['look'] } })).toMatchObject({
+      verdict: 'inconclusive',
+      reason: 'no race could be tried. "look": it changes nothing; "peek": it changes nothing',
+    });
+  });
+
+  test.each([
+    [
+      'the second step needs the first',
+      { kind: 'pair', step: 1 },
+      async ({ step }) => (await step('save')) && step('count'),
+    ],
+    [
+      'the client does not get to it',
+      TWICE,
+      ({ step, iteration }) => step(iteration === 1 ? 'count' : 'save'),
+    ],
+    [
+      'a second user does not get to it: no account',
+      { kind: 'users', step: 1 },
+      ({ step, client }) =>
+        client === 1 ? step('count') : Promise.reject(new Error('no\n account')),
+    ],
+    [
+      'for a second user, "deny" fails before it: HTTP 409',
+      { kind: 'users', step: 1 },
+      ({ step, client }) => step(client === 1 ? 'count' : 'deny'),
+    ],
+    [
+      'for a second user, it is refused: HTTP 409',
+      { kind: 'users', step: 1 },
+      ({ operation, request, client }) =>
+        operation('count', () => request(client === 1 ? 'count' : 'deny')),
+    ],
+    ['it has not ended after 180 s', TWICE, ({ step }) => step('hang')],
+    [
+      'even in turn, it gets no answer: timed out',
+      TWICE,
+      ({ operation, request }, calls = 0) =>
+        operation('count', () =>
+          calls++ === 0 ? request('count') : Promise.reject(new Error('timed out')),
+        ),
+    ],
+    [
+      'it takes too long to get to the last item. Let the setup create fewer',
+      { kind: 'last', step: 1 },
+      ({ operation }) => operation('idle', () => {}),
+    ],
+  ])('a race, if %s', async (reason, only, client) => {
+    const hang = async (db, user) => (await save(db, user)) && new Promise(() => {});
+    const { races } = await search(
+      { save, count, hang, deny: async () => REFUSED },
+      { data, only, client },
+    );
+    expect(races.notTried).toMatchObject([{ kind: only.kind, reason }]);
+  });
+});
+
+describe('the steps of a client', () => {
+  const found = ({ races }) => races.findings.map(({ name }) => name);
+
+  test('include only three rounds of a loop, and no operation within a request', async () => {
+    const loop = async ({ step }) => {
+      for (let round = 0; round < 5; round += 1) await step('look');
+    };
+    expect((await search({ look }, { client: loop })).races.steps).toEqual([
+      'look',
+      'look',
+      'look',
+    ]);
+    const client = ({ operation, step }) => operation('visit', { input: 1 }, () => step('deposit'));
+    expect(found(await search({ deposit }, { data, client, only: TWICE }))).toEqual(['visit']);
+  });
+
+  test.each([
+    [
+      'in every sixth iteration',
+      ({ iteration }) => ['deposit', 'look', 'look', 'save', 'look', 'look'][iteration % 6],
+    ],
+    ['at random', () => (Math.random() < 0.2 ? 'deposit' : 'look')],
+  ])('include one that it takes %s', async (_, choose) => {
+    const client = (given) => given.step(choose(given));
+    expect(found(await search({ deposit, look, save }, { data, client }))).toEqual(['deposit']);
+  });
+
+  test('get the same random amounts in each trial, but new random names', async () => {
+    const drawing = ({ step }) => step('route', Math.ceil(1e6 * Math.random()));
+    const options = { data, client: drawing, only: TWICE };
+    const add = async (db, amount) => db.set('balance', (await look(db)) + Number(amount));
+    const [, one, both] = /\+(\d+) instead of \+(\d+)/.exec(
+      described(await search({ route: add }, options)),
+    );
+    expect(Number(both)).toBe(2 * one);
+    expect(await search({ route: signUp }, options)).toMatchObject({
+      verdict: 'violation',
+      restarts: 0,
+    });
+    expect(await search({ route: save }, options)).toMatchObject({ verdict: 'pass', restarts: 0 });
+  });
+
+  test('belong to different iterations, if two clients would otherwise be one user', async () => {
+    const client = async ({ step, iteration }) =>
+      isOk(await step('signUp', iteration)) && step('deposit');
+    const only = { kind: 'users', step: 2 };
+    expect(found(await search({ signUp, deposit }, { data, client, only }))).toEqual(['deposit']);
+  });
+});
+
+const fail = () => Promise.reject(new Error('no way'));
+
+test.each([
+  ['programs has none. Add one', { config: { programs: { shop: program('shop') } } }],
+  ['races needs a client', { config: { client: undefined } }],
+  ["the client's file has not loaded after 300 s", { client: null }],
+  ['the client has no steps', { client: ({ request }) => request('count') }],
+  ['the client threw outside of an operation', { client: fail }],
+  [
+    'step "pay" fails even alone: no way',
+    { client: ({ operation }) => operation('pay', fail).then(fail) },
+  ],
+  ['has not ended after 600 s. Let', { client: () => new Promise(() => {}) }],
+  [
+    'after 600 s, at the step "pay". Let',
+    { client: ({ operation }) => operation('pay', () => new Promise(() => {})) },
+  ],
+  [
+    'names "pay", which is no step of the client. Use one of: count, look',
+    { races: { retry: ['count', 'pay'] } },
+  ],
+  ['the client has no race "pair" at its step 2', { only: { kind: 'pair', step: 2 } }],
+  ['a database could not be read for 60 s', { isLocked: true }],
+])("a user's mistake ends the search: %s", async (text, options) => {
+  expect(await search({ count, look }, options)).toMatchObject({
+    verdict: 'mistake',
+    reason: expect.stringContaining(text),
+  });
+});
