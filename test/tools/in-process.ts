@@ -6,8 +6,12 @@
  * commands run one after another, and code that runs beside a command sees its directory and
  * variables. Use `runSeedraft` where the process is the subject: for `serve`, `compat`, `lock` and
  * `elect`, for closed pipes, for variables that Node reads at its start, and for a handler that
- * never returns. Commands that load a user's file or start threads need the sim or the system tier.
+ * never returns. The time limit of `fuzz` counts from the start of the process, so give it
+ * `--seeds`, and no `--for`. Commands that load a user's file or start threads need the sim or the
+ * system tier.
  */
+// esbuild starts its service in the working directory of its first import, which must stay.
+import 'esbuild';
 import { Readable } from 'node:stream';
 import { execute } from '../../packages/seedraft/src/cli/execute.ts';
 import { STOP_SIGNALS } from '../../packages/seedraft/src/cli/interrupt.ts';
@@ -62,6 +66,8 @@ async function runAlone(
     replace(process.stdout, 'write', writeTo(stdout)),
     replace(process.stderr, 'write', writeTo(stderr)),
     replace(process, 'stdin', input),
+    // Vitest's hook ignores the source map of a user's bundled file.
+    replace(Error, 'prepareStackTrace', undefined),
   ];
 
   try {
