@@ -5,7 +5,7 @@
 // npm's cache. With FOLDER, the built clone is kept as FOLDER/seedraft.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +15,7 @@ const [kept] = process.argv.slice(2);
 const place = path.resolve(kept ?? mkdtempSync(path.join(tmpdir(), 'seedraft-readme-')));
 const clone = path.join(place, 'seedraft');
 
-/** A newcomer's shell lacks what `npm run soak` adds: this checkout's programs. */
+/** A newcomer's shell lacks this checkout's programs, which `npm run` adds. */
 const env = {
   ...process.env,
   PATH: process.env.PATH.split(path.delimiter)
@@ -55,7 +55,13 @@ function follow(readme) {
   assert.ok(replay, `${fuzz} prints no line that replays a seed`);
   run(replay);
 
-  const failure = rest.map(run).at(-1);
+  const [, name, scenario] = /^```yaml (\S+)\n([^`]*)```$/m.exec(beforeFix);
+  writeFileSync(path.join(clone, name), scenario);
+  // .ci/run calls `npm test` in its own clean checkout.
+  const failure = rest
+    .filter((line) => !line.startsWith('npm ci && npm test '))
+    .map(run)
+    .at(-1);
   const [, shown] = /^```text output head\n([^`]*)```$/m.exec(beforeFix);
   assert.ok(failure.startsWith(shown), "the example's output differs from the README's");
 }
