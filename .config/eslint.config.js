@@ -1,5 +1,5 @@
-// The rules that Biome lacks: those that need types, and the purity of the pure packages. Biome
-// does formatting and ordinary lint.
+// The rules that Biome and oxlint lack: the purity of the pure packages, and banned syntax. None
+// needs types. Biome does formatting and ordinary lint, and oxlint the rules that need types.
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';
@@ -51,22 +51,8 @@ export default tseslint.config(
   {
     basePath: root,
     files: ['packages/*/src/**/*.{ts,tsx}', 'sim/src/**/*.ts', 'test/**/*.ts'],
-    languageOptions: {
-      parser: tseslint.parser,
-      // One program for all: with one for each package, what they share is checked again and again.
-      parserOptions: { project: path.join(root, '.config/tsconfig.lint.json') },
-    },
-    plugins: { '@typescript-eslint': tseslint.plugin },
-    rules: {
-      '@typescript-eslint/no-floating-promises': 'error',
-      '@typescript-eslint/no-misused-promises': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': [
-        'error',
-        { considerDefaultExhaustiveForUnions: true },
-      ],
-      '@typescript-eslint/non-nullable-type-assertion-style': 'error',
-      'no-restricted-syntax': ['error', ...STYLE],
-    },
+    languageOptions: { parser: tseslint.parser },
+    rules: { 'no-restricted-syntax': ['error', ...STYLE] },
   },
   {
     basePath: root,

@@ -6,6 +6,8 @@
  * - `x.system.test.ts` needs processes, servers, browsers or compilers.
  *
  * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
+ * `x.ci.test.ts` runs a command that needs a registry or what .ci/setup installs, or a static
+ * check.
  */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
@@ -18,7 +20,7 @@ import { replaceableForks } from './vitest.pool.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** Coverage and mutation testing patch the build of a copy. All tiers then run on it as it is. */
-const isPatched = process.env.USE_BUILD !== undefined;
+const usesBuild = process.env.USE_BUILD !== undefined;
 
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
@@ -87,16 +89,16 @@ function compiledTier(
       name,
       include,
       exclude: [...EXCLUDED, ...exclude],
-      globalSetup: isPatched ? [] : path.join(root, '.config/vitest.build.ts'),
+      globalSetup: usesBuild ? [] : path.join(root, '.config/vitest.build.ts'),
       server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
     },
   };
 }
 
-const quickTier = isPatched ? compiledTier : sourceTier;
+const quickTier = usesBuild ? compiledTier : sourceTier;
 
 /** Tiers with longer files start first, so that no worker is left alone with one at the end. */
-const ORDER = ['system', 'sim', 'bookkeeping', 'quick'];
+const ORDER = ['ci', 'system', 'sim', 'bookkeeping', 'quick'];
 class SlowTiersFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = (file: TestSpecification): number => ORDER.indexOf(file.project.name);
@@ -108,8 +110,9 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      quickTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping}.test.ts']),
+      quickTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping,ci}.test.ts']),
       sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
+      compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
     ],

@@ -1,7 +1,8 @@
 /** Runs tests on a copy of the repository whose build has probes, and records what they reach. */
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
-import { type Reporter, startVitest } from 'vitest/node';
+import type { Reporter } from 'vitest/node';
 import { ROOT } from '../mutants/root.ts';
 import { copyRepository } from '../tools/repository-copy.ts';
 import { compiledFile, type Module } from './build.ts';
@@ -39,6 +40,9 @@ export async function measure(
   // The files in .config read these.
   Object.assign(process.env, { USE_BUILD: '1', PROBE_LOGS: logs });
   process.chdir(copy);
+  // `seedraft/vitest` imports the Vitest of the copy, and two of them cannot share a worker.
+  const entry = createRequire(path.join(copy, 'package.json')).resolve('vitest/node');
+  const { startVitest } = (await import(entry)) as typeof import('vitest/node');
   const vitest = await startVitest('test', filters, {
     config: '.config/vitest.config.ts',
     project: ['quick', 'sim', 'system'],

@@ -1,4 +1,6 @@
-/** Proves that probes leave code working, and record exactly what has run, even before a SIGKILL. */
+/**
+ * Proves that probes leave code working, and record exactly what has run, even before a SIGKILL.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

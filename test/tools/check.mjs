@@ -2,15 +2,11 @@
 // `npm run check [-- WORD...]` runs every step below, or those whose name has one of the words. It
 // changes no source file, goes on after a failure, and fails if any step failed.
 import { spawnSync } from 'node:child_process';
+import { STATIC_CHECKS } from './static-checks.mjs';
 
 const vitest = ['vitest', 'run', '-c', '.config/vitest.config.ts', '--project'];
 const steps = [
-  ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
-  ['format of comments', 'node', 'test/tools/comments.mjs'],
-  ['types', 'tsc', '-b'],
-  ['purity and typed rules', 'eslint', '-c', '.config/eslint.config.js', 'packages', 'sim', 'test'],
-  ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
-  ['dead code', 'knip', '-c', '.config/knip.json'],
+  ...STATIC_CHECKS,
   ['bookkeeping of planted bugs and tags', ...vitest, 'bookkeeping'],
   ['tests', ...vitest, 'quick'],
 ];

@@ -2,8 +2,7 @@
 // Tests the package as users get it. It is packed, checked by publint and attw, and installed into
 // an empty project. There `seedraft init` must write tests that pass, types that check and a config
 // that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
-// registry, or npm's cache, for the dependencies. `npm run soak -- packing` adds pnpm, yarn and
-// Jest.
+// registry, or npm's cache, for the dependencies. pnpm, yarn and Jest are tried too.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
 //   --with PACKAGE...  tests only the tools, in these versions (give it last)
@@ -299,31 +298,31 @@ async function testOtherPackageManagers() {
     );
     run(folder, 'node', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js');
   });
-  if (process.argv.includes('--git')) {
-    for (const [program, ...add] of [
-      ['npm', 'install'],
-      ['npx', '--yes', 'yarn@1.22.22', 'add'],
-    ]) {
-      await step(`${program} ${add.join(' ')} builds it from its repository`, () => {
-        const folder = emptyProject(`${program}-from-git`);
-        run(folder, program, ...add, `git+file://${root}`);
-        expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
-      });
-    }
-  }
+}
+
+async function testFromGit(program, ...add) {
+  await step(`${program} ${add.join(' ')} builds it from its repository`, () => {
+    const folder = emptyProject(`${program}-from-git`);
+    run(folder, program, ...add, `git+file://${root}`);
+    expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^PASS /);
+  });
 }
 
 try {
   mkdirSync(tarballs);
   mkdirSync(project);
   await step('pack', pack);
-  if (after('--with') !== null) await testTools([mainTarball], after('--with'));
-  else {
+  if (after('--with') !== null) {
+    await testTools([mainTarball], after('--with'));
+    // Yarn ignores our lock file, and so builds with the newest indirect dependencies.
+    await testFromGit('npx', '--yes', 'yarn@1.22.22', 'add');
+  } else {
     const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
     await checkContents(packed);
     await testTools(packed, PINNED);
     await testUsage();
     await testOtherPackageManagers();
+    await testFromGit('npm', 'install', '--prefer-offline');
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {

@@ -11,7 +11,7 @@ function fail(message) {
 }
 
 if (!existsSync(main)) {
-  // Only a clone has sources. Its .npmrc turns scripts off, so `npm pack` there cannot build.
+  // Only a clone has sources.
   fail(
     existsSync(new URL('../src', import.meta.url))
       ? 'seedraft is not built yet. Run: npm run build'
