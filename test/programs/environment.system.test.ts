@@ -58,6 +58,13 @@ test('every name of every built-in module, and every global, is pure, simulated 
   expect(unlisted).toEqual([]);
 });
 
+test('a program has no channel to a parent, although the simulator runs in a forked process', async () => {
+  expect(process.connected).toBe(true);
+  await expectLikeNode(
+    'console.log(process.send, process.disconnect, process.connected, process.channel);',
+  );
+});
+
 describe('a refusal', () => {
   test('that is not caught ends the run without blaming the program', async () => {
     await expect(

@@ -42,6 +42,11 @@ interface Template {
   readonly shared: readonly (readonly [string, unknown])[];
 }
 
+/** A forked process has these names for the channel to its parent. A program has no parent. */
+const IPC_NAMES = namesIn(
+  '_channel _disconnect _handleQueue _pendingMessage _send channel connected disconnect send',
+);
+
 const templates = new Map<string, Template>();
 
 function dataProperty(value: unknown, enumerable = true): PropertyDescriptor {
@@ -73,6 +78,7 @@ function templateOf(name: string): Template {
   const shared: (readonly [string, unknown])[] = [];
   const properties = Object.entries(Object.getOwnPropertyDescriptors(real)).flatMap(
     ([key, descriptor]) => {
+      if (name === 'process' && IPC_NAMES.includes(key)) return [];
       if (typeof real === 'function' && OF_FUNCTIONS.has(key)) return [];
       if (listed.has(key) && !pureNames.has(key)) return [refusal(key)];
       const { value, enumerable = false } = descriptor;
