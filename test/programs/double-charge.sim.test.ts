@@ -20,7 +20,6 @@ const faults = [
 const scenario = { name: 'hang', workload: { for: '2s', clients: 2, rate: 20 }, faults };
 writeFileSync(path.join(folder.path, 'hang.json'), JSON.stringify(scenario));
 
-// CI shrinks and explains smaller services (findings.sim.test.ts).
 test('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', 'hang.json', '--seeds', '2..2']);
   expect(found.text).toMatch(/^FAIL order \d-\d+ was charged 2 times/m);

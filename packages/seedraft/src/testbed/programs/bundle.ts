@@ -26,6 +26,9 @@ const EXPORT = '\nexport const seedraftPrograms = ';
 /** Limit for the `files` of all machines together, since every run folder contains them. */
 const MAX_BYTES = 32 * 1024 ** 2;
 
+/** Bundling a member takes seconds, and gives the same text for each config of this process. */
+let ownMember: string | undefined;
+
 /** Completes the bundle of the config in `file`. Throws UsageError. */
 export async function withPrograms(
   bundle: Bundle,
@@ -44,7 +47,8 @@ export async function withPrograms(
   for (const { file: name, before, member } of machinesOf(config)) {
     if (member === undefined) continue;
     const { bundleEarlierMember, bundleMember } = await import('./member-bundle.ts');
-    texts[name] ??= await bundleMember();
+    ownMember ??= await bundleMember();
+    texts[name] = ownMember;
     if (before === undefined) continue;
     texts[before] ??= await bundleEarlierMember(path.resolve(folder, before)).catch(
       (error: Error) => {
