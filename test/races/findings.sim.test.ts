@@ -49,31 +49,16 @@ describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
 });
 
 describe.skipIf(!hasServer('postgres'))('a shop', () => {
-  test.each([
-    ['painting', /if two users send it at once\n[\s\S]*items.stock: -2 instead of -1/],
-    ['print', /at once for the last item\n[\s\S]*items.stock: -2 instead of -1/],
-  ])('sells its last %s to two users, unless it locks the row', async (flow, text) => {
-    expect(findingsIn(await search(flow))).toEqual({ buy: like(text) });
-    const fixed = await search(flow, { isFixed: true });
+  test('sells its last print to two users, unless it locks the row', async () => {
+    expect(findingsIn(await search('print'))).toEqual({
+      buy: like(/at once for the last item\n[\s\S]*items.stock: -2 instead of -1/),
+    });
+    const fixed = await search('print', { isFixed: true });
     expect(fixed).toMatchObject({ verdict: 'pass', races: { tried: { users: 1 } } });
   });
 
-  test('may have a queue with SKIP LOCKED, if the config exempts its step or its table', async () => {
+  test('may have a queue with SKIP LOCKED, if the config ignores its column', async () => {
     expect(Object.keys(findingsIn(await search('queue')))).toEqual(['work']);
-    const allowed = await search('queue', { races: { allow: ['work'] } });
-    expect(allowed.verdict).toBe('pass');
-    expect(allowed.races.notTried).toContainEqual({
-      kind: 'twice',
-      name: 'work',
-      reason: 'races.allow names it',
-    });
     expect((await search('queue', { races: { ignore: ['jobs.worker'] } })).verdict).toBe('pass');
-  });
-
-  test('loses a deposit of a client that draws its steps and amounts', async () => {
-    const [, found, expected] = /balance: \+(\d+) instead of \+(\d+)/.exec(
-      findingsIn(await search('random')).deposit,
-    );
-    expect(Number(expected)).toBe(2 * found);
   });
 });

@@ -190,6 +190,18 @@ describe('the search finds', () => {
   });
 });
 
+test.each([
+  ['sale of the only item', async (db) => ((await db.delete('painting')) ? count(db) : REFUSED), 1],
+  [
+    'toggle',
+    async (db, user) => (await db.setIfNew(`like:${user}`, 'yes')) && db.delete(`like:${user}`),
+    0,
+  ],
+])('an atomic %s passes', async (_, route, users) => {
+  const result = await search({ route }, { data: { ...data, painting: 1 } });
+  expect(result).toMatchObject({ verdict: 'pass', races: { tried: { twice: 1, users } } });
+});
+
 describe('a retry', () => {
   const races = { retry: ['pay'] };
 
@@ -349,9 +361,12 @@ describe('the search says why it has not tried', () => {
   });
 
   test('anything, and is then inconclusive', async () => {
-    expect(await search({ look, peek: look }, { races: { retry: ['look'] } })).toMatchObject({
+    expect(
+      await search({ look, lost: async () => FAILED }, { races: { retry: ['look'] } }),
+    ).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'no race could be tried. "look": it changes nothing; "peek": it changes nothing',
+      reason:
+        'no race could be tried. "look": it changes nothing; "lost": it is refused in every iteration: HTTP 500',
     });
   });
 
@@ -427,6 +442,10 @@ describe('the steps of a client', () => {
     [
       'in every sixth iteration',
       ({ iteration }) => ['deposit', 'look', 'look', 'save', 'look', 'look'][iteration % 6],
+    ],
+    [
+      'rarely, after random iterations that were alike',
+      ({ iteration }) => (Math.random() > 1 || iteration % 8 > 0 ? 'look' : 'deposit'),
     ],
     ['at random', () => (Math.random() < 0.2 ? 'deposit' : 'look')],
   ])('include one that it takes %s', async (_, choose) => {

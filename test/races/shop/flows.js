@@ -24,18 +24,9 @@ export async function everything(iteration) {
   await step('bill', 'bill', { buyer: user });
 }
 
-export const painting = (iteration) =>
-  step('buy', 'buy', { item: 'painting', buyer: userOf(iteration) });
 export const print = (iteration) => step('buy', 'buy', { item: 'print', buyer: userOf(iteration) });
 
 export async function queue(iteration) {
   await step('enqueue', 'enqueue', { queue: userOf(iteration) });
   await step('work', 'work', { queue: userOf(iteration) });
-}
-
-/** As a client for `fuzz` does it. */
-export async function random() {
-  const upTo = (most) => 1 + Math.floor(Math.random() * most);
-  if (upTo(3) > 1) await step('count', 'count', {});
-  else await step('deposit', 'deposit', { account: `account ${upTo(5)}`, amount: upTo(1000) });
 }

@@ -1,5 +1,5 @@
 // Each route has a race, unless `isFixed`. It gets `sql`, which returns the rows of a statement.
-import { Redis } from 'ioredis';
+const { Redis } = process.env.REDIS ? await import('ioredis') : {};
 
 const isFixed = process.env.FIXED === 'yes';
 const lock = isFixed ? 'FOR UPDATE' : '';

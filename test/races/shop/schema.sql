@@ -10,4 +10,4 @@ CREATE TABLE invoices (id serial PRIMARY KEY, number int, buyer text);
 CREATE TABLE jobs (id serial PRIMARY KEY, queue text, worker int);
 
 INSERT INTO accounts SELECT 'account ' || n, 1000000 FROM generate_series(1, 5) n;
-INSERT INTO items VALUES ('painting', 1), ('print', 4);
+INSERT INTO items VALUES ('print', 4);
