@@ -4,8 +4,8 @@
  *
  * The working directory, the environment and the standard streams belong to the whole process. So
  * commands run one after another, and code that runs beside a command sees its directory and
- * variables. Use `runSeedraft` where the process is the subject: for `serve`, `compat`, `lock` and
- * `elect`, for closed pipes, for variables that Node reads at its start, and for a handler that
+ * variables. Use `runSeedraft` where the process is the subject: for `serve`, `compat` and the jobs
+ * of `lock`, for closed pipes, for variables that Node reads at its start, and for a handler that
  * never returns. The time limit of `fuzz` counts from the start of the process, so give it
  * `--seeds`, and no `--for`. Commands that load a user's file or start threads need the sim or the
  * system tier.

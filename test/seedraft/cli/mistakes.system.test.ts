@@ -51,9 +51,10 @@ test.skipIf(!hasServer('redis'))('races names a misspelled step', async () => {
   });
 });
 
-test('races asks for a config with programs, and for a seed', async () => {
+test('races asks for a config with programs, a seed, and a folder that it can write', async () => {
   const { cwd } = projectWith(ASKS, '');
   await expectMistake({ cwd }, ['races', '--seed', ''], /--seed: give some text/);
+  await expectMistake({ cwd }, ['races', '--out', 'app.js/runs'], /app\.js/);
   await expectMistake({ cwd }, ['races', '--config', 'none.ts'], /none\.ts does not exist/);
   await expectMistake({ cwd: import.meta.dirname }, ['races'], /needs a seedraft\.config\.ts with/);
 });

@@ -26,7 +26,7 @@ export function addTickets(command: AddCommand): void {
     .description(
       'Reserves an id for an address and prints the command that starts the new member, which ' +
         'stays a learner until `member join`. An address keeps its id unless its disk was lost. ' +
-        "A voter's address is refused.",
+        "A running voter's address is refused.",
     )
     .argument('<host:port>', 'address for other members')
     .option('--client <host:port>', 'address for clients (default: the next port)')

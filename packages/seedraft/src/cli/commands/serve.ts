@@ -201,7 +201,7 @@ function notifyParent({ node, probes, apis }: Member): void {
 }
 
 /** Returns the unparsed text of each given flag, by setting name. */
-function flagTexts(command: CliCommand): Record<string, string> {
+export function flagTexts(command: CliCommand): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const option of command.options) {
     const name = option.long!.slice(2);

@@ -1,0 +1,56 @@
+/**
+ * Proves what `debug` shows of a log and a directory, and that it forces a new cluster only with
+ * consent.
+ */
+import { Readable } from 'node:stream';
+import { expect, test } from 'vitest';
+import { ADA, notesOf, worldOf } from '../../../served/applications.ts';
+import { terminalWithMember } from './terminal.ts';
+
+test('entries show the rows that they change, from a member and from its directory', async () => {
+  const { node, data, text, json, refuses } = await terminalWithMember({
+    machine: notesOf(worldOf()),
+  });
+  await text(`call write "a\u202eb" --caller-token ${ADA}`);
+  await text(`call write "${'x'.repeat(200)}" --caller-token ${ADA}`);
+  const all = (await text(`debug entries ${node.clientAddress} --json`))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const entry = all.find(({ rows }) => rows?.[0]?.table === 'notes');
+  expect(entry.rows).toEqual([{ table: 'notes', key: 'ada', row: 'a\u202eb' }]);
+  expect(entry.date).toBeGreaterThan(Date.UTC(2020));
+  expect(all[0]).not.toHaveProperty('rows');
+
+  const one = `--from ${entry.index} --to ${entry.index}`;
+  expect(await json(`debug entries ${node.clientAddress} ${one} --json`)).toEqual(entry);
+  expect(await json(`debug entries ${data} ${one} --json`)).toEqual(entry);
+  const shown = await text(`debug entries ${data}`);
+  expect(shown).toContain(' changes [{"table":"notes","key":"ada","row":"a\\u202eb"}]\n');
+  expect(shown).toMatch(/ changes .{100}\.{3}$/m);
+  expect(shown).not.toContain('changes []');
+  expect(await text(`debug persisted ${data}`)).toMatch(
+    /^belongs to .*notes.*\nhard state +term \d+, vote for 1$/m,
+  );
+  await refuses('debug entries .', '. holds no member');
+});
+
+test('force-configuration needs --yes or the name of the cluster, typed at a terminal', async () => {
+  const { node, data, seedraft, json, refuses } = await terminalWithMember();
+  await node.stop();
+  const cluster = async () => (await json(`debug persisted ${data} --json`)).identity.clusterId;
+  const typing = (name) => {
+    const stdin = Object.assign(Readable.from([`${name}\n`]), { isTTY: true });
+    return seedraft(`debug force-configuration ${data} --cluster second`, { stdin });
+  };
+  await refuses(`debug force-configuration ${data}`, /If it goes on alone:.*nothing was changed/s);
+  await refuses(`debug force-configuration ${data} --yes --also nowhere`, 'nowhere');
+  expect([(await typing('yes')).code, await cluster()]).toEqual([64, 'seedraft']);
+  expect([(await typing('seedraft')).code, await cluster()]).toEqual([0, 'second']);
+
+  const forced = await json(
+    `debug force-configuration ${data} --yes --peer a:1 --client a:2 --jump 1e13 --json`,
+  );
+  expect(forced).toMatchObject({ oldClusterId: 'second', clusterId: await cluster(), jump: 1e13 });
+  expect(forced.start).toContain('--peer-listen a:1 --client-listen a:2');
+});
