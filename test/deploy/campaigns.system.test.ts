@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
-import { BIN } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-campaigns-'));
@@ -25,14 +25,13 @@ function bash(script: string, cwd: string, env: Record<string, string>): string 
   });
 }
 
-function merged(...files: string[]): unknown {
-  const text = execFileSync(process.execPath, [BIN, 'corpus', 'merge', ...files, '--json'], {
-    encoding: 'utf8',
-  });
-  return JSON.parse(text);
+async function merged(...files: string[]): Promise<unknown> {
+  const { code, stdout } = await runInProcess({}, 'corpus', 'merge', ...files, '--json');
+  expect(code).toBe(0);
+  return JSON.parse(stdout);
 }
 
-test('the Action: inputs become arguments, shards add up, and the summary is there', () => {
+test('the Action: inputs become arguments, shards add up, and the summary is there', async () => {
   const file = readFileSync(path.join(root, 'deploy/github-action/action.yml'), 'utf8');
   const [{ run, env }] = parse(file).runs.steps as [{ run: string; env: Record<string, string> }];
   const inputs = Object.keys(parse(file).inputs);
@@ -51,10 +50,15 @@ test('the Action: inputs become arguments, shards add up, and the summary is the
     expect(existsSync(path.join(cwd, 'seedraft-artifact/junit.xml'))).toBe(true);
     return path.join(cwd, 'seedraft-artifact/results.ndjson');
   });
-  expect(merged(...results)).toMatchObject({ seeds: '1..2', runs: 4, missing: null, failed: 0 });
+  expect(await merged(...results)).toMatchObject({
+    seeds: '1..2',
+    runs: 4,
+    missing: null,
+    failed: 0,
+  });
 });
 
-test('the Indexed Job: as many shards as completions, each with results of its own', () => {
+test('the Indexed Job: as many shards as completions, each with results of its own', async () => {
   const { spec } = parse(readFileSync(path.join(root, 'deploy/fuzz-job.yaml'), 'utf8'));
   const pod = spec.template.spec;
   // The image's user, who could not write to a volume owned by root.
@@ -89,6 +93,6 @@ test('the Indexed Job: as many shards as completions, each with results of its o
     .replace('--seeds 160000', '--seeds 16')
     .replaceAll('/results', folder);
   for (const index of ['0', '15']) bash(small, root, { JOB_COMPLETION_INDEX: index });
-  expect(merged(path.join(folder, '0.ndjson'))).toMatchObject({ seeds: '1..1' });
-  expect(merged(path.join(folder, '15.ndjson'))).toMatchObject({ seeds: '16..16' });
+  expect(await merged(path.join(folder, '0.ndjson'))).toMatchObject({ seeds: '1..1' });
+  expect(await merged(path.join(folder, '15.ndjson'))).toMatchObject({ seeds: '16..16' });
 });

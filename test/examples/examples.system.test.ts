@@ -15,13 +15,13 @@ import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { type CreateNodeOptions, createNode, simulate } from 'seedraft';
 import { connect } from 'seedraft/client';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Counter } from '../../examples/counter/counter.ts';
 import counter from '../../examples/counter/seedraft.config.ts';
 import jobQueue from '../../examples/job-queue/seedraft.config.ts';
 import twoPhaseCommit from '../../examples/two-phase-commit/seedraft.config.ts';
 import { freePort } from '../node/free-ports.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { until } from '../tools/until.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
@@ -29,7 +29,7 @@ const place = mkdtempSync(path.join(tmpdir(), 'seedraft-examples-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
 async function seedraft(cwd: string, ...args: string[]) {
-  const { code, stdout, stderr } = await runSeedraft({ cwd }, ...args);
+  const { code, stdout, stderr } = await runInProcess({ cwd }, ...args);
   return { code, text: stdout + stderr };
 }
 
@@ -301,6 +301,11 @@ describe('init', () => {
       0,
       expect.stringMatching(/Next:\n.* fuzz +finds the bug/),
     ]);
+    // The default time limit counts from the start of the process, and must not end these
+    // campaigns.
+    const now = performance.now.bind(performance);
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() - 86_400_000);
+    onTestFinished(() => clock.mockRestore());
     const fuzzed = await seedraft(folder, 'fuzz', '--workers', '1');
     expect([fuzzed.code, fuzzed.text]).toEqual([10, expect.stringMatching(/one seat a guest/)]);
     expect(fuzzed.text).toMatch(/violated in 1 run .*found without a cluster/s);

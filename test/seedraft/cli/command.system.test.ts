@@ -1,7 +1,7 @@
 /**
- * The command as a process, on the compiled code: exit codes, what goes to stdout and what to
+ * The command, on the compiled code: exit codes, what goes to stdout and what to
  * stderr, one JSON object, the line that replays a failure, the same campaign with one worker and
- * several. Everything else is tested in process.
+ * several.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 /** A folder whose name a shell would split. */
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft command '));
@@ -21,7 +22,7 @@ writeFileSync(path.join(place, 'wrong.yaml'), `name: wrong\nexpect: violation S1
 writeFileSync(path.join(place, 'ghost.yaml'), 'name: g\nfaults:\n  - { at: 1s, crash: n9 }\n');
 
 const here = { cwd: place };
-const seedraft = (...args: string[]): Promise<Exited> => runSeedraft(here, ...args);
+const seedraft = (...args: string[]): Promise<Exited> => runInProcess(here, ...args);
 
 /** Exactly one object, on one line. */
 function objectOf({ stdout }: Exited): Record<string, unknown> {
@@ -119,9 +120,13 @@ describe('fuzz', () => {
   });
 
   test('an interruption gives what had finished, and exit 130', async () => {
-    const child = spawn(process.execPath, [BIN, 'fuzz', 'short.yaml', '--seeds', '10000000'], {
-      cwd: place,
-    });
+    const child = spawn(
+      process.execPath,
+      [BIN, 'fuzz', 'short.yaml', '--seeds', '10000000', '--workers', '1'],
+      {
+        cwd: place,
+      },
+    );
     let stdout = '';
     child.stdout.on('data', (text) => {
       stdout += text;
@@ -166,7 +171,7 @@ test('a usage error names its location, exits with 64 and writes nothing', async
   const ghost = await seedraft('fuzz', 'ghost.yaml', '--seeds', '1', '--out', 'never');
   expect(ghost.code).toBe(64);
   expect(ghost.stderr).toContain('ghost.yaml:3:15: faults[0].target: there is no member n9');
-  const unknown = await seedraft('fuz', '--json');
+  const unknown = await runSeedraft(here, 'fuz', '--json');
   expect([unknown.code, objectOf(unknown).exitCode]).toEqual([64, 64]);
   expect((await seedraft('kv', 'list')).stderr).toContain('(kv has: get, put, ');
   expect(readdirSync(place)).toEqual(before);
@@ -190,27 +195,13 @@ test('help of topics and commands', async () => {
     ['exit-codes', ['130  interrupted'], ['0 ', '70 ']],
     ['kv put', ['kv put [options] <key> <value>'], []],
   ];
-  // In one process: to load all commands takes longer than to show them.
-  const asked = topics.map(
-    ([topic]) => `
-    await (await program('help')).parseAsync(['', '', 'help', ...'${topic}'.split(' ')]);
-    console.log('---');`,
-  );
-  const file = new URL('../../../packages/seedraft/dist/cli/program.js', import.meta.url);
-  const script = `import { program } from '${file}';${asked.join('')}`;
-  const { code, stdout } = await runProgram(
-    process.execPath,
-    ['--input-type=module', '-e', script],
-    here,
-  );
-  expect(code).toBe(0);
-  for (const [at, shown] of stdout.split('---\n').slice(0, -1).entries()) {
-    const [, parts, inOrder] = topics[at]!;
+  for (const [topic, parts, inOrder] of topics) {
+    const { code, stdout: shown } = await seedraft('help', ...topic.split(' '));
+    expect(code).toBe(0);
     for (const part of [...parts, ...inOrder]) expect(shown).toContain(part);
     const places = inOrder.map((part) => shown.indexOf(part));
     expect(places).toEqual([...places].sort((one, other) => one - other));
   }
-  expect(stdout.match(/^---$/gm)).toHaveLength(topics.length);
 });
 
 test('help of an unknown topic names those that exist', async () => {

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
-const script = execFileSync(process.execPath, [BIN, 'completion', 'bash'], { encoding: 'utf8' });
+const { stdout: script } = await runInProcess({}, 'completion', 'bash');
 
 test.each([
   [['fu'], 'fuzz'],

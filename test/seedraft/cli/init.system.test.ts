@@ -2,7 +2,6 @@
  * Proves that `seedraft init` writes all of its files or none, and never overwrites existing ones.
  * The tests of the examples run the generated files.
  */
-import { spawnSync } from 'node:child_process';
 import {
   lstatSync,
   mkdirSync,
@@ -19,23 +18,19 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-init-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-function init(folder: string): { code: number | null; stderr: string } {
-  const { status, stderr } = spawnSync(process.execPath, [BIN, 'init'], {
-    cwd: folder,
-    encoding: 'utf8',
-    env: { ...process.env, NO_COLOR: '1' },
-  });
-  return { code: status, stderr };
+async function init(cwd: string) {
+  const { code, stderr } = await runInProcess({ cwd }, 'init');
+  return { code, stderr };
 }
 
 describe('a package of a larger repository', () => {
-  const inRepository = (files: Record<string, string>) => {
+  const inRepository = async (files: Record<string, string>) => {
     const top = mkdtempSync(path.join(place, 'repository-'));
     const folder = path.join(top, 'apps/shop');
     mkdirSync(path.join(top, '.git'));
@@ -43,12 +38,12 @@ describe('a package of a larger repository', () => {
     mkdirSync(path.join(top, 'node_modules'));
     symlinkSync(TOP, path.join(top, 'node_modules/seedraft'));
     for (const [name, text] of Object.entries(files)) writeFileSync(path.join(top, name), text);
-    expect(init(folder)).toEqual({ code: 0, stderr: '' });
+    expect(await init(folder)).toEqual({ code: 0, stderr: '' });
     return (name: string) => readFileSync(path.join(top, name), 'utf8');
   };
 
-  test('gets its workflow at the repository root, with the package manager and Node of the project', () => {
-    const read = inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
+  test('gets its workflow at the repository root, with the package manager and Node of the project', async () => {
+    const read = await inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
     const { jobs } = parse(read('.github/workflows/seedraft-apps-shop.yml'));
     expect(jobs.fuzz.defaults.run).toEqual({ 'working-directory': 'apps/shop' });
     const [, enable, setup, install, ...rest] = jobs.fuzz.steps;
@@ -67,9 +62,9 @@ describe('a package of a larger repository', () => {
     expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
   });
 
-  test('gets a GitLab job if the repository is hosted there', () => {
+  test('gets a GitLab job if the repository is hosted there', async () => {
     const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
-    const own = inRepository({ '.git/config': config, 'yarn.lock': '' });
+    const own = await inRepository({ '.git/config': config, 'yarn.lock': '' });
     expect(parse(own('.gitlab-ci.yml')).seedraft.script).toEqual([
       'corepack enable',
       'yarn install --immutable',
@@ -77,7 +72,7 @@ describe('a package of a larger repository', () => {
       'yarn vitest run',
       'yarn seedraft fuzz --for 2m',
     ]);
-    const beside = inRepository({ '.gitlab-ci.yml': 'test: {}\n' });
+    const beside = await inRepository({ '.gitlab-ci.yml': 'test: {}\n' });
     expect(beside('.gitlab-ci.yml')).toBe('test: {}\n');
     expect(parse(beside('.gitlab/seedraft.yml')).seedraft.image).toBe('node:24');
   });
@@ -128,23 +123,23 @@ const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: st
 ];
 
 describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
-  test('is reported, and nothing is written until it is removed', () => {
+  test('is reported, and nothing is written until it is removed', async () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     put(folder);
     const before = namesIn(folder);
-    expect(init(folder)).toEqual({ code: 64, stderr: expect.stringMatching(sentence) });
+    expect(await init(folder)).toEqual({ code: 64, stderr: expect.stringMatching(sentence) });
     expect(namesIn(folder)).toEqual(before);
     remove(folder);
-    expect(init(folder)).toEqual({ code: 0, stderr: '' });
+    expect(await init(folder)).toEqual({ code: 0, stderr: '' });
     expect(namesIn(folder)).toEqual(ALL);
   });
 });
 
-test("writes the README's machine, and leaves a .gitignore as it is", () => {
+test("writes the README's machine, and leaves a .gitignore as it is", async () => {
   const folder = mkdtempSync(path.join(place, 'project-'));
   const read = (name) => readFileSync(path.resolve(folder, name), 'utf8');
   writeFileSync(path.join(folder, '.gitignore'), 'mine\n');
-  expect(init(folder)).toEqual({ code: 0, stderr: '' });
+  expect(await init(folder)).toEqual({ code: 0, stderr: '' });
   expect([read('.gitignore'), read('runs/.gitignore')]).toEqual(['mine\n', '*\n']);
 
   expect(read('machine.ts').split('\n').length).toBeLessThanOrEqual(20);
@@ -153,13 +148,13 @@ test("writes the README's machine, and leaves a .gitignore as it is", () => {
 
 test.skipIf(process.platform !== 'linux')(
   'a failed init leaves no new files, and keeps existing ones',
-  () => {
+  async () => {
     const folder = mkdtempSync(path.join(place, 'project-'));
     mkdirSync(path.join(folder, 'scenarios'));
     writeFileSync(path.join(folder, 'scenarios/mine.yaml'), 'name: mine\n');
     // Nobody, not even root, can make a folder there: the last file fails.
     symlinkSync('/proc', path.join(folder, '.github'));
-    expect(init(folder)).toEqual({
+    expect(await init(folder)).toEqual({
       code: 64,
       stderr: expect.stringMatching(
         /\.github\/workflows\/seedraft\.yml cannot be written: .+\. Nothing was written/,

@@ -6,7 +6,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BIN, runSeedraft } from '../../tools/command.ts';
+import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { NodeCluster } from '../../tools/members.ts';
 
 const KEYS = 10_500;
@@ -34,7 +35,7 @@ afterAll(async () => {
 const keyOf = (n: number): string => `user ${`${n}`.padStart(5, '0')}`;
 
 async function scan(...words: readonly string[]) {
-  const { stdout, stderr } = await runSeedraft({ env: environment }, 'kv', 'scan', ...words);
+  const { stdout, stderr } = await runInProcess({ env: environment }, 'kv', 'scan', ...words);
   return { lines: stdout.trimEnd().split('\n'), error: stderr };
 }
 

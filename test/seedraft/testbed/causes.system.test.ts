@@ -26,6 +26,7 @@ import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { runProgram, runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-causes-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -124,10 +125,10 @@ const FOLDER = 'runs/restart-seed-1';
 
 test('a pass is two lines', async () => {
   const how = project('sound', { saved: 'this.total' });
-  const fuzzed = await runSeedraft(how, ...FUZZ);
+  const fuzzed = await runInProcess(how, ...FUZZ);
   expect(fuzzed.stderr).toMatch(/^testing /);
   expect(fuzzed.stdout).toBe('PASS no rule was violated; 3 runs, --seeds 1..3\n');
-  expect((await runSeedraft(how, ...RUN)).stdout).toMatch(
+  expect((await runInProcess(how, ...RUN)).stdout).toMatch(
     /^PASS restart, seed 1, .*\n.*operations\n$/,
   );
 });
@@ -136,7 +137,7 @@ describe('a mistake', () => {
   const how = project('lossy');
 
   test('is told first, and once for all the runs that it breaks', async () => {
-    const { code, stdout } = await runSeedraft(how, ...FUZZ);
+    const { code, stdout } = await runInProcess(how, ...FUZZ);
     expect(code).toBe(10);
     expect(stdout).toMatch(
       /^FAIL apply\(1\) returned \d+ on n\d, but \d+ on n\d after it restored a snapshot\n/,
@@ -154,7 +155,7 @@ describe('a mistake', () => {
     [['fuzz', '--help']],
     [['help', 'faults']],
   ])('fits a terminal of 60 columns: %s', async (words) => {
-    const { stdout } = await runSeedraft({ ...how, env: { COLUMNS: '60' } }, ...words);
+    const { stdout } = await runInProcess({ ...how, env: { COLUMNS: '60' } }, ...words);
     expect(stdout.split('\n').length).toBeGreaterThan(8);
     // The path of this program is one word, of any length.
     expect(stdout.split('\n').filter((line) => line.length > 60 && !line.includes(ROOT))).toEqual(
@@ -165,7 +166,7 @@ describe('a mistake', () => {
   test('in the definition names its line, within 60 columns', async () => {
     const text = "import { defineMachine } from 'seedraft';\nexport default defineMachine({});";
     writeFileSync(path.join(how.cwd, 'empty.ts'), text);
-    const { stderr } = await runSeedraft(
+    const { stderr } = await runInProcess(
       { ...how, env: { COLUMNS: '60' } },
       ...RUN,
       '--config',
@@ -176,7 +177,7 @@ describe('a mistake', () => {
   });
 
   test('becomes a test that compiles, without settings of the key-value store', async () => {
-    await runSeedraft(
+    await runInProcess(
       how,
       'shrink',
       'restart.yaml',
@@ -198,7 +199,7 @@ describe('a mistake', () => {
       '--noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext'.split(' ');
     const checked = await runProgram(
       process.execPath,
-      ['node_modules/typescript/bin/tsc', ...flags, file],
+      ['node_modules/@typescript/native/bin/tsc', ...flags, file],
       how,
     );
     expect([checked.stdout, checked.code]).toEqual(['', 0]);
@@ -252,5 +253,7 @@ test('shrinking ends with a saved result at Ctrl-C in a candidate that never ret
     130,
     expect.stringContaining('interrupted: a smaller run may exist'),
   ]);
-  expect((await runSeedraft(how, 'replay', `${FOLDER}/shrunk`)).stdout).toContain('replayed: hash');
+  expect((await runInProcess(how, 'replay', `${FOLDER}/shrunk`)).stdout).toContain(
+    'replayed: hash',
+  );
 });

@@ -22,13 +22,15 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
+import { BIN, type Exited, runProgram } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-const seedraft = (cwd: string, ...args: string[]): Promise<Exited> => runSeedraft({ cwd }, ...args);
+const seedraft = (cwd: string, ...args: string[]): Promise<Exited> =>
+  runInProcess({ cwd }, ...args);
 
 /**
  * Loads the config of each folder in one process, and returns the class and message of each error.
@@ -90,7 +92,7 @@ describe('a machine with a planted bug', () => {
 
   test('replay refuses another config and names the line that works', async () => {
     const run = line.split(' replay ')[1]!;
-    appendFileSync(path.join(folder, 'seedraft.config.ts'), 'console.log();\n');
+    appendFileSync(path.join(folder, 'seedraft.config.ts'), 'export const changed = 1;\n');
     const ways = [];
     for (const flags of [[], ['--no-config']]) {
       const refused = await seedraft(folder, 'replay', run, ...flags);
@@ -117,11 +119,9 @@ describe('a machine that never returns', () => {
     const folder = hanging('sometimes', 25);
     const fuzz = (...flags: string[]): Promise<Exited> =>
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', '--verbose', ...flags);
-    const failed = await fuzz('--seeds', '12', '--unit-timeout', '3s', '--results', 'all.ndjson');
+    const failed = await fuzz('--seeds', '12', '--results', 'all.ndjson');
     expect(failed.code, failed.stdout + failed.stderr).toBe(15);
-    expect(failed.stdout).toMatch(
-      /had not ended after ([3-9]|\d{2,}) s of real time, and was aborted/,
-    );
+    expect(failed.stdout).toMatch(/has not returned after \d+ s at counter\.ts:/);
     const seed = Number(/^Replay it: .* run counted\.yaml --seed (\d+)$/m.exec(failed.stdout)?.[1]);
     // No count gets that high under the first seeds.
     expect(seed).toBeGreaterThan(1);
@@ -154,6 +154,11 @@ describe('a machine that never returns', () => {
     expect(stderr).toMatch(
       /counted\.yaml, seed 1 has been running for ([5-9]|\d{2,}) s: .* run counted\.yaml/,
     );
+    const limit = ['--seeds', '1', '--workers', '1', '--unit-timeout', '1s'];
+    expect(await seedraft(folder, 'fuzz', 'counted.yaml', ...limit)).toMatchObject({
+      code: 15,
+      stdout: expect.stringMatching(/had not ended after [1-9]\d* s of real time, and was aborted/),
+    });
     const strange = await seedraft(folder, 'fuzz', '--unit-timeout', 'soon');
     expect([strange.code, strange.stderr]).toEqual([
       64,
@@ -202,7 +207,16 @@ describe('a campaign of a protocol, merged', () => {
       "return { persist: { records: { [tx]: 'commit' }, tag: tx } };":
         "return { ...commit(tx), persist: { records: { [tx]: 'commit' } } };",
     });
-    const flags = ['--seeds', '13..13', '--results', '13.ndjson', '--config', CONFIG];
+    const flags = [
+      '--seeds',
+      '13..13',
+      '--workers',
+      '1',
+      '--results',
+      '13.ndjson',
+      '--config',
+      CONFIG,
+    ];
     expect((await seedraft(folder, 'fuzz', 'swarm', ...flags)).code).toBe(10);
     const small = ['--config', CONFIG, '--runs', '20'];
     const shrunk = await seedraft(folder, 'shrink', 'runs/swarm-seed-13', ...small);
@@ -441,7 +455,7 @@ describe('an error in a config exits with 64 and names its location', () => {
       /next of the workload threw Error: oh \(at seedraft\.config\.ts:8:23\)/,
     ],
   ];
-  test.concurrent.each(USED)('%s', async (name, config, message) => {
+  test.each(USED)('%s', async (name, config, message) => {
     const { code, stdout, stderr } = await seedraft(
       wrong(name, config),
       'run',

@@ -18,7 +18,7 @@ import {
 import { SHIVIZ_LINE, shivizLog } from '../../../packages/seedraft/src/testbed/reporters/shiviz.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-explain-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -230,7 +230,7 @@ describe('for other tools', () => {
 });
 
 describe('the command', () => {
-  const seedraft = (...args: string[]) => runSeedraft({ cwd: place }, ...args);
+  const seedraft = (...args: string[]) => runInProcess({ cwd: place }, ...args);
   writeFileSync(
     path.join(place, 'short.yaml'),
     'name: short\nworkload: { for: 300ms }\nliveness: false\n',

@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN, type Exited, type RunOptions, runProgram, runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -129,11 +130,11 @@ describe('without disk space', () => {
 
   test.runIf(FULL)('for JUnit XML, the result is reported and its exit code kept', async () => {
     const fuzz = ['fuzz', ...ONE, '--junit'];
-    const failed = await runSeedraft({ cwd: crying }, ...fuzz, '/dev/full');
+    const failed = await runInProcess({ cwd: crying }, ...fuzz, '/dev/full');
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('calm, in story, seed 1');
     expect(failed.stderr).toContain('--junit /dev/full cannot be written: the disk is full.');
-    const passed = await runSeedraft(
+    const passed = await runInProcess(
       { cwd: plain },
       'fuzz',
       'short.yaml',
@@ -154,7 +155,7 @@ describe('without disk space', () => {
     expect(failed.stdout).toContain('NOT AS EXPECTED: short, seed 1');
     expect(failed.stderr).toContain(`--junit j.xml ${nowhere}`);
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
-    const refused = await runSeedraft(
+    const refused = await runInProcess(
       { cwd: plain },
       'fuzz',
       'short.yaml',
@@ -167,7 +168,7 @@ describe('without disk space', () => {
       'error: --junit no/j.xml cannot be written: its folder does not exist; make it first.',
     );
     const other = ['--junit', 'j.xml', '--results', 'no/r.ndjson'];
-    expect((await runSeedraft({ cwd: plain }, 'fuzz', 'short.yaml', ...ONE, ...other)).code).toBe(
+    expect((await runInProcess({ cwd: plain }, 'fuzz', 'short.yaml', ...ONE, ...other)).code).toBe(
       64,
     );
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
@@ -180,7 +181,7 @@ describe('without disk space', () => {
      * more.
      */
     const fill = async (cwd: string, ...names: string[]): Promise<void> => {
-      await runSeedraft(
+      await runInProcess(
         { cwd },
         'fuzz',
         ...names,
@@ -218,7 +219,7 @@ describe('without disk space', () => {
   test.runIf(FULL)(
     'for the output, the error is reported, and the exit code is the verdict',
     async () => {
-      for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --json']) {
+      for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --workers 1 --json']) {
         const failed = await into('/dev/full', { cwd: crying }, words);
         expect(failed.code).toBe(10);
         expect(failed.stderr).toContain('standard output cannot be written: the disk is full.');
@@ -241,7 +242,7 @@ describe('shrinking', () => {
   const slow = project('slow', 100_000);
   let folder = '';
   beforeAll(async () => {
-    const { stdout } = await runSeedraft(
+    const { stdout } = await runInProcess(
       { cwd: slow },
       'run',
       'story.yaml',
@@ -280,7 +281,7 @@ describe('shrinking', () => {
     expect(text.stdout).toContain('; interrupted: a smaller run may exist');
     const kept = path.join(folder, 'shrunk');
     expect(existsSync(path.join(slow, kept, 'run.json'))).toBe(true);
-    expect((await runSeedraft({ cwd: slow }, 'replay', kept)).stdout).toContain('replayed: hash');
+    expect((await runInProcess({ cwd: slow }, 'replay', kept)).stdout).toContain('replayed: hash');
     const json = await interrupted(...words, '--json');
     expect(json.code).toBe(130);
     expect(json.stdout.trim().split('\n')).toHaveLength(1);
@@ -293,7 +294,7 @@ describe('shrinking', () => {
   });
 
   test('within fuzz --json is reported with its failure', async () => {
-    const { code, stdout } = await runSeedraft(
+    const { code, stdout } = await runInProcess(
       { cwd: crying },
       'fuzz',
       ...ONE,
@@ -308,7 +309,7 @@ describe('shrinking', () => {
 
   test('without space for its folder reports what it found', async () => {
     const before = readdirSync(path.join(crying, 'runs'));
-    const fresh = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
+    const fresh = await runInProcess({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
     const { folder: raw } = JSON.parse(fresh.stdout);
     expect(before).not.toContain(raw);
     const shrunk = await cramped({ cwd: crying }, 'shrink', raw, '--runs', '1', '--json');
@@ -348,7 +349,7 @@ describe('text of a run', () => {
     [['shrink', 'story.yaml', '--seed', '1', '--runs', '20']],
     [['explain', 'story.yaml', '--seed', '1']],
   ])('%s emits no CI commands or control codes', async (words) => {
-    const { stdout, stderr, code } = await runSeedraft(
+    const { stdout, stderr, code } = await runInProcess(
       { cwd: crying, env: { GITHUB_ACTIONS: 'true' } },
       ...words,
     );
@@ -362,7 +363,7 @@ describe('text of a run', () => {
   });
 
   test('names its last event as traces, explain and pages do, and what can be done next', async () => {
-    const run = await runSeedraft(
+    const run = await runInProcess(
       { cwd: crying },
       'run',
       'story.yaml',
@@ -374,7 +375,7 @@ describe('text of a run', () => {
     const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
     expect(run.stdout).toMatch(new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'));
     expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);
-    const explained = await runSeedraft({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
+    const explained = await runInProcess({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
     expect(explained.stdout).toMatch(new RegExp(`^#${last} `, 'm'));
   });
 });

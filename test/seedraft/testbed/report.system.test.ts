@@ -2,7 +2,6 @@
  * Proves where `seedraft report` and failing runs write their pages, what they print about them,
  * and what is refused.
  */
-import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,25 +9,12 @@ import { inflateRawSync } from 'node:zlib';
 import { unpackRecording } from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
 import type { PackedReport, Report } from '#viewer';
-import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-report-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-interface Ended {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
-
-function node(...words: string[]): Promise<Ended> {
-  return new Promise((resolve) => {
-    const options = { cwd: place, env: { ...process.env, NO_COLOR: '1' } };
-    execFile(process.execPath, words, options, (error, out, err) =>
-      resolve({ code: error === null ? 0 : Number(error.code), out, err }),
-    );
-  });
-}
+const seedraft = (...words: string[]) => runInProcess({ cwd: place }, ...words);
 
 /** What a page carries. */
 function reportIn(file: string): Report {
@@ -51,25 +37,25 @@ expect: violation S1
 writeFileSync(path.join(place, 'never.yaml'), STORY);
 
 test('a failing run leaves a page in its folder, and report draws it again', async () => {
-  const failed = await node(BIN, 'run', 'never.yaml', '--seed', '1');
+  const failed = await seedraft('run', 'never.yaml', '--seed', '1');
   const file = 'runs/never-seed-1/report.html';
-  expect(failed.out).toContain(`See it:     ${file}`);
+  expect(failed.stdout).toContain(`See it:     ${file}`);
   const [run] = reportIn(file).runs;
   expect(run?.name).toBe('raw');
   expect(run?.replay).toContain('replay runs/never-seed-1');
   rmSync(path.join(place, file));
 
-  const drawn = await node(BIN, 'report', 'runs/never-seed-1', '--json');
+  const drawn = await seedraft('report', 'runs/never-seed-1', '--json');
   expect(drawn.code).toBe(0);
-  const reported = JSON.parse(drawn.out);
+  const reported = JSON.parse(drawn.stdout);
   expect(reported).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
   expect(reported.bytes).toBeLessThan(1_000_000);
   expect(reportIn(file).runs[0]?.recording.events.length).toBe(reported.runs[0].events);
 });
 
 test('a scenario and a seed are drawn too, to the file that was named', async () => {
-  const drawn = await node(BIN, 'report', 'never.yaml', '--seed', '2', '--out', 'page.html');
-  expect(drawn.out).toMatch(/^page\.html \(\d+ kB\): raw \d+ events\n/);
+  const drawn = await seedraft('report', 'never.yaml', '--seed', '2', '--out', 'page.html');
+  expect(drawn.stdout).toMatch(/^page\.html \(\d+ kB\): raw \d+ events\n/);
   expect(reportIn('page.html').runs[0]?.recording.header.seed).toBe('2');
 });
 
@@ -77,8 +63,8 @@ test.each([
   [['report', 'never.yaml'], /To draw a run of a scenario, add its seed, such as --seed 17/],
   [['report', 'never.yaml', '--seed', '1', '--out', 'no/such/page.html'], /does not exist/],
 ])('%s is refused', async (words, why) => {
-  const refused = await node(BIN, ...words);
+  const refused = await seedraft(...words);
   expect(refused.code).toBe(64);
-  expect(refused.err).toMatch(why);
+  expect(refused.stderr).toMatch(why);
   expect(existsSync(path.join(place, 'no'))).toBe(false);
 });

@@ -11,7 +11,7 @@ import { coverageOf } from '../../../packages/seedraft/src/testbed/campaign/cove
 import { Learner } from '../../../packages/seedraft/src/testbed/steering/learner.ts';
 import { newSeedsOf } from '../../../packages/seedraft/src/testbed/steering/new-seeds.ts';
 import { ranked } from '../../../packages/seedraft/src/testbed/steering/ranking.ts';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({
   startOffset,
@@ -91,7 +91,7 @@ describe('the command', () => {
   afterAll(() => rmSync(cwd, { recursive: true }));
   const write = (name: string, text: string): void => writeFileSync(path.join(cwd, name), text);
   const read = (name: string): string => readFileSync(path.join(cwd, name), 'utf8');
-  const fuzz = (...args: string[]) => runSeedraft({ cwd }, 'fuzz', 'short.yaml', ...args);
+  const fuzz = (...args: string[]) => runInProcess({ cwd }, 'fuzz', 'short.yaml', ...args);
   const fileOf = (name: string, seeds: string[]): string =>
     JSON.stringify({ learnedSeeds: 1, scenarios: [{ name, seeds }] });
   write(
@@ -136,10 +136,18 @@ describe('the command', () => {
     write('counter.ts', machine('1001'));
     const plain = JSON.parse((await fuzz(...seeds, '--json')).stdout);
     expect(plain.failures).toMatchObject([{ seed: '122' }]);
-    const steered = await fuzz('--steer', 'seeds.json', '--seeds', '15', '--json');
+    const steered = await fuzz(
+      '--steer',
+      'seeds.json',
+      '--seeds',
+      '15',
+      '--workers',
+      '1',
+      '--json',
+    );
     expect(steered.code).toBe(10);
     const [{ folder, seed }] = JSON.parse(steered.stdout).failures;
     expect(seed).toBe('122');
-    expect((await runSeedraft({ cwd }, 'replay', folder)).stdout).toMatch(/hash \w+ agrees/);
+    expect((await runInProcess({ cwd }, 'replay', folder)).stdout).toMatch(/hash \w+ agrees/);
   });
 });

@@ -4,12 +4,16 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { runInProcess } from '../../tools/in-process.ts';
 import { TempProject } from '../../tools/temp-project.ts';
 
 const project = new TempProject('test/seedraft/testbed/verdicts');
 afterAll(() => project.remove());
 
-const seedraft = (line: string) => project.seedraft(line.split(' '));
+async function seedraft(line: string) {
+  const { code, stdout, stderr } = await runInProcess({ cwd: project.path }, ...line.split(' '));
+  return { code, text: line.includes('--json') ? stdout : stdout + stderr };
+}
 
 test('run passes, and names what it did not test and what may differ between members', async () => {
   const { code, text } = await seedraft('run early --seed 1 --config untested.mjs');
@@ -60,10 +64,10 @@ test('a machine that depends on when its file was loaded is refused', async () =
   expect(text).toMatch(/loaded.mjs:3:\d+ uses Date\(\) .* gives another result for invoice/);
 });
 
-const ENDLESS = ['fuzz calm --seeds 1', 'run calm --seed 1'];
+const ENDLESS = ['fuzz calm --seeds 1 --workers 1', 'run calm --seed 1'];
 
 test.each(ENDLESS)('%s names the line of an endless loop', async (command) => {
-  const { code, text } = await seedraft(`${command} --config endless.mjs`);
+  const { code, text } = await project.seedraft(`${command} --config endless.mjs`.split(' '));
   expect(code).toBe(15);
   expect(text).toMatch(/the command split has not returned after \d+ s at endless.mjs:5:/);
 });

@@ -22,7 +22,10 @@ function optionsFor(line) {
   const root = new CliCommand().exitOverride().use(addServe).use(addCompat);
   const [served, compat] = root.commands;
   let parsed;
-  for (const one of [served, ...compat.commands]) one.action(() => void (parsed = one));
+  for (const one of [served, ...compat.commands])
+    one.action(() => {
+      parsed = one;
+    });
   root.parse(line.split(/\s+/), { from: 'user' });
   const launchers = { raftify: raftifyLaunch, raftnode: raftnodeLaunch, uring: uringLaunch };
   if (parsed !== served) return launchers[parsed.name()](parsed.opts(), {});

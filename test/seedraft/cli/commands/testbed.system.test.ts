@@ -56,7 +56,10 @@ test('the failure of a named config is explained, drawn and shrunk, in more or l
   // Progress is due after ten seconds, so each reading of this clock is that much later.
   const now = performance.now.bind(performance);
   let skipped = 0;
-  spyOn(performance, 'now').mockImplementation(() => now() + (skipped += 10_000));
+  spyOn(performance, 'now').mockImplementation(() => {
+    skipped += 10_000;
+    return now() + skipped;
+  });
   const plain = await seedraft(`shrink ${run} --runs 3 --for 10d`);
   const flagged = await seedraft(`shrink ${run} --runs 3 --for 10d --quiet --verbose`);
   expect([plain.stderr, flagged.stderr]).toEqual([expect.stringMatching(/^run \d: down to /), '']);
