@@ -1,6 +1,6 @@
 /**
  * Proves that a request refused as too slow is never executed, even if the rest of it arrives
- * later.
+ * later, and that a client is not disconnected as stalled while it waits for its answer.
  */
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -10,7 +10,10 @@ import type * as listener from '../../packages/api/src/listener.ts';
 import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
-/** Carries out each request after a second, and returns the bodies when it is asked for them. */
+/**
+ * Carries out each request after a second, or a slow one after 90, and returns the bodies when it
+ * is asked for them.
+ */
 async function member(load: Load): Promise<readonly string[]> {
   const { HttpDialect, listen } = load('.') as typeof http & typeof listener;
   const timers = load('timers/promises') as typeof import('node:timers/promises');
@@ -22,7 +25,7 @@ async function member(load: Load): Promise<readonly string[]> {
       error: (status, code) => ({ status, body: code }),
       answer: async ({ method, body }) => {
         if (method === 'GET') resolve(done);
-        await timers.setTimeout(1000);
+        await timers.setTimeout(body.toString() === 'slow' ? 90_000 : 1000);
         done.push(body.toString());
         return { status: 200, body: 'done' };
       },
@@ -56,16 +59,20 @@ async function client(load: Load): Promise<readonly string[]> {
   return [
     await answerTo(`${post('whole')}whole`),
     await answerTo(`${post('late')}la`, 'te'),
+    await answerTo(`${post('slow')}slow`, '', 100_000),
     await answerTo('GET / HTTP/1.1\r\nhost: m1\r\n\r\n', '', 100),
   ];
 }
 
-test('a request whose end arrives after the refusal is not carried out', async () => {
+test('a request whose end arrives after the refusal is not carried out, and a slow one is answered', async () => {
   const files = ['http.ts', 'listener.ts'].map((name) => path.join(ROOT, 'packages/api/src', name));
   const imports = files.map((file, at) => `import * as own${at} from ${JSON.stringify(file)};`);
   const contents = `${imports.join('')} globalThis.OWN = { ...own0, ...own1 };`;
   const stdin = { contents, resolveDir: ROOT };
   const bundle = await bundleProgram(files[0]!, { entryPoints: [], stdin });
   const { results } = await simulated<readonly string[]>([member, client], { bundle, within: 600 });
-  expect(results).toEqual([['whole'], ['200', '408', 'none']]);
+  expect(results).toEqual([
+    ['whole', 'slow'],
+    ['200', '408', '200', 'none'],
+  ]);
 });

@@ -11,6 +11,7 @@ import {
   type Server,
   type ServerResponse,
 } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
@@ -124,6 +125,11 @@ export class HttpDialect implements Dialect {
       (request, response) => void this.#onRequest(request, response),
     );
     this.#server.timeout = stall;
+    this.#server.on('timeout', (socket: Socket) => {
+      // A client that waits for a slow request, such as a change of membership, has not stalled.
+      if (this.#busy.has(socket) && socket.writableLength === 0) socket.setTimeout(stall);
+      else socket.destroy();
+    });
 
     // Clients that close their sending side early (`| nc -N`) still get their answers.
     Object.assign(this.#server, { httpAllowHalfOpen: true });
@@ -133,7 +139,7 @@ export class HttpDialect implements Dialect {
     this.#server.emit('listening');
   }
 
-  accept(socket: Parameters<Dialect['accept']>[0]): void {
+  accept(socket: Socket): void {
     this.#server.emit('connection', socket);
   }
 
