@@ -4,11 +4,9 @@
  * connections, and clients that do not read. Answers are correct and timely, nothing is applied
  * twice, and nothing leaks. `npm run soak -- protocols` is the long version.
  */
-import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
+import { smoke } from '../tools/smoke.ts';
 
-const PROGRAM = fileURLToPath(new URL('../dist/soak/protocols.js', import.meta.url));
 const PROTOCOLS = ['raftnode', 'distraft', 'uring', 'uring socket', 'raftify', 'redis'];
 
 interface Found {
@@ -18,16 +16,9 @@ interface Found {
 }
 
 let found: readonly Found[];
-let output: string;
 
 beforeAll(async () => {
-  const stdout = await new Promise<string>((resolve) => {
-    execFile(process.execPath, [PROGRAM, '--short', '--json'], (_, out, errors) => {
-      output = errors;
-      resolve(out);
-    });
-  });
-  found = (JSON.parse(stdout || '{"found":[]}') as { found: Found[] }).found;
+  ({ found } = (await smoke('protocols', '--json')).json());
 });
 
 test.each([
@@ -43,6 +34,6 @@ test.each([
 ])('%s', (attack, protocols) => {
   const verdicts = found.filter((one) => one.attack === attack);
   const names = verdicts.map(({ protocol }) => protocol).sort();
-  expect(names, output).toEqual([...protocols].sort());
+  expect(names).toEqual([...protocols].sort());
   for (const { protocol, wrong } of verdicts) expect(wrong, protocol).toEqual([]);
 });

@@ -3,13 +3,9 @@
  * find each other again. A short form of `npm run soak -- cuts`; a machine without namespaces skips
  * it and says why, SEEDRAFT_REQUIRE=netns makes that a failure.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { whyNoHosts } from '../soak/hosts.ts';
-
-const PROGRAM = fileURLToPath(new URL('../dist/soak/cuts.js', import.meta.url));
+import { smoke } from '../tools/smoke.ts';
 
 const missing = whyNoHosts();
 if (missing !== null) {
@@ -20,13 +16,8 @@ if (missing !== null) {
 test.skipIf(missing !== null)(
   'a partitioned leader is replaced, and all members follow one leader after the partition heals',
   async () => {
-    // On a busy machine it takes longer than there.
-    const args = [PROGRAM, '--seconds', '4', '--within', '60', '--only', 'cut from', '--json'];
-    const child = spawn(process.execPath, args);
-    let out = '';
-    child.stdout.on('data', (bytes) => (out += bytes));
-    const [code] = await once(child, 'close');
-    expect(JSON.parse(out)).toMatchObject({ verdict: 'pass', lost: 0, wrong: [] });
-    expect(code).toBe(0);
+    const report = (await smoke('cuts', '--json')).json();
+    expect(report).toMatchObject({ verdict: 'pass', lost: 0, wrong: [] });
+    expect(report.results).toHaveLength(1);
   },
 );

@@ -1,8 +1,9 @@
 /**
- * `node chaos.js [--kills 200] [--state disk] [--json]`: runs `seedraft chaos`, which kills members
- * of a real cluster with SIGKILL under load, until the given number of kills is reached with three
- * members and again with five. Then it runs all faults at once for two minutes on both. The first
- * failing run ends it with that run's exit code, and leaves its files in runs/.
+ * `node chaos.js [--kills 200] [--for 120s] [--members 3,5] [--state disk] [--out runs] [--json]`:
+ * runs `seedraft chaos`, which kills members of a real cluster with SIGKILL under load, until the
+ * given number of kills is reached with three members and again with five. Then it runs all faults
+ * at once for two minutes on both. The first failing run ends it with that run's exit code, and
+ * leaves its files in runs/.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
@@ -14,6 +15,9 @@ const { values: flags } = parseArgs({
   options: {
     kills: { type: 'string', default: '200' },
     state: { type: 'string', default: 'memory' },
+    for: { type: 'string', default: '120s' },
+    members: { type: 'string', default: '3,5' },
+    out: { type: 'string', default: 'runs' },
     json: { type: 'boolean', default: false },
   },
 });
@@ -47,7 +51,9 @@ function run(total: Counters, seed: string, ...rest: string[]): void {
     command,
     'chaos',
     '--for',
-    '120s',
+    flags.for,
+    '--out',
+    flags.out,
     '--json',
     '--seed',
     seed,
@@ -73,7 +79,7 @@ const lineOf = ({ kills, elections, ok, acknowledgedWrites, lostWrites }: Counte
   `${kills} kills, ${elections} elections, ${ok} operations answered, ${acknowledgedWrites} acknowledged writes read back, ${lostWrites} lost`;
 
 const totals: Record<string, Counters> = {};
-for (const members of ['3', '5']) {
+for (const members of flags.members.split(',')) {
   const total = emptyMetrics();
   // With more frequent kills a majority is down most of the time, so nothing is written that could
   // be lost.
@@ -81,7 +87,7 @@ for (const members of ['3', '5']) {
   for (let n = 1; total.kills < goal; n += 1) run(total, `soak/${members}/${n}`, ...kills);
   totals[`${members} members, kills`] = total;
 }
-for (const members of ['3', '5']) {
+for (const members of flags.members.split(',')) {
   const total = emptyMetrics();
   run(total, `soak/all/${members}`, '-n', members);
   totals[`${members} members, everything`] = total;

@@ -11,19 +11,25 @@ import { parseArgs } from 'node:util';
 import { connect } from 'seedraft/client';
 import { type Member, ProcessCluster } from '../tools/members/processes.ts';
 import { megabytes, Report } from './report.ts';
+import { timeoutsFor } from './timeouts.ts';
 import { Writers } from './writers.ts';
 
 const { values: flags } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
+    /** Compacts the log early, and does not judge growth, which a short run cannot show. */
+    short: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
 const DURATION_MS = Number(flags.minutes) * 60_000;
-const WRITERS = 64;
+const WRITERS = flags.short ? 2 : 64;
 const KEYS = 20_000;
 const VALUE_BYTES = 256;
-const SAMPLE_MS = 1000;
+const SAMPLE_MS = flags.short ? 100 : 1000;
+const EARLY_SNAPSHOTS = { snapshot: { everyEntries: 50, keep: 10, storedBytes: 0 } };
+/** A run goes on for at most this long after its duration, until the member has caught up. */
+const OVERTIME_MS = 120_000;
 const PROGRESS_EVERY = 15;
 /**
  * Growth from the third to the last quarter of the run that counts as noise: a fraction of the
@@ -41,27 +47,37 @@ interface Sample {
 
 async function main(): Promise<number> {
   const report = new Report('endurance', flags.json);
-  const cluster = await ProcessCluster.start({ size: 3 });
+  const cluster = await ProcessCluster.start({
+    size: 3,
+    options: flags.short ? EARLY_SNAPSHOTS : {},
+  });
   const leader = await cluster.leader();
   const late = cluster.members.find((member) => member !== leader)!;
-  const client = await connect({ endpoints: cluster.endpoints });
+  const client = await connect({
+    endpoints: cluster.endpoints,
+    timeouts: timeoutsFor(flags.short),
+  });
   const samples = new Map<Member, Sample[]>(cluster.members.map((member) => [member, []]));
 
   const writers = new Writers(client.kv('endurance'), {
     writers: WRITERS,
+    pause: flags.short ? 20 : 0,
     valueBytes: VALUE_BYTES,
     key: (n) => `k${(n * 7919) % KEYS}`,
   });
   const began = performance.now();
   const elapsed = (): number => performance.now() - began;
   await late.stop();
+  const stoppedAt = Math.max(...(await statusesOf(cluster)).map(({ lastIndex }) => lastIndex));
+  const isCompacted = async () =>
+    (await statusesOf(cluster)).every(({ firstIndex }) => firstIndex > stoppedAt + 1);
   let backAt = 0;
   let caughtUpAfter = 0;
-  for (let tick = 0; elapsed() < DURATION_MS; tick += 1) {
+  for (let tick = 0; elapsed() < DURATION_MS + (caughtUpAfter === 0 ? OVERTIME_MS : 0); tick += 1) {
     await new Promise((resolve) => setTimeout(resolve, SAMPLE_MS));
     for (const [member, taken] of samples)
       if (member.isRunning) taken.push(await sample(member, elapsed()));
-    if (!late.isRunning && elapsed() >= DURATION_MS / 2) {
+    if (!late.isRunning && elapsed() >= DURATION_MS / 2 && (await isCompacted())) {
       await late.start();
       backAt = elapsed();
     }
@@ -81,7 +97,9 @@ async function main(): Promise<number> {
       return [`n${member.id}`, growthOf(taken.filter(({ at }) => at >= from))];
     }),
   );
-  const wrong = Object.entries(growth).flatMap(([name, grown]) => errorsOf(name, grown));
+  const wrong = flags.short
+    ? []
+    : Object.entries(growth).flatMap(([name, grown]) => errorsOf(name, grown));
   if (caughtUpAfter === 0) wrong.push('the member that was stopped never caught up');
   if (events.SnapshotInstalled === undefined) wrong.push('it caught up without a snapshot');
   await client.close();
@@ -97,6 +115,9 @@ async function main(): Promise<number> {
   const measurements = { writes: writers.acknowledged, rate, backAt, caughtUpAfter, growth, state };
   return report.end(line, measurements, wrong);
 }
+
+const statusesOf = (cluster: ProcessCluster) =>
+  Promise.all(cluster.running().map((member) => member.status()));
 
 async function sample(member: Member, at: number): Promise<Sample> {
   const { metrics } = await member.stats();
@@ -134,7 +155,7 @@ function growthOf(samples: readonly Sample[]): Growth {
     return [
       mean(values.slice(0, middle)),
       mean(values.slice(middle)),
-      Math.max(...values),
+      Math.max(0, ...values),
     ] as const;
   };
   return { resident: of(({ resident }) => resident), disk: of(({ disk }) => disk) };

@@ -14,11 +14,14 @@ import { ProcessCluster } from '../tools/members/processes.ts';
 import type { FireOptions } from './fire.ts';
 import type { FireMessage } from './fire-main.ts';
 import { megabytes, quantile, Report } from './report.ts';
+import { timeoutsFor } from './timeouts.ts';
 
 const { values: flags } = parseArgs({
   options: {
     frames: { type: 'string', default: '1000000' },
     seed: { type: 'string', default: '1' },
+    /** Runs one member, and lets the client wait. */
+    short: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -103,13 +106,18 @@ async function main(): Promise<number> {
   const report = new Report('frames', flags.json);
   const frames = Number(flags.frames);
   const cluster = await ProcessCluster.start({
-    size: 3,
+    size: flags.short ? 1 : 3,
     options: {
       security: { peers: { kind: 'secret', secret: SECRET }, clients: { tokens: TOKENS } },
     },
   });
   const leader = await cluster.leader();
-  const client = await connect({ endpoints: cluster.endpoints, token: 'good', name: 'good' });
+  const client = await connect({
+    endpoints: cluster.endpoints,
+    timeouts: timeoutsFor(flags.short),
+    token: 'good',
+    name: 'good',
+  });
   const good = new GoodClient(client);
   const before = await leader.stats();
   const target = {

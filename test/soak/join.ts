@@ -18,7 +18,9 @@ import { firstMembers, member, ON_DISK, ours } from '../bench/node/contestants.t
 import { Load } from '../bench/node/load.ts';
 import type { MeasuredProcess } from '../bench/node/processes.ts';
 import { freePorts } from '../node/free-ports.ts';
+import { until } from '../tools/until.ts';
 import { Report } from './report.ts';
+import { timeoutsFor } from './timeouts.ts';
 import { Writers, type Writing } from './writers.ts';
 
 const { values: flags } = parseArgs({
@@ -26,18 +28,20 @@ const { values: flags } = parseArgs({
     keys: { type: 'string', default: '2000000' },
     kept: { type: 'string' },
     profile: { type: 'string' },
+    /** Writes little, and reports times without failing for them. */
+    short: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
 const PROFILE = flags.profile ?? null;
 const KEYS = Number(flags.keys);
 const VALUE_BYTES = 400;
-const CLIENTS = 16;
+const CLIENTS = flags.short ? 1 : 16;
 const LONGEST_WRITE_MS = 300;
 const LONGEST_START_MS = 5000;
 const MAX_MEGABYTES = 400;
 /** How long clients write before a member joins, in ms. */
-const ALONE_MS = 20_000;
+const ALONE_MS = flags.short ? 0 : 20_000;
 const ALONE = 'no member joins';
 const POLL_MS = 50;
 /** A member that takes longer to start is broken. */
@@ -48,7 +52,7 @@ const BEHIND = 2000;
 const KILLED_AT = 0.05;
 /** LevelDB's log of the rows, and its size shortly before the write buffer is full. */
 const ROW_LOG = /rows-\d+.\d+\.log$/;
-const FULL_ROW_LOG_BYTES = 40e6;
+const FULL_ROW_LOG_BYTES = flags.short ? 1 : 40e6;
 /** A file of contents that has more is never written again. */
 const FULL_FILE_BYTES = 32 << 20;
 
@@ -87,6 +91,15 @@ class Members {
       if (own !== null && known !== null && known.commitIndex - own.appliedIndex < BEHIND) return;
       await this.#wait(one);
     }
+  }
+
+  /** Resolves with the statuses, once all members hold the same state. */
+  converged(): Promise<MemberStatus[]> {
+    return until('one state', async () => {
+      const all = await Promise.all(this.all.map((one) => this.#status(one)));
+      const states = new Set(all.map((one) => `${one?.appliedIndex} ${one?.stateDigest}`));
+      return states.size === 1 && all.every((one) => one !== null) && all;
+    });
   }
 
   /** Resolves when its files with matching paths reach the given size. */
@@ -164,6 +177,15 @@ async function filled(report: Report, folder: string): Promise<MeasuredProcess[]
   return members;
 }
 
+/** A small state fits into the 1,000 entries that a log keeps, and would need no snapshot. */
+async function compactLogs(members: Members, endpoints: readonly string[]): Promise<void> {
+  const client = await connect({ endpoints, maxBatch: 1, timeouts: timeoutsFor(true) });
+  await Promise.all(Array.from({ length: 1100 }, (_, n) => client.kv('filler').put(`${n}`, n)));
+  await members.converged();
+  for (const address of endpoints) await client.snapshot({ address });
+  await client.close();
+}
+
 async function main(folder: string): Promise<number> {
   const report = new Report('join', flags.json);
   const first = await filled(report, folder);
@@ -180,8 +202,11 @@ async function main(folder: string): Promise<number> {
   for (const one of first) await members.running(one);
   noteStart('all members', performance.now() - began);
 
+  if (flags.short) await compactLogs(members, endpoints);
+
   const writing: Writing = {
     writers: CLIENTS,
+    pause: flags.short ? 100 : 0,
     valueBytes: VALUE_BYTES,
     // Consecutive keys are far apart, and every key gets its turn.
     key: (n) => `key${String((n * 7_368_787) % KEYS).padStart(6, '0')}`,
@@ -221,22 +246,25 @@ async function main(folder: string): Promise<number> {
   await restart('stopped', fourth, 'SIGTERM');
   await members.caughtUp(fourth);
   const fullest = first[0]!;
-  const more = new Writers(client.kv(), { ...writing, writers: 256 });
+  const more = new Writers(client.kv(), { ...writing, writers: 16 * CLIENTS });
   await members.written(fullest, ROW_LOG, FULL_ROW_LOG_BYTES);
   // Otherwise the buffers of the others would overflow now, and their merges take the cores that
   // all members share here.
   await Promise.all([more.end(), writers.end()]);
   await restart('killed with a full write buffer', fullest, 'SIGKILL');
   for (const one of members.all) await members.caughtUp(one);
+  const statuses = await members.converged();
   await client.close();
   await members.stop();
 
   const wrong: string[] = [];
+  if (statuses.at(-1)!.snapshotIndex === 0) wrong.push('the new member has no snapshot');
   for (const [what, ms] of Object.entries(longest)) {
-    if (what !== ALONE && ms > LONGEST_WRITE_MS) wrong.push(`${what}: a write took ${ms} ms`);
+    if (!flags.short && what !== ALONE && ms > LONGEST_WRITE_MS)
+      wrong.push(`${what}: a write took ${ms} ms`);
   }
   for (const [what, ms] of Object.entries(starts)) {
-    if (ms > LONGEST_START_MS) wrong.push(`${what}: a start took ${ms} ms`);
+    if (!flags.short && ms > LONGEST_START_MS) wrong.push(`${what}: a start took ${ms} ms`);
   }
   const megabytes = Math.round(members.megabytes);
   if (megabytes > MAX_MEGABYTES) wrong.push(`a member had ${megabytes} MB of its own`);

@@ -24,9 +24,17 @@ import {
   startBank,
 } from '../bench/tables/members.ts';
 import { freePorts } from '../node/free-ports.ts';
+import { timeoutsFor } from './timeouts.ts';
 
-const { values } = parseArgs({ options: { rows: { type: 'string', default: '1000000' } } });
+const { values } = parseArgs({
+  options: {
+    rows: { type: 'string', default: '1000000' },
+    /** Starts with one member, measures briefly, and fails only for wrong results. */
+    short: { type: 'boolean', default: false },
+  },
+});
 const ROWS = Number(values.rows);
+const timeouts = timeoutsFor(values.short);
 const HEAP = ['--max-old-space-size=160'];
 const MAX_PAUSE = 250;
 const MAX_COST_RATIO = 2;
@@ -35,7 +43,7 @@ const IDLE_CPU = 0.15;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
-const { members, client } = await startBank(folder, HEAP);
+const { members, client } = await startBank(folder, HEAP, { size: values.short ? 1 : 3, timeouts });
 const endpoints = members.map((member) => member.client).join();
 const failures: string[] = [];
 
@@ -49,9 +57,9 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
   await work();
   const seconds = ((performance.now() - began) / 1000).toFixed(0);
   // The members record their last pauses.
-  await sleep(500);
+  if (!values.short) await sleep(500);
   const pauses = members.flatMap((member) => member.takePauses());
-  const [pause, own] = [0, 1].map((at) => Math.max(...pauses.map((one) => one[at]!))) as [
+  const [pause, own] = [0, 1].map((at) => Math.max(0, ...pauses.map((one) => one[at]!))) as [
     number,
     number,
   ];
@@ -59,6 +67,7 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
   console.log(
     `${name}: ${seconds} s, ${used} s of the members' CPU, longest pause ${pause} ms, ${own} ms without waiting for a core`,
   );
+  if (values.short) return;
   if (pause > MAX_PAUSE) failures.push(`${name}: a pause of ${pause} ms`);
   if (!mayElect && (await termOf()) !== term) failures.push(`${name}: an election`);
 }
@@ -66,15 +75,15 @@ async function phase(name: string, work: () => Promise<unknown>, mayElect = fals
 /** The members' CPU time for one transfer, in µs. The first round fills the caches. */
 async function costOf(accounts: number): Promise<number> {
   // LevelDB still compacts what was loaded, which is no cost of a transfer.
-  for (let last = 0; cpu() - last > IDLE_CPU; await sleep(1000)) last = cpu();
+  for (let last = 0; !values.short && cpu() - last > IDLE_CPU; await sleep(1000)) last = cpu();
   let calls = 0;
   const transfer = () => {
     calls += 1;
     return client.commands.transfer(drawTransfer(accounts));
   };
-  await rateOf(transfer, 8000);
+  await rateOf(transfer, values.short ? 0 : 8000);
   const [before, earlier] = [cpu(), calls];
-  await rateOf(transfer, 10_000);
+  await rateOf(transfer, values.short ? 100 : 10_000);
   const cost = (1e6 * (cpu() - before)) / (calls - earlier);
   console.log(
     `a transfer among ${accounts} accounts costs the members ${cost.toFixed(0)} µs of CPU`,
@@ -100,7 +109,7 @@ async function underLoad(work: () => Promise<unknown>): Promise<void> {
       await client.commands.transfer(drawTransfer(ROWS));
       longest = Math.max(longest, performance.now() - began);
       // Or these alone would take one of the cores.
-      await sleep(20);
+      await sleep(values.short ? 200 : 20);
     }
   };
   const done = work().finally(() => {
@@ -139,7 +148,7 @@ async function restore(): Promise<void> {
   await restored.until(
     ({ rows, leader }) => leader !== 0 && rows?.tables[0]?.rows === ROWS && rows.version === 1,
   );
-  const caller = await connectTo([restored]);
+  const caller = await connectTo([restored], timeouts);
   // It answers once it has built its tree from the backup.
   await caller.queries.page(0, { timeout: 600_000 });
   await checkSum(caller);
@@ -157,7 +166,7 @@ try {
     const ratio = (await costOf(ROWS)) / small;
     const line = `ten times the rows cost ${ratio.toFixed(2)} times as much`;
     console.log(line);
-    if (ratio >= MAX_COST_RATIO) failures.push(line);
+    if (!values.short && ratio >= MAX_COST_RATIO) failures.push(line);
   });
   await phase('query all rows', () => checkSum(client));
   await phase('back up', () =>

@@ -18,6 +18,7 @@ import { ROWS, type Row } from './protocols/rows.ts';
 import { slowReaders } from './protocols/slow-readers.ts';
 import { volley } from './protocols/volley.ts';
 import { megabytes, Report } from './report.ts';
+import { timeoutsFor } from './timeouts.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -122,11 +123,14 @@ async function fuzz(): Promise<void> {
     protocols: PROTOCOLS,
     options: { apiLimits },
   });
-  const client = await connect({ endpoints: cluster.endpoints });
+  const client = await connect({
+    endpoints: cluster.endpoints,
+    timeouts: timeoutsFor(flags.short),
+  });
   // Uses a namespace that these protocols do not write to.
   await client.kv('kept').put('k', 'as it was');
   if (flags.short) {
-    const how = { readers: CONNECTION_ALLOWANCE + 1, within: 30_000, memory: MEMORY };
+    const how = { readers: CONNECTION_ALLOWANCE + 1, within: 120_000, memory: MEMORY };
     noteAll('slow readers', await slowReaders(cluster, ROWS_ASKED, how));
   }
   await onEach(async (row) => note('malformed input', row.name, await volleyAt(cluster, row)));

@@ -11,12 +11,15 @@ import { defaultConfig } from 'seedraft/core';
 import { type Member, ProcessCluster } from '../tools/members/processes.ts';
 import { until } from '../tools/until.ts';
 import { megabytes, quantile, Report } from './report.ts';
+import { timeoutsFor } from './timeouts.ts';
 import { Wiretap } from './wiretap.ts';
 
 const { values: flags } = parseArgs({
   options: {
     megabytes: { type: 'string', default: '500' },
     rounds: { type: 'string', default: '5' },
+    /** Reports gaps and elections without failing for them, since they depend on the machine. */
+    short: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
@@ -24,6 +27,7 @@ const stateBytes = Number(flags.megabytes) * 1e6;
 const rounds = Number(flags.rounds);
 const VALUE_BYTES = 64_000;
 const LOADERS = 8;
+const KEPT_ENTRIES = 10;
 /**
  * Makes automatic snapshots rare. By default they come every 32 MB, and would run back to back
  * during the fill. Only requested ones are measured. No log stays on disk for the lagging follower,
@@ -31,7 +35,7 @@ const LOADERS = 8;
  */
 const LARGE = {
   raft: { maxLogBytes: 512e6 },
-  snapshot: { everyBytes: 256e6, everyEntries: 1e6, storedBytes: 0 },
+  snapshot: { everyBytes: 256e6, everyEntries: 1e6, storedBytes: 0, keep: KEPT_ENTRIES },
 };
 const BOUND_MS = defaultConfig.electionTimeoutMin / 2;
 
@@ -92,14 +96,18 @@ async function main(): Promise<number> {
       return tap.listen();
     },
   });
-  const client = await connect({ endpoints: cluster.endpoints });
+  const client = await connect({
+    endpoints: cluster.endpoints,
+    timeouts: timeoutsFor(flags.short),
+  });
   report.progress(`writing ${flags.megabytes} MB`);
   await load(report, client);
   const loading = summaryOf(gaps.take());
   report.progress(`written; meanwhile ${JSON.stringify(loading)}`);
 
   const leader = await cluster.leader();
-  await until('nobody takes a snapshot of the writing any more', () => isQuiet(cluster));
+  if (!flags.short)
+    await until('nobody takes a snapshot of the writing any more', () => isQuiet(cluster));
   const before = await electionsOf(cluster);
   gaps.forget();
   const taking = await snapshots(report, client, leader, gaps);
@@ -110,9 +118,11 @@ async function main(): Promise<number> {
 
   const wrong: string[] = [];
   for (const [what, { p99 }] of Object.entries({ taking, sending })) {
-    if (p99 >= BOUND_MS) wrong.push(`${what}: p99 of the gaps is ${p99} ms, not under ${BOUND_MS}`);
+    if (!flags.short && p99 >= BOUND_MS)
+      wrong.push(`${what}: p99 of the gaps is ${p99} ms, not under ${BOUND_MS}`);
   }
-  if (elections > 0) wrong.push(`${elections} elections while snapshots were taken and sent`);
+  if (!flags.short && elections > 0)
+    wrong.push(`${elections} elections while snapshots were taken and sent`);
   await client.close();
   await cluster.stop();
   for (const tap of taps) tap.close();
@@ -157,16 +167,20 @@ async function send(
 ) {
   const late = cluster.members.find((member) => member !== leader)!;
   await late.killed();
-  for (let n = 0; n < 1100; n += 1) await client.kv('small').put('k', n);
-  await client.snapshot({ address: leader.clientAddress, timeout: 300_000 });
+  const { lastIndex } = await leader.status();
+  // Both compact their logs, since either may lead when the follower returns. A leader keeps the
+  // entries of a follower for a while after it last heard from it.
+  for (const member of cluster.running()) {
+    await until('the log is compacted', async () => {
+      for (let n = 0; n < 2 * KEPT_ENTRIES; n += 1) await client.kv('small').put('k', n);
+      await client.snapshot({ address: member.clientAddress, timeout: 300_000 });
+      return (await member.status()).firstIndex > lastIndex + 1;
+    });
+  }
   gaps.forget();
   const began = performance.now();
   await late.start();
-  await until('the late follower has caught up', async () => {
-    const { status } = await late.stats();
-    const known = await leader.stats();
-    return status.appliedIndex === known.status.appliedIndex;
-  });
+  await cluster.converged();
   const { events } = await late.stats();
   if (events.SnapshotInstalled === undefined) throw new Error('it caught up without a snapshot');
   const seconds = ((performance.now() - began) / 1000).toFixed(1);

@@ -1,9 +1,12 @@
 /** Closed loops that write as fast as they are answered. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from 'seedraft/client';
 
 export interface Writing {
   readonly writers: number;
   readonly valueBytes: number;
+  /** The time between an answer and the next write, in ms. */
+  readonly pause?: number;
   /** Returns the key of the n-th write. */
   key(n: number): string;
 }
@@ -15,7 +18,7 @@ export class Writers {
   #isOver = false;
   readonly #done: Promise<unknown>;
 
-  constructor(kv: ReturnType<Client['kv']>, { writers, valueBytes, key }: Writing) {
+  constructor(kv: ReturnType<Client['kv']>, { writers, valueBytes, key, pause = 0 }: Writing) {
     const value = new Uint8Array(valueBytes);
     const one = async (writer: number): Promise<void> => {
       for (let n = writer; !this.#isOver; n += writers) {
@@ -24,6 +27,7 @@ export class Writers {
         await kv.put(key(n), value, { timeout: 60_000 });
         this.longest = Math.max(this.longest, performance.now() - began);
         this.acknowledged += 1;
+        if (pause > 0) await sleep(pause);
       }
     };
     this.#done = Promise.all(Array.from({ length: writers }, (_, writer) => one(writer)));

@@ -15,6 +15,7 @@ import { configuration, entries, INCARNATION, write } from '../sim/disk/fixtures
 import { TestHost } from '../sim/disk/host.ts';
 import { createMember, IDENTITY, openMember, type RealMember, Scratch } from './real-member.ts';
 
+const NOBODY = 65_534;
 const scratch = new Scratch();
 afterAll(() => scratch.remove());
 
@@ -193,12 +194,28 @@ describe('the operating system', () => {
     });
   });
 
-  // The superuser may do anything.
-  it.skipIf(process.getuid?.() === 0)('a directory without permission is refused', async () => {
-    const directory = await member();
-    chmodSync(directory, 0o500);
-    expect((await refusalOf(directory))[0]).toBe('DIRECTORY_UNUSABLE');
-    chmodSync(directory, 0o700);
+  it('a directory without permission is refused', async () => {
+    // Permissions do not bind root, so root acts as another user here.
+    const isRoot = process.geteuid() === 0;
+    if (isRoot) {
+      // That user may not be allowed to read the checkout, from which LevelDB is loaded on first
+      // use.
+      await member();
+      chmodSync(scratch.root, 0o777);
+      process.seteuid(NOBODY);
+    }
+    try {
+      const directory = await member();
+      chmodSync(directory, 0o500);
+      expect(await refusalOf(directory)).toEqual([
+        'DIRECTORY_UNUSABLE',
+        expect.stringContaining('EACCES'),
+      ]);
+      chmodSync(directory, 0o700);
+      await (await openMember(directory)).close();
+    } finally {
+      if (isRoot) process.seteuid(0);
+    }
   });
 
   it('files removed under an idle member stop it with a message', async () => {

@@ -60,7 +60,9 @@ export class BankMember {
 
   /** The pauses since the last call, in ms: whole, and without the wait for a core. */
   takePauses(): number[][] {
-    const pauses = readFileSync(this.#pauses, 'utf8').split('\n').slice(this.#takenPauses, -1);
+    const pauses = readFileSync(this.#pauses, { encoding: 'utf8', flag: 'a+' })
+      .split('\n')
+      .slice(this.#takenPauses, -1);
     this.#takenPauses += pauses.length;
     return pauses.map((line) => line.split(' ').map(Number));
   }
@@ -91,21 +93,26 @@ export class BankMember {
   }
 }
 
-export async function startBank(folder: string, nodeFlags: readonly string[] = []) {
-  const port = await freePorts(9);
-  const members = [0, 1, 2].map(
-    (n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags),
+export async function startBank(
+  folder: string,
+  nodeFlags: readonly string[] = [],
+  { size = 3, timeouts = {} } = {},
+) {
+  const port = await freePorts(3 * size);
+  const members = Array.from(
+    { length: size },
+    (_, n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags),
   );
   const list = members.map(({ peer, client }, n) => `${n + 1}=${peer}/${client}`).join();
   for (const [n, member] of members.entries()) {
     member.start(['--bootstrap', '--cluster', 'bank', '--id', `${n + 1}`, '--members', list]);
   }
   await Promise.all(members.map((member) => member.until(({ leader }) => leader !== 0)));
-  return { members, client: await connectTo(members) };
+  return { members, client: await connectTo(members, timeouts) };
 }
 
-export const connectTo = (members: readonly BankMember[]) =>
-  connect({ endpoints: members.map(({ client }) => client), machine: bank });
+export const connectTo = (members: readonly BankMember[], timeouts = {}) =>
+  connect({ endpoints: members.map(({ client }) => client), machine: bank, timeouts });
 export type BankClient = Awaited<ReturnType<typeof connectTo>>;
 
 /** Opens the accounts from `from` (included) to `before` (excluded). */

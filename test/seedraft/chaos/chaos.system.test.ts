@@ -33,7 +33,9 @@ import {
   OperationError,
   type Store,
 } from '../../../packages/seedraft/src/chaos/store.ts';
+import { ROOT } from '../../mutants/root.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
+import { smoke } from '../../tools/smoke.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-chaos-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
@@ -368,23 +370,8 @@ test('a member that ignores a stop is a finding, and is killed', async () => {
 });
 
 test('a few seconds of kills and partitions pass through every protocol, and leave the files needed to check again', async () => {
-  const { code, stdout, stderr } = await seedraft(
-    'chaos',
-    '--for',
-    '4s',
-    '--faults',
-    'kill,partition',
-    '--every',
-    '700ms',
-    '--seed',
-    '7',
-    '--json',
-    '--api',
-    CHAOS_APIS.join(','),
-    '--clients',
-    '12',
-  );
-  expect([code, stderr]).toEqual([0, '']);
+  const { stdout, stderr } = await smoke('chaos-api', '--json', '--out', place);
+  expect(stderr).toBe('');
   const result = JSON.parse(stdout) as Record<string, unknown> & { folder: string };
   expect(result).toMatchObject({
     verdict: 'pass',
@@ -401,7 +388,7 @@ test('a few seconds of kills and partitions pass through every protocol, and lea
   for (const api of CHAOS_APIS) {
     expect((result.apis as ChaosResult['apis'])[api]!.ok, api).toBeGreaterThan(0);
   }
-  const folder = path.join(place, result.folder);
+  const folder = path.resolve(ROOT, result.folder);
   for (const file of ['history.json', 'history.edn', 'ring-history.json']) {
     expect(parseOperations(readFileSync(path.join(folder, file), 'utf8')).ok).toBe(true);
   }

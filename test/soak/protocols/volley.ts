@@ -83,7 +83,9 @@ export async function volley(
     onBatch(end - from, resident[2]);
   }
 
-  const left = member.isRunning ? await connectionsLeft(member, before.sockets, ANSWER_MS) : 0;
+  const left = member.process.isRunning
+    ? await connectionsLeft(member, before.sockets, ANSWER_MS)
+    : 0;
   if (left > CONNECTION_ALLOWANCE) wrong.push(`${left} connections were left`);
   const grown = resident[1] - resident[0];
   if (grown > MEMORY_BOUND) wrong.push(`memory grew by ${megabytes(grown)} MB`);

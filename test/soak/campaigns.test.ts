@@ -1,0 +1,25 @@
+/** Proves that no campaign can rot unnoticed: a system test runs it, or it cannot run in CI. */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { CAMPAIGNS } from './campaigns.ts';
+
+const read = (...parts) => readFileSync(path.join(ROOT, ...parts), 'utf8');
+const smoked = readdirSync(path.join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
+  .filter((file) => file.endsWith('.system.test.ts'))
+  .flatMap((file) => [...read('test', file).matchAll(/\bsmoke\(\s*'([\w-]+)'/g)])
+  .map(([, name]) => name);
+
+test.each(Object.entries(CAMPAIGNS))(
+  '%s is documented, and has one smoke run or a valid reason for none',
+  (name, { command, smoke }) => {
+    expect(read('test/soak/README.md')).toContain(`\`${name}\``);
+    if (typeof smoke === 'string') expect(smoked.filter((one) => one === name)).toEqual([name]);
+    else if (smoke.none === 'is the test suite') expect(command).toMatch(/vitest\.mjs run/);
+    else {
+      const source = command.split(' ')[0].replace(/dist\/(.*)\.js$/, '$1.ts');
+      expect(read(source)).toContain("'install'");
+    }
+  },
+);

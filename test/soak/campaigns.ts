@@ -1,0 +1,172 @@
+/**
+ * Every campaign of `npm run soak`. A campaign is code that the tests also run, with more seeds,
+ * time or data.
+ */
+import { randomInt } from 'node:crypto';
+
+export interface Campaign {
+  readonly title: string;
+  /** The program, relative to the repository, and the arguments of both sizes. */
+  readonly command: string;
+  /** The arguments of the full size, where the program's defaults are not that. */
+  readonly full?: string;
+  /**
+   * The arguments of the smallest size that still does and checks the work, or the reason why no
+   * test runs the campaign. No bound on real time may decide a smoke run.
+   */
+  readonly smoke: string | { readonly none: 'installs from the registry' | 'is the test suite' };
+}
+
+const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
+const FUZZ = `${SEEDRAFT} fuzz`;
+const ONE_SEED = '--seeds 1 --workers 1';
+const FRESH_SEEDS = `--root ${randomInt(2 ** 31)}`;
+const INSTALLS = { none: 'installs from the registry' } as const;
+
+export const PROPERTY_SEED = process.env.SEEDRAFT_PROPERTIES ?? `${randomInt(2, 2 ** 31)}`;
+
+const program = (name: string): string => `test/dist/soak/${name}.js`;
+
+const example = (name: string): Campaign => ({
+  title: `the example ${name}`,
+  command: `${FUZZ} --config examples/${name}/seedraft.config.ts`,
+  full: '--seeds 100',
+  smoke: ONE_SEED,
+});
+
+export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
+  swarm: {
+    title: 'random clusters, loads and faults',
+    command: `${FUZZ} swarm`,
+    full: '--seeds 10000',
+    smoke: ONE_SEED,
+  },
+  scenarios: {
+    title: 'every shipped scenario, including the regressions',
+    command: FUZZ,
+    full: '--seeds 20',
+    smoke: `paper/figure-8 ${ONE_SEED}`,
+  },
+  counter: example('counter'),
+  'job-queue': example('job-queue'),
+  'two-phase-commit': example('two-phase-commit'),
+  tests: {
+    title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,
+    command: 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts',
+    smoke: { none: 'is the test suite' },
+  },
+  newest: {
+    title: 'the packed package with the newest test tools',
+    command: 'test/tools/packing.mjs --with vitest@latest fast-check@latest typescript@latest',
+    smoke: INSTALLS,
+  },
+  tables: {
+    title: 'a definition with tables against its model, through a migration',
+    command: `${FUZZ} swarm --config test/machine/shop.ts`,
+    full: `--seeds 2000 ${FRESH_SEEDS}`,
+    smoke: ONE_SEED,
+  },
+  applications: {
+    title: 'a definition with effects, callers, keys and live queries, through a migration',
+    command: `${FUZZ} swarm --config test/machine/box-office.ts`,
+    full: `--seeds 1000 ${FRESH_SEEDS}`,
+    smoke: ONE_SEED,
+  },
+  members: {
+    title: 'three whole members',
+    command: `${FUZZ} members`,
+    full: '--seeds 2000',
+    smoke: `apart ${ONE_SEED}`,
+  },
+  coverage: {
+    title: 'the lines that swarm and members reach',
+    command: program('coverage'),
+    smoke: '--swarm 1 --members 1 --scenario apart',
+  },
+  libraries: {
+    title: 'services with third-party libraries',
+    command: program('libraries'),
+    smoke: INSTALLS,
+  },
+  servers: {
+    title: 'bugs on real PostgreSQL and Redis, and their fixes, each seed twice',
+    command: program('servers'),
+    smoke: '--seeds 2 failover',
+  },
+  'server-bugs': {
+    title: 'public bug reports of libraries for these servers',
+    command: program('server-bugs'),
+    smoke: INSTALLS,
+  },
+  races: {
+    title: 'the known races of public applications',
+    command: program('races'),
+    smoke: INSTALLS,
+  },
+  mutants: {
+    title: 'the planted bugs',
+    command: 'test/dist/mutants/main.js',
+    smoke: '--smoke',
+  },
+  flips: {
+    title: 'changed bytes in each database of real members',
+    command: program('flips'),
+    smoke: '--flips 24',
+  },
+  damage: {
+    title: 'one flipped bit on one disk, or in one record on several',
+    command: program('damage'),
+    smoke: '--trials 30',
+  },
+  chaos: {
+    title: 'kills of real members under load, then all faults',
+    command: program('chaos'),
+    smoke: '--kills 1 --for 2s --members 3',
+  },
+  'chaos-disk': {
+    title: 'kills and all faults, with the state on disk',
+    command: `${program('chaos')} --state disk`,
+    smoke: '--kills 1 --for 2s --members 1',
+  },
+  'chaos-api': {
+    title: 'faults, through every client protocol',
+    command: `${SEEDRAFT} chaos --api native,raftnode,distraft,uring,raftify,redis`,
+    full: '--for 60s --clients 24 --rate 300',
+    smoke: '--for 4s --clients 12 --faults kill,partition --every 700ms --seed 7',
+  },
+  cuts: {
+    title: 'real partitions between hosts',
+    command: program('cuts'),
+    smoke: '--seconds 4 --within 60 --only peers',
+  },
+  frames: {
+    title: 'mutated frames at a running member',
+    command: program('frames'),
+    smoke: '--frames 200 --short',
+  },
+  protocols: {
+    title: 'every other protocol under attack',
+    command: program('protocols'),
+    smoke: '--short',
+  },
+  'snapshot-gap': {
+    title: 'heartbeats while a large state is snapshotted and sent',
+    command: program('snapshot-gap'),
+    smoke: '--megabytes 2 --rounds 1 --short',
+  },
+  join: {
+    title: 'new members and restarts with a large state on disk',
+    command: program('join'),
+    smoke: '--keys 3000 --short',
+  },
+  'large-tables': {
+    title: 'a large table with a small heap',
+    command: program('large-tables'),
+    smoke: '--rows 1000 --short',
+  },
+  endurance: {
+    title: 'writes at full speed, while a member catches up',
+    command: program('endurance'),
+    smoke: '--minutes 0 --short',
+  },
+};

@@ -1,0 +1,43 @@
+/** Proves that the campaigns on real members still start, do their work and pass. */
+import { expect, test } from 'vitest';
+import { temporaryFolder } from '../tools/members.ts';
+import { smoke } from '../tools/smoke.ts';
+
+function expectKillsAndWrites({ runs }) {
+  const [kills, everything] = Object.values(runs);
+  expect(kills.kills).toBeGreaterThan(0);
+  expect(kills.ok + everything.ok).toBeGreaterThan(0);
+}
+
+test('chaos', async () => {
+  expectKillsAndWrites((await smoke('chaos', '--json', '--out', temporaryFolder())).json());
+});
+
+test('chaos-disk', async () => {
+  expectKillsAndWrites((await smoke('chaos-disk', '--json', '--out', temporaryFolder())).json());
+});
+
+test('frames', async () => {
+  const { verdicts } = (await smoke('frames', '--json')).json();
+  expect(Object.keys(verdicts)).toEqual(
+    expect.arrayContaining(['client goodbye BAD_FRAME', 'proven peer closed']),
+  );
+});
+
+test('snapshot-gap', async () => {
+  const { stateBytes, sending } = (await smoke('snapshot-gap', '--json')).json();
+  expect(stateBytes).toBeGreaterThan(2e6);
+  expect(sending.gaps).toBeGreaterThan(0);
+});
+
+test('join', async () => {
+  expect(Object.keys((await smoke('join', '--json')).json().starts)).toHaveLength(4);
+});
+
+test('large-tables', async () => {
+  expect((await smoke('large-tables')).stdout).toMatch(/^upgrade and migrate: .*^restore: /ms);
+});
+
+test('endurance', async () => {
+  expect((await smoke('endurance', '--json')).json().writes).toBeGreaterThan(0);
+});

@@ -1,0 +1,48 @@
+/** Proves that the campaigns in the simulator still start, do their work and pass. */
+import { expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
+import { hasServer } from '../servers/installed.ts';
+import { runProgram } from '../tools/command.ts';
+import { smoke } from '../tools/smoke.ts';
+import { CAMPAIGNS } from './campaigns.ts';
+
+const soak = (...args) =>
+  runProgram(process.execPath, ['test/dist/soak/main.js', ...args], { cwd: ROOT });
+
+test('the workflow gets the name of every campaign, and the exit code of one that fails', async () => {
+  expect(JSON.parse((await soak('--list')).stdout)).toEqual(Object.keys(CAMPAIGNS));
+  expect(await soak('swarm', '--seeds', 'many')).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining('swarm: exit code 64'),
+  });
+});
+
+async function expectPassedRuns(campaign) {
+  expect((await campaign).json().passed).toBeGreaterThan(0);
+}
+
+test('swarm', () => expectPassedRuns(smoke('swarm', '--json')));
+test('scenarios', () => expectPassedRuns(smoke('scenarios', '--json')));
+test('counter', () => expectPassedRuns(smoke('counter', '--json')));
+test('job-queue', () => expectPassedRuns(smoke('job-queue', '--json')));
+test('two-phase-commit', () => expectPassedRuns(smoke('two-phase-commit', '--json')));
+test('tables', () => expectPassedRuns(smoke('tables', '--json')));
+test('applications', () => expectPassedRuns(smoke('applications', '--json')));
+test('members', () => expectPassedRuns(smoke('members', '--json')));
+
+test('coverage', async () => {
+  const { packages } = (await smoke('coverage', '--json')).json();
+  expect(packages).toHaveLength(4);
+  for (const { name, lines, reached } of packages) {
+    expect(reached, name).toBeGreaterThan(lines / 10);
+    expect(reached, name).toBeLessThan(lines);
+  }
+});
+
+test.skipIf(!hasServer('postgres'))('servers', async () => {
+  expect((await smoke('servers')).stdout).toMatch(/found by seed \d.* run twice; 0 problems/);
+});
+
+test('mutants', async () => {
+  expect((await smoke('mutants')).stdout).toMatch(/^([1-9]\d*) of \1 mutants killed/m);
+});
