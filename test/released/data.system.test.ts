@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { KvMachine, scan } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
-import { runProgram, runSeedraft } from '../tools/command.ts';
+import { runProgram } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-data-'));
@@ -69,6 +70,6 @@ test('a backup of a released version is restored', async () => {
   const data = path.join(place, 'restored');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
   const restore = ['restore', here('released.backup'), '--data', data, ...members];
-  expect(await runSeedraft({}, ...restore)).toMatchObject({ code: 0 });
+  expect(await runInProcess({}, ...restore)).toMatchObject({ code: 0 });
   await expectKeys(data);
 });

@@ -9,8 +9,9 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
 import { readBackup } from '../../packages/store/src/level/index.ts';
-import { runProgram, runSeedraft } from '../tools/command.ts';
-import { freeAddress, temporaryFolder } from '../tools/members.ts';
+import { runProgram } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
+import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
@@ -49,11 +50,8 @@ const jobs = ({ defineMachine, reject }) =>
     },
   });
 
-async function start(version, options) {
-  const node = await version.createNode({ machine: jobs(version), log: () => {}, ...options });
-  onTestFinished(() => node.stop());
-  return node;
-}
+const start = (version, options) =>
+  startMember({ machine: jobs(version), ...options }, version.createNode);
 
 const placeOf = async (id) => ({
   id,
@@ -129,7 +127,7 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
       await before.queries.started(),
     );
     const reason = expect.stringContaining('65537 shared objects and references of 16 bits');
-    expect(await runSeedraft({}, 'backup', '--check', reversed)).toMatchObject({
+    expect(await runInProcess({}, 'backup', '--check', reversed)).toMatchObject({
       code: 1,
       stderr: reason,
     });
@@ -154,7 +152,7 @@ describe.skipIf(released === null)('a definition of 0.3.0', () => {
       await agree();
     }
     await until('a comparison', () => nodes.every((one) => one.status().comparedIndex > 0));
-    const { stdout } = await runSeedraft({}, 'status', '--endpoints', places[0].clientAddress);
+    const { stdout } = await runInProcess({}, 'status', '--endpoints', places[0].clientAddress);
     expect(stdout).toMatch(/feature level 1\. Until level 3, .* level raise/s);
 
     const client = await connect({ endpoints: [places[0].clientAddress] });

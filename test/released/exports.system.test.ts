@@ -10,7 +10,7 @@ import { releasedBuild } from './build.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const released = await releasedBuild();
-const latest = await releasedBuild('0.2.0');
+const later = [await releasedBuild('0.2.0'), await releasedBuild('0.4.0')];
 
 /** The files with the types of each module of a package, by the module's path. */
 function modulesOf(folder: string): [module: string, types: string][] {
@@ -20,7 +20,7 @@ function modulesOf(folder: string): [module: string, types: string][] {
     .map(([module, { types }]) => [module, path.join(folder, types!)]);
 }
 
-test.skipIf(released === null || latest === null)(
+test.skipIf(released === null || later.includes(null))(
   'every export of the released versions still exists',
   () => {
     const now = new Map(modulesOf(root));
@@ -36,13 +36,13 @@ test.skipIf(released === null || latest === null)(
       });
     });
     // Since 0.2.0 there is one package.
-    for (const [today, before] of modulesOf(latest!)) {
+    for (const [today, before] of later.flatMap(modulesOf)) {
       pairs.push({ today, before, after: now.get(today) ?? 'missing' });
     }
 
     const program = ts.createProgram(
       pairs.flatMap(({ before, after }) => [before, after]),
-      { module: ts.ModuleKind.NodeNext, skipLibCheck: true, noEmit: true },
+      { module: ts.ModuleKind.NodeNext, skipLibCheck: true, noEmit: true, noLib: true, types: [] },
     );
     const checker = program.getTypeChecker();
     const namesIn = (file: string): string[] => {

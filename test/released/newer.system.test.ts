@@ -5,7 +5,7 @@ import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterAll, expect, test } from 'vitest';
 import { encodePiece, HEADER } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { encodeBackup, writeBackup } from '../../packages/store/src/level/backup-file.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-newer-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -31,7 +31,7 @@ test('a backup of a cluster at a higher feature level', async () => {
 
   const data = path.join(place, 'data');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
-  expect(await runSeedraft({}, 'restore', file, '--data', data, ...members)).toMatchObject({
+  expect(await runInProcess({}, 'restore', file, '--data', data, ...members)).toMatchObject({
     code: 64,
     stderr: expect.stringMatching(/feature level 5, .* reads 4: use seedraft 9\.1\.0 or newer/),
   });

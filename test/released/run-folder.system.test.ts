@@ -4,7 +4,7 @@ import path from 'node:path';
 import { run } from 'seedraft/sim';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readRecordedRun } from '../../packages/seedraft/src/testbed/run-folder/read.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 
 let place = '';
 beforeAll(() => {
@@ -13,7 +13,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(place, { recursive: true }));
 
-const seedraft = (...args) => runSeedraft({ cwd: place }, ...args);
+const seedraft = (...args) => runInProcess({ cwd: place }, ...args);
 
 test('shrink, explain and report run its plan, and say what has changed', async () => {
   const { rule } = run(readRecordedRun(path.join(place, 'old')).plan);

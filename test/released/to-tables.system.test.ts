@@ -10,7 +10,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { convertToTables } from '#machine';
 import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
 import { documented } from '../served/documented.ts';
-import { runProgram, runSeedraft } from '../tools/command.ts';
+import { runProgram } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { importReleased, releasedBuild } from './build.ts';
 
@@ -69,7 +70,7 @@ test.skipIf(released === null)(
       path.join(cwd, 'app.ts'),
       `import * as seedraft from 'seedraft';\nexport default (${withTables})(seedraft);`,
     );
-    const seedraft = (line) => runSeedraft({ cwd }, ...line.split(' '));
+    const seedraft = (line) => runInProcess({ cwd }, ...line.split(' '));
     const restore = (file) =>
       seedraft(
         `restore ${file} --machine app.ts --data new --cluster new --members 1=${address}/${clientAddress}`,
@@ -78,7 +79,7 @@ test.skipIf(released === null)(
     expect([refused.code, existsSync(path.join(cwd, 'new'))]).toEqual([64, false]);
     const [, remedy] = /(migrate BACKUP [^`]*)`/.exec(refused.stderr.replace(/\s+/g, ' '));
     expect(
-      await runSeedraft({ cwd }, ...documented(remedy.replace('FILE', 'app.ts'))),
+      await runInProcess({ cwd }, ...documented(remedy.replace('FILE', 'app.ts'))),
     ).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(

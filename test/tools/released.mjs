@@ -22,6 +22,7 @@ const RELEASES = {
   '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
   '0.2.0': 'a116c6b51546419a02f8ed8ab863270a41b8bf4a',
   '0.3.0': '7ba6c9c1ee6645e2a3f4c883b8708102b842fa95',
+  '0.4.0': '7bd073ae0db2d585b9aa84dbd1cc1caaf1487b4f',
 };
 const asked = process.argv[2] ?? '0.1.0';
 const COMMIT = /^[0-9a-f]{7,40}$/.test(asked) ? asked : RELEASES[asked];

@@ -14,8 +14,9 @@ export function temporaryFolder() {
   return folder;
 }
 
-export async function startMember(options) {
-  const node = await createNode({
+/** `create` may be the `createNode` of a released version. */
+export async function startMember(options, create = createNode) {
+  const node = await create({
     address: await freeAddress(),
     clientAddress: await freeAddress(),
     data: options.data ?? temporaryFolder(),
