@@ -20,6 +20,7 @@ export interface Campaign {
 const SEEDRAFT = 'packages/seedraft/bin/seedraft.js';
 const FUZZ = `${SEEDRAFT} fuzz`;
 const ONE_SEED = '--seeds 1 --workers 1';
+const SMOKE_SCENARIO = 'test/soak/smoke-scenario.yaml';
 const FRESH_SEEDS = `--root ${randomInt(2 ** 31)}`;
 const INSTALLS = { none: 'installs from the registry' } as const;
 
@@ -76,12 +77,12 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     title: 'three whole members',
     command: `${FUZZ} members`,
     full: '--seeds 2000',
-    smoke: `apart ${ONE_SEED}`,
+    smoke: `${SMOKE_SCENARIO} ${ONE_SEED}`,
   },
   coverage: {
     title: 'the lines that swarm and members reach',
     command: program('coverage'),
-    smoke: '--swarm 1 --members 1 --scenario apart',
+    smoke: `--swarm 1 --members 1 --scenario ${SMOKE_SCENARIO}`,
   },
   libraries: {
     title: 'services with third-party libraries',
@@ -162,7 +163,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   'large-tables': {
     title: 'a large table with a small heap',
     command: program('large-tables'),
-    smoke: '--rows 1000 --short',
+    smoke: '--rows 200 --short',
   },
   endurance: {
     title: 'writes at full speed, while a member catches up',

@@ -35,6 +35,11 @@ const { values } = parseArgs({
 });
 const ROWS = Number(values.rows);
 const timeouts = timeoutsFor(values.short);
+/**
+ * A handler gets a quarter of the election timeout. A short run has a single voter, which needs no
+ * election, so its timeout can be long.
+ */
+const flags = values.short ? ['--election-timeout', '60s'] : [];
 const HEAP = ['--max-old-space-size=160'];
 const MAX_PAUSE = 250;
 const MAX_COST_RATIO = 2;
@@ -43,7 +48,11 @@ const IDLE_CPU = 0.15;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-tables-'));
 const backup = path.join(folder, 'bank.backup');
-const { members, client } = await startBank(folder, HEAP, { size: values.short ? 1 : 3, timeouts });
+const { members, client } = await startBank(folder, HEAP, {
+  size: values.short ? 1 : 3,
+  timeouts,
+  flags,
+});
 const endpoints = members.map((member) => member.client).join();
 const failures: string[] = [];
 
@@ -120,9 +129,9 @@ async function underLoad(work: () => Promise<unknown>): Promise<void> {
 }
 
 async function addMember(): Promise<void> {
-  const added = new BankMember(path.join(folder, 'n4'), await freePorts(3), HEAP);
+  const added = new BankMember(path.join(folder, 'n4'), await freePorts(3), HEAP, flags);
   const { appliedIndex } = await members[0]!.until(() => true);
-  added.start(['--join', endpoints]);
+  added.start(['--join', endpoints, ...(values.short ? ['--learner'] : [])]);
   members.push(added);
   await added.until((status) => status.appliedIndex >= appliedIndex);
 }
@@ -140,7 +149,7 @@ async function migrate(): Promise<void> {
 }
 
 async function restore(): Promise<void> {
-  const restored = new BankMember(path.join(folder, 'restored'), await freePorts(3), HEAP);
+  const restored = new BankMember(path.join(folder, 'restored'), await freePorts(3), HEAP, flags);
   const addresses = ['--members', `1=${restored.peer}/${restored.client}`, '--id', '1'];
   await seedraft('restore', backup, '--machine', MACHINE, '--data', restored.data, ...addresses);
   restored.start([]);

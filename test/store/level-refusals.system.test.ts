@@ -206,12 +206,16 @@ describe('the operating system', () => {
     }
     try {
       const directory = await member();
-      chmodSync(directory, 0o500);
-      expect(await refusalOf(directory)).toEqual([
-        'DIRECTORY_UNUSABLE',
-        expect.stringContaining('EACCES'),
-      ]);
-      chmodSync(directory, 0o700);
+      const files = ['', ...readdirSync(directory, { recursive: true })];
+      const chmodAll = (mode) => {
+        for (const file of files) chmodSync(path.join(directory, file), mode);
+      };
+      const refused = ['DIRECTORY_UNUSABLE', expect.stringMatching(/EACCES|Permission denied/)];
+      chmodAll(0o500);
+      expect(await refusalOf(directory)).toEqual(refused);
+      chmodSync(directory, 0);
+      expect(await refusalOf(directory)).toEqual(refused);
+      chmodAll(0o700);
       await (await openMember(directory)).close();
     } finally {
       if (isRoot) process.seteuid(0);

@@ -23,11 +23,17 @@ export class BankMember {
   process!: MeasuredProcess;
   readonly #http: string;
   readonly #nodeFlags: readonly string[];
+  readonly #serveFlags: readonly string[];
   readonly #pauses: string;
   #takenPauses = 0;
   #earlierCpuSeconds = 0;
 
-  constructor(folder: string, port: number, nodeFlags: readonly string[] = []) {
+  constructor(
+    folder: string,
+    port: number,
+    nodeFlags: readonly string[] = [],
+    serveFlags: readonly string[] = [],
+  ) {
     [this.peer, this.client, this.#http] = [0, 1, 2].map((n) => `127.0.0.1:${port + n}`) as [
       string,
       string,
@@ -35,6 +41,7 @@ export class BankMember {
     ];
     this.folder = folder;
     this.#nodeFlags = nodeFlags;
+    this.#serveFlags = serveFlags;
     this.#pauses = path.join(folder, 'pauses');
   }
 
@@ -53,7 +60,13 @@ export class BankMember {
       this.#http,
     ];
     const serve = [BIN, 'serve', '--machine', MACHINE, '--data', this.data, ...listening, ...flags];
-    const args = [...variables, process.execPath, ...this.#nodeFlags, ...serve];
+    const args = [
+      ...variables,
+      process.execPath,
+      ...this.#nodeFlags,
+      ...serve,
+      ...this.#serveFlags,
+    ];
     this.process = new MeasuredProcess(this.client, { file: 'env', args }, this.folder);
     this.process.start();
   }
@@ -96,12 +109,12 @@ export class BankMember {
 export async function startBank(
   folder: string,
   nodeFlags: readonly string[] = [],
-  { size = 3, timeouts = {} } = {},
+  { size = 3, timeouts = {}, flags = [] as readonly string[] } = {},
 ) {
   const port = await freePorts(3 * size);
   const members = Array.from(
     { length: size },
-    (_, n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags),
+    (_, n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags, flags),
   );
   const list = members.map(({ peer, client }, n) => `${n + 1}=${peer}/${client}`).join();
   for (const [n, member] of members.entries()) {
