@@ -32,6 +32,8 @@ async function ask(id: number, request: RequestFrame['request']): Promise<Client
 class Workload {
   readonly history: HistoryEvent[] = [];
   isOver = false;
+  /** Clients slow down while a member starts, since it needs the processor more. */
+  isSlow = false;
   acknowledged = 0;
   #processes = 0;
   #value = 0;
@@ -61,7 +63,7 @@ class Workload {
         process = ++this.#processes;
         this.#leader = (this.#leader % 3) + 1;
       }
-      // Members that start need the processor more.
+      if (this.isSlow) await pause(200);
       await pause(reply?.type === 'Ok' ? 5 : 20);
     }
   }
@@ -74,7 +76,7 @@ class Workload {
 test('no acknowledged write is lost, whenever a process is killed', async () => {
   const options = {
     raft: { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 },
-    snapshot: { everyEntries: 300, everyBytes: 1e9, keep: 10 },
+    snapshot: { everyEntries: 60, everyBytes: 1e9, keep: 10 },
   };
   cluster = await ProcessCluster.start({ size: 3, options });
   const workload = new Workload();
@@ -88,7 +90,9 @@ test('no acknowledged write is lost, whenever a process is killed', async () => 
       const less = workload.acknowledged + 20;
       await until('writes without it', () => workload.acknowledged >= less);
     }
+    workload.isSlow = true;
     await member.start();
+    workload.isSlow = false;
   }
   workload.isOver = true;
   await Promise.all(clients);

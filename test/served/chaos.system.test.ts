@@ -1,12 +1,10 @@
 /**
  * Proves: `chaos --machine` checks a user's machine against its model, with the times of the log.
  */
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { BIN } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { temporaryFolder } from '../tools/members.ts';
 
 const MACHINE = `import { defineMachine, table } from 'seedraft';
@@ -22,8 +20,7 @@ async function chaos(exported, flags = '-n 1 --faults none --for 1s') {
   const cwd = temporaryFolder();
   writeFileSync(path.join(cwd, 'm.ts'), `${MACHINE}\nexport default ${exported};`);
   const words = ['chaos', '--machine', 'm.ts', ...flags.split(' ')];
-  const ended = promisify(execFile)(process.execPath, [BIN, ...words], { cwd });
-  const { code = 0, stdout, stderr } = await ended.catch((failure) => failure);
+  const { code, stdout, stderr } = await runInProcess({ cwd }, ...words);
   return [code, stdout + stderr];
 }
 

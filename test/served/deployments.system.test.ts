@@ -15,7 +15,7 @@ import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
 import { openRow, sealRow } from '../../packages/store/src/rows/sealed-row.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, isReady, serve, statusAt } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import payments, { withCents } from './payments.ts';
@@ -33,7 +33,7 @@ const PATIENCE = 120_000;
 
 const cwd = mkdtempSync(path.join(tmpdir(), 'deployments-'));
 const members = [];
-const load = { isOn: true, calls: 0, acknowledged: new Map(), errors: [], clients: [] };
+const load = { isOn: true, pause: 20, calls: 0, acknowledged: new Map(), errors: [], clients: [] };
 let client;
 
 async function addMember() {
@@ -64,7 +64,10 @@ function start(member, ...flags) {
 }
 
 async function ready(member) {
+  // A start takes seconds, in which the full load would only cost processor time.
+  load.pause = 500;
   await member.process.said(/started as member/);
+  load.pause = 20;
   await until(
     `n${member.id}`,
     () => isReady(member.http),
@@ -86,7 +89,7 @@ async function pay() {
       (error) => load.errors.push(error),
     );
     // Sets the rate.
-    await sleep(20);
+    await sleep(load.pause);
   }
 }
 
@@ -196,7 +199,7 @@ test('upgraded, rolled back and migrated, no acknowledged write is lost or chang
   const receipts = [...load.acknowledged.values()].sort((one, other) => one.call - other.call);
   const releases = receipts.map(({ release }) => release).join(' ');
   expect(releases).toMatch(/^first .*corrected .*first .*cents$/);
-  const { stdout } = await runSeedraft(
+  const { stdout } = await runInProcess(
     {},
     'rows',
     'export',

@@ -4,7 +4,7 @@
  */
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { ADA, notesOf, until, worldOf } from './applications.ts';
 
@@ -25,7 +25,7 @@ test('failing effects are reported, and wait for an operator after a restore', a
   const options = { ...place, machine, security: { clients: { tokens } } };
   const cwd = temporaryFolder();
   const env = { SEEDRAFT_ENDPOINTS: place.clientAddress, SEEDRAFT_TOKEN: 'the-admin-token' };
-  const seedraft = (...words) => runSeedraft({ cwd, env }, ...words);
+  const seedraft = (...words) => runInProcess({ cwd, env }, ...words);
 
   const old = await startMember(options);
   for (const to of ['kept', 'dropped']) await old.commands.notify({ to });

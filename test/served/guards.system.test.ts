@@ -5,7 +5,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, isReady, serve, statusAt, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 
@@ -61,7 +61,7 @@ async function clusterOf(size) {
     async total() {
       return until('an answer', async () => (await this.post('queries/total')).result);
     },
-    seedraft: (...words) => runSeedraft({ cwd }, ...words, '--endpoints', member.client),
+    seedraft: (...words) => runInProcess({ cwd }, ...words, '--endpoints', member.client),
   }));
 }
 

@@ -2,14 +2,12 @@
  * Proves: a member with a user's machine keeps other machines away from its data, is monitored like
  * the built-in store, and is not stopped by commands of that store.
  */
-import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { promisify } from 'node:util';
 import { defineMachine } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { loadMachine } from '../../packages/seedraft/src/server/load-machine.ts';
-import { BIN } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { findChromium, silentPages } from '../viewer/browser.ts';
 import { Counter } from './counter.ts';
@@ -18,8 +16,7 @@ import seats from './seats.ts';
 const counter = (more) =>
   defineMachine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n }, ...more });
 
-const seedraft = (...words) =>
-  promisify(execFile)(process.execPath, [BIN, ...words]).catch((failure) => failure);
+const seedraft = (...words) => runInProcess({}, ...words);
 
 const contentsOf = (data) =>
   readdirSync(data, { recursive: true })

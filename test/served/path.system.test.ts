@@ -3,7 +3,7 @@
  * by a typed client, the command line and HTTP, outlives its leader, and is restored from a backup,
  * which no other machine opens.
  */
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,8 @@ import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
-import { BIN } from '../tools/command.ts';
+import { BIN, runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { isReady, serve } from '../tools/members.ts';
 import seats from './seats.ts';
 
@@ -19,12 +20,10 @@ const SEATS = path.join(import.meta.dirname, 'seats.ts');
 const cwd = mkdtempSync(path.join(tmpdir(), 'served-'));
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
-function seedraft(...words) {
-  return new Promise((resolve) => {
-    execFile(process.execPath, [BIN, ...words], { cwd }, (error, out, err) =>
-      resolve({ code: error?.code ?? 0, out, err }),
-    );
-  });
+async function seedraft(...words) {
+  const run = words[0] === 'serve' ? runSeedraft : runInProcess;
+  const { code, stdout, stderr } = await run({ cwd }, ...words);
+  return { code, out: stdout, err: stderr };
 }
 
 async function clusterUp() {

@@ -12,7 +12,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { encodeImport } from '#machine';
 import { S3Server } from '../seedraft/server/s3-server.ts';
-import { runSeedraft } from '../tools/command.ts';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { documented } from './documented.ts';
@@ -64,7 +64,7 @@ async function serve(options = {}) {
   const node = await start();
   const cwd = temporaryFolder();
   const seedraft = (...words) =>
-    runSeedraft({ cwd, env: { SEEDRAFT_ENDPOINTS: clientAddress } }, ...words);
+    runInProcess({ cwd, env: { SEEDRAFT_ENDPOINTS: clientAddress } }, ...words);
   const page = (name) => fetch(`http://${httpAddress}/${name}`).then((response) => response.text());
   await expect.poll(() => page('readyz')).toBe('ready\n');
   return { node, start, cwd, seedraft, page, ...place };
@@ -179,7 +179,7 @@ test('a backup in a bucket is exported, and shows an index that has changed', as
   await bucket.start();
   onTestFinished(() => bucket.stop());
   const env = { ...bucket.environment, SEEDRAFT_ENDPOINTS: clientAddress, TMPDIR: cwd };
-  const seedraft = (line) => runSeedraft({ cwd, env }, ...line.split(' '));
+  const seedraft = (line) => runInProcess({ cwd, env }, ...line.split(' '));
   await node.commands.add('ada');
   expect((await seedraft('backup s3://backups/team')).code).toBe(0);
 

@@ -34,13 +34,14 @@ import {
   type Store,
 } from '../../../packages/seedraft/src/chaos/store.ts';
 import { ROOT } from '../../mutants/root.ts';
-import { BIN, runSeedraft } from '../../tools/command.ts';
+import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { smoke } from '../../tools/smoke.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-chaos-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-const seedraft = (...words: string[]) => runSeedraft({ cwd: place }, ...words);
+const seedraft = (...words: string[]) => runInProcess({ cwd: place }, ...words);
 
 describe('a proxy', () => {
   /** Member 9, which only listens. */

@@ -14,7 +14,7 @@ import {
 import type { Logger } from '../../../packages/seedraft/src/server/serve/log.ts';
 import { metricsText } from '../../../packages/seedraft/src/server/serve/metrics.ts';
 import { NO_METRICS } from '../../deploy/no-metrics.ts';
-import { NodeCluster } from '../../tools/members.ts';
+import { DEFAULT_TIMES, NodeCluster } from '../../tools/members.ts';
 import { S3Server } from './s3-server.ts';
 
 const HOUR = 3_600_000;
@@ -40,7 +40,8 @@ afterEach(async () => {
 
 /** On every member alike, as an operator would set it. */
 async function scheduled(size: number, plan: BackupPlan): Promise<void> {
-  cluster = await NodeCluster.start(size);
+  // An unplanned election would abandon a backup, and tests count them.
+  cluster = await NodeCluster.start(size, DEFAULT_TIMES);
   await cluster.put('k', 'v');
   await cluster.converged();
   for (const node of cluster.running()) await schedule(node, plan);
@@ -112,9 +113,9 @@ test('a new leader finds the last one in the store, and makes none before it is 
   await scheduled(3, { every: HOUR, keep: 0 });
   await firstBackup();
   const next = await handOver();
-  await cluster.until('it has looked', () => reads() === 2 && metricsOf(next).lastSuccess > 0);
+  await cluster.until('it has looked', () => reads() >= 2 && metricsOf(next).lastSuccess > 0);
   expect(metricsOf(next).url).toBe(`s3://backups/${keys()[0]}`);
-  expect(puts()).toBe(1);
+  expect([reads(), puts()]).toEqual([2, 1]);
 });
 
 test('leadership is lost during an upload: that one is given up, the new leader makes it', async () => {

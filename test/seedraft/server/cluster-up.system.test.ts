@@ -11,7 +11,8 @@ import { createInterface } from 'node:readline';
 import { connect as connectTo } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
-import { BIN, runSeedraft } from '../../tools/command.ts';
+import { BIN } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
 const lines: string[] = [];
@@ -19,7 +20,7 @@ let up: ChildProcess;
 /** The first member's port for raftnode's clients; the others have the next two. */
 let api: number;
 
-const command = (...words: string[]) => runSeedraft({ cwd: folder }, ...words);
+const command = (...words: string[]) => runInProcess({ cwd: folder }, ...words);
 
 /** Resolves once a line of the cluster's output matches. */
 function output(what: RegExp): Promise<void> {
@@ -197,7 +198,7 @@ test('all taken ports are named before anything starts, with their owners', asyn
   const elsewhere = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
   const [, second] = runningMembers();
   const at = Number(second!.client.split(':')[1]);
-  const { code, stderr } = await runSeedraft(
+  const { code, stderr } = await runInProcess(
     { cwd: elsewhere },
     'cluster',
     'up',
@@ -211,7 +212,7 @@ test('all taken ports are named before anything starts, with their owners', asyn
   expect(stderr).toMatch(/Give --api other ports/);
   expect(stderr).not.toMatch(/are left|exit code/);
   // The third port of a member is for its metrics.
-  const one = await runSeedraft(
+  const one = await runInProcess(
     { cwd: elsewhere },
     'cluster',
     'up',

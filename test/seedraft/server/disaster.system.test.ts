@@ -10,7 +10,7 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../../node/free-ports.ts';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { until } from '../../tools/until.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-disaster-'));
@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const command = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
+const command = (...words: string[]) => runInProcess({ cwd: root }, ...words);
 
 const TIMING = ['--election-timeout', '300ms', '--heartbeat-interval', '60ms'];
 const ALONE = [...TIMING, '--http-listen', 'off'];

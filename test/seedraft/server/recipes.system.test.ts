@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
 import { freePort, freePorts } from '../../node/free-ports.ts';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { type MemberProcess, serve } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 
@@ -97,7 +97,7 @@ async function run(line: string): Promise<string> {
 
   // Without a terminal, the command needs --yes.
   const args = words[1] === 'force-configuration' ? [...words, '--yes'] : words;
-  const { code, stdout, stderr } = await runSeedraft({ cwd: folder, env: SHELL }, ...args);
+  const { code, stdout, stderr } = await runInProcess({ cwd: folder, env: SHELL }, ...args);
   if (code === 0) return stdout;
   const logs = [...members].map(([host, { output }]) => `\n${host}:\n${output.slice(-2000)}`);
   throw new Error(`${line}: ${stdout}${stderr}`, { cause: logs.join('') });

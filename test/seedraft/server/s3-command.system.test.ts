@@ -9,6 +9,7 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN, runProgram } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { launch, temporaryFolder } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 import { S3Server } from './s3-server.ts';
@@ -28,8 +29,8 @@ afterAll(async () => {
 /** Nothing that a test before this one left in the environment of this process. */
 const environment = () => ({ ...process.env, ...server.environment, NO_COLOR: '1', TMPDIR: root });
 
-const command = (words: readonly string[], before: readonly string[] = []) =>
-  runProgram(process.execPath, [...before, BIN, ...words], { cwd: root, env: environment() });
+const command = (words: readonly string[]) =>
+  runInProcess({ cwd: root, env: environment() }, ...words);
 
 async function serve(...flags: readonly string[]): Promise<ProcessMember> {
   const timing = ['--election-timeout', '200ms', '--heartbeat-interval', '40ms'];
@@ -132,7 +133,10 @@ test('without the SDK, the command says what to install before it sends any requ
   const register = `import { register } from 'node:module'; register(${JSON.stringify(asUrl(hook))});`;
   const lacking = ['--import', asUrl(register)];
   const checking = ['backup', '--check', 's3://backups/', '--latest'];
-  const without = await command(checking, lacking);
+  const without = await runProgram(process.execPath, [...lacking, BIN, ...checking], {
+    cwd: root,
+    env: environment(),
+  });
   expect(without).toMatchObject({ code: 64 });
   expect(without.stderr).toMatch(/npm install @aws-sdk\/client-s3/);
 });

@@ -19,7 +19,7 @@ import {
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { restoreMember } from '../../../packages/seedraft/src/server/restore.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { runSeedraft } from '../../tools/command.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { startAgain } from '../../tools/members.ts';
 
 const JUMP = 1e9;
@@ -161,7 +161,7 @@ test.each([
 });
 
 test('the commands state the amount, take a larger one, and refuse an impossible one', async () => {
-  const run = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
+  const run = (...words: string[]) => runInProcess({ cwd: root }, ...words);
   const [{ peerAddress, clientAddress }] = members;
   const restore = [
     'restore',

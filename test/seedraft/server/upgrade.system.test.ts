@@ -22,13 +22,18 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 
 const run = promisify(execFile);
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
 const BIN = 'packages/seedraft/bin/seedraft.js';
 const CURRENT = fileURLToPath(new URL(`../../../${BIN}`, import.meta.url));
 
-const builds = { '0.1.0': await releasedBuild('0.1.0'), '0.2.0': await releasedBuild('0.2.0') };
+const builds = {
+  '0.1.0': await releasedBuild('0.1.0'),
+  '0.2.0': await releasedBuild('0.2.0'),
+  '0.4.0': await releasedBuild('0.4.0'),
+};
 const VERSIONS = ['0.1.0', '0.2.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
@@ -43,6 +48,8 @@ type Connect = (options: Parameters<typeof connect>[0]) => Promise<Client>;
 class Load {
   readonly history: HistoryEvent[] = [];
   acknowledged = 0;
+  /** Clients slow down while a member starts, since it needs the processor more. */
+  isSlow = false;
   #isOver = false;
   #processes = 0;
   #value = 0;
@@ -82,8 +89,7 @@ class Load {
         this.#note(process, isFailed ? 'fail' : 'info', isPut ? 'put' : 'get', null);
         process = ++this.#processes;
       }
-      // Members that start need the processor more.
-      await pause(5);
+      await pause(this.isSlow ? 200 : 5);
     }
     await client.close();
   }
@@ -99,8 +105,6 @@ async function command(bin: string, ...words: string[]): Promise<string> {
   const { stdout } = await run(process.execPath, [bin, ...words], { cwd: root });
   return stdout;
 }
-
-const stderrOf = (error: unknown) => (error as { stderr: string }).stderr;
 
 async function statusOf(address: string): Promise<MemberStatus> {
   const client = await connect({ endpoints: [address] });
@@ -123,7 +127,7 @@ test.each(VERSIONS)(
       folder: path.join(root, `rolling-${version}`),
       size: 3,
       ports: await memberPorts(3),
-      flags: [...TIMING, '--snapshot-entries', '200'],
+      flags: [...TIMING, '--snapshot-entries', '50'],
       program: (member) => versions.get(member)!,
       onLine: (_, line) => void lines.push(line),
       onExit: () => {},
@@ -141,7 +145,9 @@ test.each(VERSIONS)(
     const restart = async (member: LocalMember, version: string) => {
       await cluster!.processOf(member)!.stop(11_000);
       versions.set(member, version);
+      load.isSlow = true;
       await cluster!.start(member).ready;
+      load.isSlow = false;
       await load.more(20);
     };
     await load.more(20);
@@ -153,10 +159,13 @@ test.each(VERSIONS)(
     await restart(members[0]!, CURRENT);
     await restart(members[1]!, CURRENT);
     const operate = async (...words: string[]): Promise<string> => {
-      const reported = await command(CURRENT, ...words, '--endpoints', endpoints.join()).catch(
-        stderrOf,
+      const { code, stdout, stderr } = await runInProcess(
+        { cwd: root },
+        ...words,
+        '--endpoints',
+        endpoints.join(),
       );
-      return reported.trim();
+      return (code === 0 ? stdout : stderr).trim();
     };
     const HELD_BACK = 'n3 still runs 0.1.0';
     await expect.poll(() => operate('status')).toContain(`4 is not possible yet: ${HELD_BACK}`);
@@ -170,6 +179,7 @@ test.each(VERSIONS)(
     await cluster.processOf(late)!.stop(11_000);
     versions.set(late, old);
     lines.length = 0;
+    load.isSlow = true;
     const returned = cluster.start(late);
     expect((await returned.exited).code).not.toBe(0);
     expect(lines.join('\n')).toMatch(/has format 4; this version reads 1: upgrade this member/);
@@ -236,10 +246,11 @@ test.each([
 });
 
 test.each([
-  ['0.1.0', 'memory'],
-  ['0.2.0', 'memory'],
-  ['0.2.0', 'disk'],
-] as const)('directories and backups of %s (%s) open whole', async (version, state) => {
+  ['0.1.0', 'memory', 1],
+  ['0.2.0', 'memory', 1],
+  ['0.2.0', 'disk', 1],
+  ['0.4.0', 'disk', 4],
+] as const)('directories and backups of %s (%s) open whole', async (version, state, level) => {
   const released = builds[version];
   const name = `kept-${version}-${state}`;
   const old = path.join(released!, BIN);
@@ -279,13 +290,14 @@ test.each([
     };
     await expectAllKeys();
     const after = await statusOf(member.client);
-    expect(after).toMatchObject({ level: 1, damaged: null });
+    expect(after).toMatchObject({ level, damaged: null });
     expect(after.appliedIndex).toBeGreaterThanOrEqual(before.appliedIndex);
     await single.processOf(member)!.stop(11_000);
 
     rmSync(member.data, { recursive: true });
     const place = ['--data', member.data, '--members', `1=${member.peer}/${member.client}`];
-    await command(CURRENT, 'restore', `${name}.backup`, ...place, '--cluster', 'restored');
+    const restore = ['restore', `${name}.backup`, ...place, '--cluster', 'restored'];
+    expect(await runInProcess({ cwd: root }, ...restore)).toMatchObject({ code: 0 });
     single = await LocalCluster.plan({ ...plan, cluster: 'restored' });
     [member] = single.members;
     await expectAllKeys();
