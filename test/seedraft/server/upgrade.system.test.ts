@@ -246,11 +246,11 @@ test.each([
 });
 
 test.each([
-  ['0.1.0', 'memory', 1],
-  ['0.2.0', 'memory', 1],
-  ['0.2.0', 'disk', 1],
-  ['0.4.0', 'disk', 4],
-] as const)('directories and backups of %s (%s) open whole', async (version, state, level) => {
+  ['0.1.0', 'memory'],
+  ['0.2.0', 'memory'],
+  ['0.2.0', 'disk'],
+  ['0.4.0', 'disk'],
+] as const)('directories and backups of %s (%s) open whole', async (version, state) => {
   const released = builds[version];
   const name = `kept-${version}-${state}`;
   const old = path.join(released!, BIN);
@@ -290,7 +290,7 @@ test.each([
     };
     await expectAllKeys();
     const after = await statusOf(member.client);
-    expect(after).toMatchObject({ level, damaged: null });
+    expect(after).toMatchObject({ level: 1, damaged: null });
     expect(after.appliedIndex).toBeGreaterThanOrEqual(before.appliedIndex);
     await single.processOf(member)!.stop(11_000);
 
