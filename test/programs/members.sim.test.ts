@@ -50,13 +50,16 @@ test('a member whose own name does not resolve tries again, and can be stopped m
   expect(system.world.member(1).boots).toBe(3);
 });
 
-test.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
+const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
+
+test.each([
+  ['DEAD-LINK', apart],
+  ['REDIS-OVERLAP', CALM],
+])('%s is found', async (wanted, scenario) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
-  const { result } = await (await membersWith(bug))(apart, 1);
+  const { result } = await (await membersWith(bug))(scenario, 1);
   expect(result).toMatchObject({ verdict: 'liveness', rule: bug.rule });
 });
-
-const CALM = { name: 'calm', workload: { clients: 1, rate: 2, for: '1s' } };
 
 test('a lock has one holder although answers are slow', async () => {
   const bug = PROGRAMS.find(({ id }) => id === 'TTL-FROM-ANSWER');
