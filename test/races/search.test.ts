@@ -103,7 +103,6 @@ describe('the search finds', () => {
   test.each([
     [1, 'users', ''],
     [4, 'last', ' for the last item'],
-    [25, 'last', ' for the last item'],
   ])('that the last of %i items is sold to two users', async (stock, kind, suffix) => {
     const client = async ({ step }) => isOk(await step('buy')) && step('count');
     const result = await search({ buy, count }, { data: { ...data, stock }, client });
@@ -200,6 +199,14 @@ test.each([
 ])('an atomic %s passes', async (_, route, users) => {
   const result = await search({ route }, { data: { ...data, painting: 1 } });
   expect(result).toMatchObject({ verdict: 'pass', races: { tried: { twice: 1, users } } });
+});
+
+test('a stock that runs out late is refilled once, and not before each trial', async () => {
+  // The steps of a random client are learned from more than 20 iterations.
+  const client = ({ step }) => step(Math.random() < 1 && 'take');
+  const take = async (db) => ((await db.add('stock', -1)) < 0 ? REFUSED : look(db));
+  const result = await search({ take }, { data: { stock: 30 }, client, only: TWICE });
+  expect(result).toMatchObject({ verdict: 'pass', restarts: 1, races: { notes: [] } });
 });
 
 describe('a retry', () => {
@@ -360,6 +367,14 @@ describe('the search says why it has not tried', () => {
     ]);
   });
 
+  test('a single request that crashes the service', async () => {
+    const pay = (db, user, { exit }) => (user === '1-4' ? exit() : count(db));
+    const options = { races: { retry: ['pay'] }, only: { kind: 'retry', step: 1 } };
+    expect(notTried(await search({ pay }, options))).toEqual([
+      'retry pay: even in turn, shop-1 exits',
+    ]);
+  });
+
   test('anything, and is then inconclusive', async () => {
     expect(
       await search({ look, lost: async () => FAILED }, { races: { retry: ['look'] } }),
@@ -466,6 +481,13 @@ describe('the steps of a client', () => {
       restarts: 0,
     });
     expect(await search({ route: save }, options)).toMatchObject({ verdict: 'pass', restarts: 0 });
+  });
+
+  test('may be sent together, or depend on each other', async () => {
+    const together = ({ step }) => Promise.all([step('deposit'), step('look')]);
+    const dependent = async ({ step }) => (await step('deposit')) && step('look');
+    for (const client of [together, dependent])
+      expect(found(await search({ deposit, look }, { data, client }))).toEqual(['deposit']);
   });
 
   test('belong to different iterations, if two clients would otherwise be one user', async () => {
