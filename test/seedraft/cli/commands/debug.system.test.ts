@@ -2,10 +2,13 @@
  * Proves what `debug` shows of a log and a directory, and that it forces a new cluster only with
  * consent.
  */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { Client } from '../../../../packages/client/src/client.ts';
 import { ADA, notesOf, worldOf } from '../../../served/applications.ts';
-import { terminalWithMember } from './terminal.ts';
+import { spyOn, terminalWithMember } from './terminal.ts';
 
 test('entries show the rows that they change, from a member and from its directory', async () => {
   const { node, data, text, json, refuses } = await terminalWithMember({
@@ -53,4 +56,31 @@ test('force-configuration needs --yes or the name of the cluster, typed at a ter
   );
   expect(forced).toMatchObject({ oldClusterId: 'second', clusterId: await cluster(), jump: 1e13 });
   expect(forced.start).toContain('--peer-listen a:1 --client-listen a:2');
+});
+
+test('force-configuration says where it has kept damaged files', async () => {
+  const { node, data, text } = await terminalWithMember();
+  for (const value of ['first', 'to-be-damaged', 'last']) await text(`kv put k ${value}`);
+  await node.stop();
+  const log = readdirSync(data, { recursive: true })
+    .map((name) => path.join(data, name))
+    .find((file) => file.endsWith('.log') && readFileSync(file).includes('to-be-damaged'));
+  writeFileSync(
+    log,
+    readFileSync(log, 'latin1').replace('to-be-damaged', 'it-is-damaged'),
+    'latin1',
+  );
+  const printed = await text(`debug force-configuration ${data} --yes`);
+  const [, kept] = /^The damaged files are still in (.*): remove/m.exec(printed);
+  expect(readdirSync(kept)).toContain(path.basename(log));
+});
+
+test('node shows the problems of a member, and a full disk', async () => {
+  const { node, text } = await terminalWithMember();
+  expect(await text(`debug node ${node.clientAddress}`)).toMatch(/^disk +sound$/m);
+  const problems = [{ code: 'DISK_FULL', subject: '', sentence: 'Free some space.' }];
+  spyOn(Client.prototype, 'status').mockResolvedValue({ ...node.status(), problems });
+  expect(await text(`debug node ${node.clientAddress}`)).toMatch(
+    /^disk +full\nproblem +Free some/m,
+  );
 });

@@ -1,6 +1,6 @@
 /** Proves what each `kv` command and flag does to the store, and what it prints. */
 import { expect, test } from 'vitest';
-import { terminal, terminalWithMember, terminalWithoutLeader } from './terminal.ts';
+import { spyOn, terminal, terminalWithMember, terminalWithoutLeader } from './terminal.ts';
 
 test('every command keeps to its namespace', async () => {
   const { text, refuses } = await terminalWithMember();
@@ -60,12 +60,16 @@ test('a scan prints bytes as text only if they are printable, and can be continu
 test('a watch prints the keys and then each change, until Ctrl-C', async () => {
   const { node, seedraft, text } = await terminalWithMember();
   await text('kv put k1 a -n n');
+  const intervals = spyOn(globalThis, 'setInterval');
   const onOutput = (printed, interrupt) => {
+    // The timer of the progress note fires as if the first answer were slow.
+    if (printed.startsWith('listing')) intervals.mock.calls.findLast(([, ms]) => ms === 5000)[0]();
     if (printed.includes(' now')) void node.propose(['put', 'n', 'k2', 'b']);
     if (printed.includes(' put ')) void node.propose(['delete', 'n', 'k1']);
     if (printed.includes(' delete ')) interrupt();
   };
-  const { code, stdout } = await seedraft('kv watch k --namespace n', { onOutput });
+  const { code, stdout, stderr } = await seedraft('kv watch k --namespace n', { onOutput });
+  expect(stderr).toMatch(/the namespace has 1 keys\nstill listing/);
   expect([code, stdout.replaceAll(/@\d+ /g, '')]).toEqual([
     0,
     'now\n  k1\ta\nput k2\tb\ndelete k1\n',

@@ -5,7 +5,7 @@
 import { defineMachine, RejectedError, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { Client } from '../../../../packages/client/src/client.ts';
-import { runProgram } from '../../../tools/command.ts';
+import { BIN, runProgram } from '../../../tools/command.ts';
 import { spyOn, terminal, terminalWithMember } from './terminal.ts';
 
 const machine = defineMachine({
@@ -149,5 +149,17 @@ test('a backup is exported as it is, or as a later version would migrate it', as
     code: 0,
     stdout: line(0, ['0']),
     stderr: 'a preview: the rows have version 1, and are shown as version 2 sees them\n',
+  });
+});
+
+test('an export ends quietly when its reader has gone', async () => {
+  const { seedraft, node } = await terminalWithMember({ machine });
+  const stdin = Array.from({ length: 10 }, (_, key) => line(key, 'x'.repeat(100_000))).join('');
+  await seedraft('rows import empty -', { stdin });
+  const script = `set -o pipefail; "$@" rows export empty --endpoints ${node.clientAddress} | head -c 8`;
+  expect(await runProgram('bash', ['-c', script, 'bash', process.execPath, BIN])).toEqual({
+    code: 0,
+    stdout: '{"key":0',
+    stderr: '',
   });
 });
