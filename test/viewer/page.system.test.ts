@@ -17,9 +17,8 @@ import {
   pageOf,
   readTemplate,
 } from '../../packages/seedraft/src/testbed/report/page.ts';
-import { buildWith } from '../mutants/build.ts';
-import { MUTANTS } from '../mutants/mutants.ts';
 import { ROOT } from '../mutants/root.ts';
+import { importWithBug } from '../tools/planted.ts';
 import { findChromium, silentPages } from './browser.ts';
 import type * as Lab from './lab.ts';
 
@@ -42,13 +41,7 @@ function failing(): Promise<readonly ReportedRun[]> {
  * shrunk one.
  */
 async function failingRuns(): Promise<readonly ReportedRun[]> {
-  const file = path.join(place, 'lab.mjs');
-  await buildWith(
-    MUTANTS.filter(({ id }) => id === 'M5'),
-    'test/viewer/lab.ts',
-    file,
-  );
-  const lab = (await import(pathToFileURL(file).href)) as typeof Lab;
+  const lab: typeof Lab = await importWithBug('M5', 'test/viewer/lab.ts');
   const read = parseScenario(
     readFileSync(path.join(ROOT, 'scenarios/paper/figure-8.yaml'), 'utf8'),
   );

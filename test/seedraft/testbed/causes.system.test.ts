@@ -13,7 +13,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -22,11 +21,10 @@ import {
   explanationText,
 } from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
 import { findScenarios, loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
-import { buildWith } from '../../mutants/build.ts';
-import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { runProgram, runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
+import { importWithBug } from '../../tools/planted.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-causes-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -59,13 +57,7 @@ test.each([
     /returned ("<\d+>\.+"); the model expects .*"value":\1\}\) of c\d took effect at index \d+, and its client was told that it had failed/,
   ],
 ])('explain names the planted bug %s in five lines', async (id, scenario, cause) => {
-  const file = path.join(place, `${id}.mjs`);
-  await buildWith(
-    MUTANTS.filter((one) => one.id === id),
-    'sim/src/index.ts',
-    file,
-  );
-  const { record } = await import(pathToFileURL(file).href);
+  const { record } = await importWithBug(id);
   const plan =
     scenario === 'swarm'
       ? scenarioToPlan(loadScenario(findScenarios(['swarm'])[0]), '4')

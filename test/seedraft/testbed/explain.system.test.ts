@@ -6,7 +6,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { type Recording, readScenario, record, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -16,9 +15,8 @@ import {
   explanationText,
 } from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
 import { SHIVIZ_LINE, shivizLog } from '../../../packages/seedraft/src/testbed/reporters/shiviz.ts';
-import { buildWith } from '../../mutants/build.ts';
-import { MUTANTS } from '../../mutants/mutants.ts';
 import { runInProcess } from '../../tools/in-process.ts';
+import { importWithBug } from '../../tools/planted.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-explain-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -40,20 +38,13 @@ function planOf(schedule: string, voters: number, { bytes = false, seed = '1' }:
 /** The simulator with one bug in it, built once. */
 const builds = new Map<string, Promise<{ record: typeof record }>>();
 
-async function simulatorWith(id: string): Promise<{ record: typeof record }> {
-  const file = path.join(place, `${id}.mjs`);
-  const bug = MUTANTS.filter((one) => one.id === id);
-  await buildWith(bug, 'sim/src/index.ts', file);
-  return (await import(pathToFileURL(file).href)) as { record: typeof record };
-}
-
 async function planted(
   id: string,
   schedule: string,
   voters: number,
   setting: Setting = {},
 ): Promise<Recording> {
-  const pending = builds.get(id) ?? simulatorWith(id);
+  const pending = builds.get(id) ?? importWithBug(id);
   builds.set(id, pending);
   return (await pending).record(planOf(schedule, voters, setting)).recording;
 }

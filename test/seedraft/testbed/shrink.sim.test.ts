@@ -3,10 +3,8 @@
  * without it, as plan, scenario file and test. A budget in runs determines the result, and delta
  * debugging leaves nothing removable.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { fc, test } from '@fast-check/vitest';
 import { parseScenario } from 'seedraft';
 import { KvMachine } from 'seedraft/kv';
@@ -22,24 +20,14 @@ import {
   scenarioToPlan,
   shrinkPlan,
 } from 'seedraft/sim';
-import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { beforeAll, describe, expect } from 'vitest';
 import { ddmin } from '../../../sim/src/shrink/ddmin.ts';
 import { knobEdits, timingEdits } from '../../../sim/src/shrink/edits.ts';
-import { buildWith } from '../../mutants/build.ts';
 import type * as Lab from '../../mutants/lab.ts';
-import { MUTANTS } from '../../mutants/mutants.ts';
 import { ROOT } from '../../mutants/root.ts';
+import { importWithBug } from '../../tools/planted.ts';
 
-const place = mkdtempSync(path.join(tmpdir(), 'seedraft-shrink-'));
-afterAll(() => rmSync(place, { recursive: true }));
-
-async function labWith(id: string): Promise<typeof Lab> {
-  const mutant = MUTANTS.find((known) => known.id === id);
-  if (mutant === undefined) throw new Error(`no mutant ${id}`);
-  const file = path.join(place, `${id}.mjs`);
-  await buildWith([mutant], 'test/mutants/lab.ts', file);
-  return (await import(pathToFileURL(file).href)) as typeof Lab;
-}
+const labWith = (id: string): Promise<typeof Lab> => importWithBug(id, 'test/mutants/lab.ts');
 
 const swarmText = readFileSync(path.join(ROOT, 'scenarios/swarm.yaml'), 'utf8');
 function swarm(seed: string): Plan {
