@@ -41,14 +41,16 @@ test('cluster up restores the newest backup of a store', async () => {
 test('chaos keeps the logs and the data of a run that passes, if it is asked to', async () => {
   const { json, read, file, refuses } = terminal();
   const { folder } = await json(
-    'chaos -n 1 --faults none --for 1s --clients 2 --rate 37 --state disk --data kept --save --json',
+    'chaos -n 1 --faults none --for 1s --seed mine --clients 2 --rate 37 --state disk --data kept --save --json',
   );
   expect(JSON.parse(read(`${folder}/plan.json`))).toMatchObject({
+    seed: 'mine',
     state: 'disk',
     workload: { clients: 2, rate: 37 },
   });
   expect([readdirSync(file('kept')).length, readdirSync(file(`${folder}/logs`)).length]).toEqual([
     1, 1,
   ]);
+  await refuses('chaos --api redis,uring --clients 1', 'too few for 2 protocols');
   await refuses('chaos --data kept', 'the directory is not empty');
 });
