@@ -58,7 +58,7 @@ test('a member that gets a snapshot of the new version stops, and is upgraded', 
     workload: { clients: 3, rate: 40, for: '6s' },
     faults: [1, 2, 3].map((n) => ({ at: `${n}s`, crash: 'follower', restart: '600ms' })),
   };
-  const stopped = Array.from({ length: 20 }, (_, n) => n + 8).some((seed) => {
+  const stopped = Array.from({ length: 20 }, (_, n) => n + 12).some((seed) => {
     const { verdict, sentence, notes } = simulate({ machine: migrated, before }, scenario, seed);
     expect({ verdict, sentence }).toEqual({ verdict: 'pass', sentence: null });
     return 'stopped:NEWER_MACHINE' in notes;

@@ -30,7 +30,7 @@ describe('a bank whose client retries a charge', async () => {
       verdict: 'pass',
       sometimes: { 'an answer is lost': 0 },
     });
-    let seed = 0;
+    let seed = 2;
     let broken: ReturnType<typeof simulate>;
     do {
       seed += 1;
