@@ -15,9 +15,6 @@ import { hasServer } from './installed.ts';
 
 const installed = { postgres: hasServer('postgres'), redis: hasServer('redis') };
 
-/** One server of each kind, and a replica. The other fixes run in the long form only. */
-const FIXED_HERE = ['unknown commit', 'failover', 'job runs twice'];
-
 function load(one, isFixed) {
   const project = new CaseProject(one, isFixed);
   onTestFinished(() => project.remove());
@@ -50,8 +47,6 @@ for (const one of CASES) {
     expect(new Set(told).size).toBeGreaterThan(1);
     expect(lanes.map(({ name }) => name)).toEqual(expect.arrayContaining(told));
   });
-
-  if (!FIXED_HERE.includes(one.name)) continue;
 
   test.skipIf(!installed[one.server])(`${one.name} is fixed, and its seeds repeat`, async () => {
     const config = await load(one, true);
