@@ -169,3 +169,11 @@ test('replaced tokens apply to open connections', async () => {
   expect(await a.message()).toMatchObject({ reply: { type: 'Ok' } });
   expect(await new RawClient(clientAddress).hello('b')).toMatchObject({ type: 'goodbye' });
 });
+
+test('a refused replacement is remembered until one is applied', () => {
+  const credentials = new Credentials({});
+  credentials.refuse('the file is missing');
+  expect(credentials.refusal).toBe('the file is missing');
+  credentials.replace({});
+  expect(credentials.refusal).toBeNull();
+});

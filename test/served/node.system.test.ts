@@ -5,10 +5,11 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineMachine } from 'seedraft';
+import { decode } from 'seedraft/codec';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { loadMachine } from '../../packages/seedraft/src/server/load-machine.ts';
 import { runInProcess } from '../tools/in-process.ts';
-import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
+import { freeAddress, startMember, startMembers, temporaryFolder } from '../tools/members.ts';
 import { findChromium, silentPages } from '../viewer/browser.ts';
 import { Counter } from './counter.ts';
 import seats from './seats.ts';
@@ -218,4 +219,15 @@ describe.skipIf(chromium === null)('members with different versions', () => {
     expect(await page().textContent('.members li')).toContain(`machine ${name}, version 1`);
     expect(await page().evaluate('document.documentElement.scrollWidth')).toBe(400);
   });
+});
+
+test('a result too large for the reply to a batch fails alone, and its command is applied', async () => {
+  const commands = { add: (state) => ++state.n, large: (state) => `${++state.n}`.repeat(17 << 20) };
+  const { client } = await startMembers(counter({ commands }), 1);
+  const results = await client.batch([['add'], ['large'], ['add']]);
+  expect(results.map(([bytes]) => decode(bytes).value)).toEqual([
+    1,
+    expect.stringContaining('larger than the 16 MiB'),
+    3,
+  ]);
 });

@@ -65,8 +65,8 @@ export class Member implements RunningNode {
   readonly #move: StateMove;
   readonly #statusDigest: StatusDigest;
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
-  #resolveLoaded: () => void = () => {};
-  #resolveStopped: (reason: StopReason) => void = () => {};
+  #resolveLoaded!: () => void;
+  #resolveStopped!: (reason: StopReason) => void;
   /** Called when a peer has died and no other voter is connected. */
   #onAlone: () => void = () => {};
   #stopping: Promise<void> | null = null;

@@ -15,7 +15,7 @@ type Receiver = { [Name in Completion]: (at: number, ...args: Arguments[Name]) =
 
 export class StoreInbox implements Required<StoreEvents> {
   #inputs: Input[] = [];
-  #wake: () => void = () => {};
+  #wake: (() => void) | null = null;
   /** The sequence number of the last completed write. */
   persistedSeq = 0;
 
@@ -57,6 +57,6 @@ export class StoreInbox implements Required<StoreEvents> {
 
   #put(input: Input): void {
     this.#inputs.push(input);
-    this.#wake();
+    this.#wake?.();
   }
 }

@@ -39,7 +39,7 @@ export class Monitor {
   readonly #commits: CommitMemory;
   readonly #migrations: MigrationLog | null = null;
   readonly #stopCorrections: Cancel;
-  #cancelCheckpoint: Cancel = () => {};
+  #cancelCheckpoint: Cancel | null = null;
   /** The new address of a cluster's only member, which no peer can discover, or '' if unchanged. */
   readonly #soleAddress: string;
   /** The index of the configuration in force. */
@@ -100,7 +100,7 @@ export class Monitor {
 
   stop(): void {
     this.#stopCorrections();
-    this.#cancelCheckpoint();
+    this.#cancelCheckpoint?.();
     this.#checkpoint();
   }
 

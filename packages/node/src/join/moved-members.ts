@@ -62,7 +62,7 @@ export function startCorrections(
   { configuration, observe: seen, change }: CorrectionContext,
 ): Cancel {
   let isOver = false;
-  let cancel: Cancel = () => {};
+  let cancel: Cancel;
   const check = async (): Promise<void> => {
     const current = configuration();
     const changes = current === null ? [] : corrections(current, seen);

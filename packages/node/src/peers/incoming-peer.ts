@@ -34,7 +34,7 @@ export class IncomingPeer implements SocketOwner {
   /** True once messages from this connection are accepted. */
   #isEstablished = false;
   /** Called when the peer answers a liveness probe. */
-  onProbeAnswered: () => void = () => {};
+  onProbeAnswered: (() => void) | null = null;
 
   constructor(socket: Socket, context: PeerContext, peers: Peers) {
     const { limits, socketContext, own, prover, clock } = context;
@@ -172,7 +172,7 @@ export class IncomingPeer implements SocketOwner {
       this.#socket.destroy();
       return;
     }
-    if (!read.message.asks) this.onProbeAnswered();
+    if (!read.message.asks) this.onProbeAnswered?.();
     if (this.#isEstablished) this.#peers.onAddressUpdate(this, read.message);
   }
 

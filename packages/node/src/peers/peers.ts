@@ -242,7 +242,7 @@ export class Peers {
 
     // A killed process's host still delivers its buffered data, but then closes the connection.
     this.#context.clock.after(PROBE_TIMEOUT_MS, () => {
-      before.onProbeAnswered = () => {};
+      before.onProbeAnswered = null;
       if (later.isClosed) return;
       if (!hasAnswered || before.isClosed) {
         accept();
