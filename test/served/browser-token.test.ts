@@ -13,6 +13,7 @@ async function openPage(token = (page) => page.user) {
       const init = { status: page.status(), headers: { 'seedraft-index': 1 } };
       return Promise.resolve(Response.json({ result: user }, init));
     }
+    if (page.refuses?.(user)) return Promise.resolve(new Response('', { status: 401 }));
     const body = new ReadableStream({
       start(controller) {
         const write = (text) => signal.aborted || controller.enqueue(Buffer.from(`${text}\n\n`));
@@ -89,7 +90,6 @@ test('with a new token at each call, queries go on and still follow the user', a
   let serial = 0;
   const page = await openPage(({ user }) => `${user} ${serial++}`);
   const stream = page.streams.at(-1);
-  stream.write(':');
   await page.client.queries.mine();
   await turn();
   expect(stream.signal.aborted).toBe(false);
@@ -98,6 +98,10 @@ test('with a new token at each call, queries go on and still follow the user', a
   page.user = 'bob';
   page.update('secret');
   expect(await next).toBe('bob: secret');
+  const last = page.next();
+  page.user = 'eve';
+  page.streams.at(-1).write(':');
+  expect(await last).toBe('eve: secret');
 });
 
 test('while the token function throws, a query shows nothing and waits', async () => {
@@ -137,4 +141,41 @@ test('close() ends live queries and calls, and nothing is sent after it', async 
   expect([(await next).done, (await client.live.mine().next()).done]).toEqual([true, true]);
   expect(page.calls).toHaveLength(1);
   expect(page.streams.map(({ signal }) => signal.aborted)).toEqual([true]);
+});
+
+test('a command that has no token yet when the user changes is not sent', async () => {
+  const page = await openPage((current) => turn().then(() => current.user));
+  const paid = page.client.commands.pay();
+  page.user = 'bob';
+  page.client.userChanged();
+  await expect(paid).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
+  expect(page.calls).toEqual([]);
+});
+
+test('after userChanged(), a query yields an equal result too', async () => {
+  const page = await openPage();
+  page.client.userChanged();
+  expect((await page.live[Symbol.asyncIterator]().next()).value).toBe('ada: first');
+});
+
+test('a refusal ends the queries only if it is of the current token', async () => {
+  const page = await openPage();
+  page.refuses = (user) => {
+    page.user = 'bob';
+    return user === 'nobody';
+  };
+  page.user = undefined;
+  page.client.userChanged();
+  expect(await page.next()).toBe('bob: first');
+
+  page.refuses = () => true;
+  page.client.userChanged();
+  await expect(page.next()).rejects.toThrow(/^BAD_REPLY: .* status 401/);
+});
+
+test('close() ends a call that waits for its token', async () => {
+  const client = connect({ urls: [''], token: () => new Promise(() => {}) });
+  const paid = client.commands.pay();
+  client.close();
+  await expect(paid).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
 });

@@ -60,7 +60,7 @@ export function connect<Definition>(options: ConnectOptions): Client<Definition>
     live: methods((name, input, given?: CallOptions) => stream.follow(name, input, given?.signal)),
     userChanged(): void {
       members.userChanged();
-      stream.restart();
+      stream.userChanged();
     },
     close(): void {
       members.close();

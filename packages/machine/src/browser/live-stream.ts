@@ -4,7 +4,7 @@
  * to date: after a failure, for a new query, and for a result that lacks the client's last command.
  *
  * A stream answers for the token with which it was opened. That token is compared with the current
- * one before a result is given out, so that a page never gets the data of its previous user.
+ * one before a result is given out, so that a page does not get the data of its previous user.
  */
 import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
@@ -34,6 +34,7 @@ interface Followed {
   /** The latest result while it has not been read, as JSON. */
   latest: { readonly index: number; readonly text: string } | null;
   lastRead: string | null;
+  hasYielded: boolean;
   end: { readonly error: Error | null } | null;
 }
 
@@ -70,8 +71,14 @@ export class LiveStream {
     };
   }
 
+  /** Each query yields again, even an equal result, since the page may have cleared its view. */
+  userChanged(): void {
+    for (const one of this.#followed) one.lastRead = null;
+    this.#restart();
+  }
+
   /** Discards the stream and its unread results, and opens another with the current token. */
-  restart(): void {
+  #restart(): void {
     this.#controller?.abort();
     this.#useToken(null);
     this.#reopenSoon();
@@ -100,6 +107,7 @@ export class LiveStream {
       reads: new PendingReads(),
       latest: null,
       lastRead: null,
+      hasYielded: false,
       end: null,
     };
     const stop = (): void => {
@@ -137,18 +145,19 @@ export class LiveStream {
   }
 
   /** Restarts the stream if its token is no longer the current one, or if that is unknown. */
-  async #checkToken(): Promise<void> {
+  async #checkToken(signal?: AbortSignal): Promise<void> {
     const opened = this.#token;
     if (opened === null || this.#followed.size === 0) return;
-    const current = await this.#members.token().catch(() => null);
-    if (opened !== this.#token) return;
+    const current = await this.#members.token(signal).catch(() => null);
+    if (opened !== this.#token || signal?.aborted) return;
     this.#tokenChanges = current === opened ? 0 : this.#tokenChanges + 1;
-    if (current !== opened) this.restart();
+    if (current !== opened) this.#restart();
   }
 
   /**
    * Whether the function seems to sign a new token at each call. No comparison can then succeed, so
-   * a stream's first result of each query is given out without one, and each update opens a stream.
+   * a stream's first result of each query is given out without one, and each update or heartbeat
+   * opens another stream.
    */
   #isTokenAlwaysNew(): boolean {
     return this.#tokenChanges > 2;
@@ -162,6 +171,7 @@ export class LiveStream {
     else {
       one.latest = null;
       one.lastRead = latest.text;
+      one.hasYielded = true;
       reads.give(fromJson((JSON.parse(latest.text) as Body).result, 'result'));
     }
   }
@@ -216,7 +226,7 @@ export class LiveStream {
     closed.addEventListener('abort', abort);
     try {
       const body = JSON.stringify(all.map(({ name, input }) => ({ name, input })));
-      const headers = await this.#authorize(all, closed);
+      const headers = await this.#authorize(all, controller.signal);
       const { lastIndex } = this.#members;
       const response = await fetch(`${url}/live`, {
         method: 'POST',
@@ -225,7 +235,10 @@ export class LiveStream {
         signal: controller.signal,
       });
       if (!hasType(response, 'text/event-stream')) {
-        this.#onRefusal(all, url, response.status, await bodyOf(response));
+        const refusal = await bodyOf(response);
+        // A refusal of the previous user's token must not end the queries of the current one.
+        if (!this.#isTokenAlwaysNew()) await this.#checkToken(controller.signal);
+        if (!controller.signal.aborted) this.#onRefusal(all, url, response.status, refusal);
         return;
       }
 
@@ -245,10 +258,13 @@ export class LiveStream {
         const events = rest.split('\n\n');
         rest = events.pop()!;
         const parsed = events.flatMap(parseEvent);
-        const hasUpdate = parsed.some(({ at }) => answered.has(at));
+        const isOpening = answered.size < all.length && !parsed.some(({ at }) => answered.has(at));
         for (const { at } of parsed) answered.add(at);
-        if (hasUpdate || !this.#isTokenAlwaysNew()) await this.#checkToken();
-        if (closed.aborted || !parsed.every((event) => this.#onEvent(all, event, lastIndex)))
+        if (!isOpening || !this.#isTokenAlwaysNew()) await this.#checkToken(controller.signal);
+        if (
+          controller.signal.aborted ||
+          !parsed.every((event) => this.#onEvent(all, event, lastIndex))
+        )
           return;
       }
     } finally {
@@ -261,13 +277,12 @@ export class LiveStream {
   /** Returns the headers of a new stream. */
   async #authorize(all: readonly Followed[], closed: AbortSignal): Promise<Headers> {
     try {
-      const token = await this.#members.token();
+      const token = await this.#members.token(closed);
       if (!closed.aborted) this.#useToken(token);
       return requestHeaders(token);
     } catch (error) {
       // A query that has had a result waits for the next attempt, since the page may be offline.
-      for (const one of all)
-        if (one.lastRead === null && !closed.aborted) this.#end(one, error as Error);
+      for (const one of all) if (!one.hasYielded && !closed.aborted) this.#end(one, error as Error);
       throw error;
     }
   }

@@ -120,10 +120,22 @@ export class Members {
     this.#current = Math.floor(Math.random() * options.urls.length);
   }
 
-  /** Returns the current token, which is empty if there is none. */
-  async token(): Promise<string> {
+  /**
+   * Returns the current token, which is empty if there is none. The signal ends the wait for it.
+   */
+  async token(signal?: AbortSignal): Promise<string> {
     const { token } = this.#options;
-    return (typeof token === 'function' ? await token() : token) || '';
+    if (typeof token !== 'function') return token || '';
+    let abort: () => void;
+    const aborted = new Promise<never>((_, reject) => {
+      abort = () => reject(signal?.reason);
+      signal?.addEventListener('abort', abort);
+    });
+    try {
+      return (await Promise.race([token(), aborted])) || '';
+    } finally {
+      signal?.removeEventListener('abort', abort!);
+    }
   }
 
   userChanged(): void {
@@ -189,15 +201,21 @@ export class Members {
   }
 
   /** Returns a function that makes the headers of each attempt of one call. */
-  #headersOfCall(key: string | undefined): () => Promise<Headers> {
+  #headersOfCall(key: string | undefined, signal?: AbortSignal): () => Promise<Headers> {
     const userChanges = this.#userChanges;
+    // With the next user's token, an attempt would run the command in that user's name.
+    const isSameUser = (): boolean => userChanges === this.#userChanges;
     let token: string | undefined;
     return async () => {
-      const current = await this.token();
-      this.onToken(current);
-      // With the next user's token, a retry would run the command again in that user's name.
-      if (token === undefined || userChanges === this.#userChanges) token = current;
-      return requestHeaders(token, key);
+      if (isSameUser()) {
+        const current = await this.token(signal);
+        this.onToken(current);
+        if (isSameUser()) token = current;
+      }
+      if (token !== undefined) return requestHeaders(token, key);
+      const message =
+        'the user changed before the call had its token. Await it before userChanged()';
+      throw new RequestError('ABORTED', message, 'not applied', key);
     };
   }
 
@@ -211,7 +229,7 @@ export class Members {
     const { timeout = this.#options.timeout ?? DEFAULT_TIMEOUT, signal } = options;
     const deadline = performance.now() + timeout;
     const body = input === undefined ? '' : JSON.stringify(toJson(input));
-    const nextHeaders = this.#headersOfCall(key);
+    const nextHeaders = this.#headersOfCall(key, signal);
     let outcome: Outcome = 'not applied';
     let last: NonNullable<Body['error']> = {
       code: 'TIMEOUT',
@@ -221,11 +239,12 @@ export class Members {
 
     for (let failures = 1; !signal?.aborted && performance.now() < deadline; failures += 1) {
       const headers = await nextHeaders().catch((thrown: unknown) => {
+        if (signal?.aborted) return null;
         if (outcome === 'not applied') throw thrown;
         // An earlier attempt may have run, so the caller needs its key.
         throw new RequestError('UNAUTHORIZED', `no token: ${String(thrown)}`, outcome, key);
       });
-      if (signal?.aborted) break;
+      if (headers === null || signal?.aborted) break;
       const { url, leave } = this.choose();
       const answer = await attempt(
         url + path,
