@@ -54,3 +54,17 @@ test.each([
   expect(stdout.length).toBe(count * length);
   expect(stderr).toContain(' 3 further writes');
 });
+
+test('a dropped write calls back, a buffer may be reused, and an exit prints what waits', async () => {
+  const result = await run(`
+    const { inTime } = timeLimit(60_000), buffer = Buffer.alloc(1);
+    await new Promise((done) => inTime(() => {
+      for (let at = 0; at < 10_000; at += 1) process.stdout.write('');
+      process.stdout.write('dropped', done);
+    }));
+    inTime(() => {
+      for (const letter of 'abc') process.stdout.write(buffer.fill(letter));
+      process.exit(3);
+    });`);
+  expect(result).toMatchObject({ code: 3, stdout: 'abc' });
+});

@@ -19,12 +19,20 @@ export function deferOutput(): () => void {
     // Corking protects the stream from a logger that has kept a reference to its `write`.
     stream.cork();
     stream.write = (chunk: unknown, ...rest: unknown[]): boolean => {
-      const run = (): boolean => Reflect.apply(write, stream, [chunk, ...rest]);
+      const run = (data: unknown): boolean => Reflect.apply(write, stream, [data, ...rest]);
       // The stream throws for a chunk of another type, and that error belongs to the caller.
       const isValid = typeof chunk === 'string' || chunk instanceof Uint8Array;
-      if (!isValid || !isEncoding(rest[0]) || isFlushed) return run();
-      if (deferred.length < MAX_WRITES && length < MAX_LENGTH) deferred.push(run);
-      else dropped += 1;
+      if (!isValid || !isEncoding(rest[0]) || isFlushed) return run(chunk);
+
+      if (deferred.length < MAX_WRITES && length < MAX_LENGTH) {
+        const copy = typeof chunk === 'string' ? chunk : Buffer.from(chunk);
+        deferred.push(() => run(copy));
+      } else {
+        dropped += 1;
+        // A logger may wait for its callback before it writes again.
+        const callback = rest.at(-1);
+        if (typeof callback === 'function') deferred.push(() => process.nextTick(callback, null));
+      }
       length += chunk.length;
       return true;
     };
@@ -34,13 +42,17 @@ export function deferOutput(): () => void {
     };
   });
 
-  return () => {
+  const flush = (): void => {
+    process.off('exit', flush);
     isFlushed = true;
     for (const restore of restorers) restore();
     for (const run of deferred.splice(0)) run();
     if (dropped > 0)
       console.error(`seedraft: ${dropped} further writes of your code were dropped. Print less.`);
   };
+  // The last words before a `process.exit` must not be lost.
+  process.on('exit', flush);
+  return flush;
 }
 
 /** The second argument of `write` may also be missing, or be the callback. */
