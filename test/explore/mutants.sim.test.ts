@@ -3,29 +3,14 @@
  * and explored within small bounds, and must violate the named rule after exactly the given number
  * of steps. Without the bug, the same bounds violate no rule.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { afterAll, describe, expect, test } from 'vitest';
-import { buildWith } from '../mutants/build.ts';
-import { MUTANTS } from '../mutants/mutants.ts';
+import { describe, expect, test } from 'vitest';
+import { importWithBug } from '../tools/planted.ts';
 import type * as Explorer from './explorer.ts';
-
-const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-explore-'));
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const built = new Map<string, Promise<typeof Explorer>>();
 
-async function build(id: string): Promise<typeof Explorer> {
-  const mutants = MUTANTS.filter((known) => known.id === id);
-  const file = path.join(folder, `${id}.mjs`);
-  await buildWith(mutants, 'test/explore/explorer.ts', file);
-  return import(/* @vite-ignore */ pathToFileURL(file).href) as Promise<typeof Explorer>;
-}
-
 function simWith(id: string): Promise<typeof Explorer> {
-  const known = built.get(id) ?? build(id);
+  const known = built.get(id) ?? importWithBug(id, 'test/explore/explorer.ts');
   built.set(id, known);
   return known;
 }
@@ -84,7 +69,7 @@ test.each([
   { voters: 2, terms: 1, entries: 0, crashes: 0, changes: 1 },
   { voters: 2, terms: 2, entries: 0, crashes: 0, preVote: true },
 ])('the unmodified core violates no rule within %o', async (some) => {
-  const sim = await simWith('clean');
+  const sim = await import('./explorer.ts');
   const exploration = new sim.Exploration({ bounds: { ...sim.DEFAULT_BOUNDS, ...some } });
   while (exploration.advance(1000));
   expect(exploration.status).toMatchObject({ complete: true, found: null });

@@ -1,7 +1,9 @@
 /** Proves that a member's status gives the cause for as long as a peer is unreachable. */
+
+import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import type { TlsMaterial } from 'seedraft/node';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { describeFailure } from '../../packages/node/src/net/dial-failure.ts';
 import { NodeCluster, type Overrides } from '../tools/members.ts';
 import { freePort } from './free-ports.ts';
@@ -46,6 +48,14 @@ test('a closed port is reported until the member starts', async () => {
 });
 
 test('a host name that does not resolve is reported', async () => {
+  const { lookup } = dns;
+  const notFound = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' });
+  const resolver = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation((name, ...rest) =>
+      name === 'nowhere.invalid' ? process.nextTick(rest.at(-1), notFound) : lookup(name, ...rest),
+    );
+  onTestFinished(() => resolver.mockRestore());
   await startFirst('nowhere.invalid:7400');
   expect((await problem()).sentence).toContain('the host name nowhere.invalid was not found');
 });

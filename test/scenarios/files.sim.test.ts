@@ -1,10 +1,10 @@
 /**
- * Proves that every shipped scenario is valid and begins with a description, and that those from
- * the Raft paper end as the paper says. The others take too long here; `seedraft fuzz` runs them.
+ * Proves that every shipped scenario is valid, passes and begins with a description, and that those
+ * from the Raft paper end as the paper says.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { parseScenario } from 'seedraft';
+import { assertPass, parseScenario } from 'seedraft';
 import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 
@@ -63,6 +63,11 @@ describe('shipped scenarios', () => {
     expect(() => scenarioToPlan(scenario, '1')).not.toThrow();
   });
 
+  test.each(FILES.filter((file) => !file.startsWith('regressions/')))('%s passes', (file) => {
+    const result = run(scenarioToPlan(load(file), '1'));
+    expect(() => assertPass(result)).not.toThrow();
+  });
+
   test('have unique names', () => {
     const names = FILES.map((file) => load(file).name);
     expect(new Set(names).size).toBe(names.length);
@@ -75,16 +80,6 @@ describe('shipped scenarios', () => {
 });
 
 describe('the scenarios of the paper', () => {
-  const paper = FILES.filter((file) => file.startsWith('paper/'));
-  test.each(paper)('%s', (file) => {
-    const result = run(scenarioToPlan(load(file), '1'));
-    expect([result.verdict, result.rule, result.sentence ?? result.reason]).toEqual([
-      'pass',
-      null,
-      null,
-    ]);
-  });
-
   test('figure 7: the six followers refuse mismatching entries, and their conflicting entries are removed', () => {
     const result = run(scenarioToPlan(load('paper/figure-7.yaml'), '1'));
     expect(result.sometimes['an append was refused for a mismatch']).toBeGreaterThan(0);

@@ -53,7 +53,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   'two-phase-commit': example('two-phase-commit'),
   tests: {
     title: `all tests, with SEEDRAFT_PROPERTIES=${PROPERTY_SEED}`,
-    command: 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts',
+    command: 'node_modules/vitest/vitest.mjs run -c .config/vitest.config.ts --project=!ci',
     smoke: { none: 'is the test suite' },
   },
   newest: {

@@ -72,6 +72,8 @@ export class Trials {
       if (spent >= this.#seconds || this.broken.has(test)) continue;
       spent += cost(test);
       const outcome = await sandbox.run(test, mutant);
+      // A timeout may be the fault of a busy host, so the file must show again that it can pass.
+      if (outcome === 'timed out') this.#passing.delete(test);
       if (outcome === 'passed') {
         this.#passing.add(test);
         passed += 1;

@@ -2,10 +2,7 @@
  * The explanation of a liveness failure names the refusal that was repeated until the end: who
  * refused what, how often, and why. It also names the operations that clients still wait for.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
 import {
   planOptionsOf,
@@ -15,20 +12,13 @@ import {
   scenarioToPlan,
   whoWaits,
 } from 'seedraft/sim';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { repeatedRefusal } from '../../../sim/src/recording/diagnosis/refusals.ts';
-import { buildWith } from '../../mutants/build.ts';
-import { MUTANTS } from '../../mutants/mutants.ts';
+import { importWithBug } from '../../tools/planted.ts';
 import { echo } from '../counter-protocol.ts';
 
-const place = mkdtempSync(path.join(tmpdir(), 'seedraft-refusals-'));
-afterAll(() => rmSync(place, { recursive: true }));
-
 async function recordedWith(bug: string, scenario: string) {
-  const built = path.join(place, `${bug}.mjs`);
-  const planted = MUTANTS.filter(({ id }) => id === bug);
-  await buildWith(planted, 'sim/src/index.ts', built);
-  const sim = (await import(pathToFileURL(built).href)) as { record: typeof record };
+  const sim = (await importWithBug(bug)) as { record: typeof record };
   const file = new URL(`../../../scenarios/${scenario}.yaml`, import.meta.url);
   const read = parseScenario(readFileSync(file, 'utf8'));
   if (!read.ok) throw new Error(read.problems[0]?.message);
