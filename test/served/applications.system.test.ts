@@ -144,3 +144,13 @@ test('commands that wait in a client share entries', async () => {
   expect(counts).toEqual(counts.map((_, at) => at + 2));
   expect(nodes[0].status().appliedIndex - before).toBeLessThan(10);
 });
+
+test('leaving a loop over a live query ends the query', async () => {
+  const { client } = await startMembers(notesOf(worldOf()), 1);
+  const [counts, seen] = [client.live.count(), []];
+  for await (const count of counts) {
+    if (seen.push(count) === 2) break;
+    await client.commands.add();
+  }
+  expect([seen, (await counts.next()).done]).toEqual([[0, 1], true]);
+});

@@ -3,9 +3,17 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test, vi } from 'vitest';
-import { checkInvariants, encodeImport, encodeRequest, fromJson, tryMigration } from '#machine';
+import {
+  checkInvariants,
+  encodeImport,
+  encodeRequest,
+  fromJson,
+  tryMigration,
+  UNSUPERVISED,
+} from '#machine';
 import { tryAgain } from '../../packages/machine/src/protocol.ts';
 import { sendUntilRun } from '../../packages/machine/src/retries.ts';
+import { callTask } from '../../packages/machine/src/tables/evaluation/calls.ts';
 import { MemoryStorage } from '../../packages/machine/src/tables/rows/memory-storage.ts';
 import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
 import { TableCluster } from '../replica/table-cluster.ts';
@@ -129,4 +137,45 @@ test.each([
   ['{"$key": 1}', () => fromJson({ $object: 1 }, 'input')],
 ])('misuse is refused with: %s', (message, misuse) => {
   expect(misuse).toThrow(message);
+});
+
+test('the task of a query reads the time only on demand', () => {
+  const time = vi.fn(() => 5);
+  const context = Object.defineProperty({}, 'time', { get: time });
+  const task = callTask(people()().executor.spec, 'query', encodeRequest('count'), context);
+  expect(time).not.toHaveBeenCalled();
+  expect(task.time).toBe(5);
+});
+
+test('a machine without a member serves a live query, and runs an effect without recording it', () => {
+  const alone = started({
+    effects: handlers({ mail() {} }),
+    commands: { send: (_, __, { emit }) => emit.mail(1) },
+  });
+  const { evaluation, effects } = alone.machine;
+  evaluation.supervise(UNSUPERVISED);
+  const results = [];
+  const call = encodeRequest('count', undefined);
+  alone.machine.watch({ call, after: 0 }, (_, answer) => results.push(resultOf(answer)));
+  evaluation.live.run(1);
+  expect(results).toEqual([2]);
+
+  alone.command('send');
+  const before = alone.chunks();
+  effects.perform = vi.fn((_, done) => done({ result: null }));
+  evaluation.effects.start(alone.date);
+  evaluation.effects.start(alone.date);
+  expect(effects.perform).toHaveBeenCalledOnce();
+  expect(alone.chunks()).toEqual(before);
+});
+
+test('the status names a new index until it is built', () => {
+  const alone = started();
+  const state = () => ({ ages: ages().index('half', (age) => age / 2), count: 0 });
+  alone.restart(people({ version: 2, state }));
+  alone.dryRun();
+  alone.command('nothing');
+  expect(alone.machine.evaluation.tables()).toMatchObject([{ unbuiltIndexes: ['half'] }]);
+  alone.settle();
+  expect(alone.machine.evaluation.tables()).toMatchObject([{ unbuiltIndexes: [] }]);
 });

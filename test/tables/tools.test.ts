@@ -4,7 +4,13 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { checkInvariants, previewMigration, TableReader, tryMigration } from '#machine';
+import {
+  checkInvariants,
+  convertToTables,
+  previewMigration,
+  TableReader,
+  tryMigration,
+} from '#machine';
 import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
 import { Alone } from './alone.ts';
 
@@ -125,4 +131,20 @@ test('invariants get the migrated rows and indexes, and a broken one names its r
     },
     { outcome: 'broken' },
   ]);
+});
+
+test('a preview names the migrated field that cannot be stored', () => {
+  const chunks = peopleChunks();
+  const machine = people(2, { count: () => ({ total() {} }) })();
+  expect(() => previewMigration(machine, () => chunks.values())).toThrow('count.total');
+});
+
+test('a conversion names the value of a damaged snapshot that cannot be stored', () => {
+  const earlier = defineMachine({ state: () => ({ count: 0 }), commands: { nothing() {} } });
+  // This is the CBOR of { count: new Date(NaN) }.
+  const state = Buffer.from('a165636f756e74c1f97e00', 'hex');
+  const chunks = [earlier().snapshot().next().value, state];
+  const machine = people(2, { count: () => 0 })();
+  const options = { index: 1, origin: 0, maxBytes: 10_000, limit: timeLimit(60_000) };
+  expect(() => convertToTables(machine, chunks, options)).toThrow('state.count cannot be stored');
 });

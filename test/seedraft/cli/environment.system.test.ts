@@ -2,6 +2,8 @@
  * Proves that a failure of the environment is reported as a usage error, with one message that
  * names the path and a remedy.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -62,4 +64,10 @@ test('a system error becomes a message; any other error stays an internal error'
   ]) {
     expect(environmentFailure(ours)).toBeNull();
   }
+});
+
+test('a closed standard error does not change the exit code', async () => {
+  const child = spawn(process.execPath, [BIN, 'lock', '--unknown']);
+  child.stderr.destroy();
+  expect(await once(child, 'exit')).toEqual([EXIT.usage, null]);
 });

@@ -54,3 +54,8 @@ test('chaos keeps the logs and the data of a run that passes, if it is asked to'
   await refuses('chaos --api redis,uring --clients 1', 'too few for 2 protocols');
   await refuses('chaos --data kept', 'the directory is not empty');
 });
+
+test('cluster up ends with a usage error if a member refuses a flag', async () => {
+  const line = `cluster up -n 1 --port ${await freePorts(3)} --log-level loud`;
+  await terminal().refuses(line, /loud.*The others are stopped too/s);
+});
