@@ -1,7 +1,7 @@
 /**
  * What a real member adds to a definition with tables: a timeout for the user's code, the log and
  * the problems for its failures, and the counts for the metrics. `wake` and `propose` are set once
- * there is a driver.
+ * there is a driver, without which no live query or effect can call them.
  */
 import type { Supervisor, TransactionKind, TransactionReport } from 'seedraft/replica';
 import type { HandlerStatus } from 'seedraft/wire';
@@ -28,9 +28,9 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
 export class TableSupervisor implements Supervisor {
   readonly timeout: number;
   readonly now = (): number => performance.now();
-  wake: Supervisor['wake'] = () => {};
-  propose: Supervisor['propose'] = () => {};
-  onMigration: NonNullable<Supervisor['onMigration']> = () => {};
+  wake!: Supervisor['wake'];
+  propose!: Supervisor['propose'];
+  onMigration?: NonNullable<Supervisor['onMigration']>;
   readonly #metrics = new Map<string, HandlerMetrics>();
   readonly #problems: Problems;
   readonly #log: EventLog;

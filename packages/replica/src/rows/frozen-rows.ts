@@ -28,6 +28,8 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   #isReading = false;
   /** Token of the last read. */
   #reading = 0;
+  /** Null until the first page has arrived. */
+  #readNext: (() => void) | null = null;
   #isRead = false;
   #isReleased = false;
   #isReplaced = false;
@@ -66,7 +68,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
     const piece = this.#pieces.shift();
     if (piece !== undefined) return { done: false, value: piece };
     if (this.#isRead || this.#isReleased) return { done: true, value: undefined };
-    if (!this.#isReading) this.#readNext();
+    if (!this.#isReading) this.#readNext?.();
     return { done: false, value: null };
   }
 
@@ -82,8 +84,6 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
     this.#release();
     this.onMore();
   }
-
-  #readNext: () => void = () => {};
 
   #readSessions(from: string): void {
     this.#read(from, AFTER_SESSION_ROWS, SESSIONS_PER_PIECE, (page, isLast) => {
