@@ -6,6 +6,7 @@
 import fc from 'fast-check';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';
 import { expect, test, vi } from 'vitest';
+import { ValueLog } from '../../packages/store/src/rows/value-log.ts';
 
 const POLICY = { shortest: 10, spare: 300 };
 const HEADER = 8;
@@ -206,4 +207,24 @@ test('a prefetched row is the one that was written last, in whatever order reads
     }),
   );
   expect(prefetched).toBeGreaterThan(0);
+});
+
+test('after a failed read, garbage collection pauses until a write succeeds', () => {
+  const engine = new Steps();
+  const log = new ValueLog(engine, POLICY);
+  const write = (deletes, puts) => {
+    log.write(deletes, puts, [], () => {});
+    while (engine.step());
+  };
+  write([], [{ key: 'ma', value: Uint8Array.of(1), content: new Uint8Array(1000) }]);
+  write(['ma'], []);
+  expect(log.needsCollection).toBe(true);
+
+  engine.read = (...given) => given.at(-1)(null);
+  const end = vi.fn();
+  log.collect(end);
+  expect(end).toHaveBeenCalledOnce();
+  expect(log.needsCollection).toBe(false);
+  write(['mb'], []);
+  expect(log.needsCollection).toBe(true);
 });

@@ -1,14 +1,19 @@
 /** Proves that the engines report each failure of LevelDB or of a file, and leave nothing open. */
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, promises, readdirSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import path from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { DurableFiles } from 'seedraft/store/level';
+import { DurableFiles, openDirectory } from 'seedraft/store/level';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { assertStore } from '../../packages/store/src/format/invariant.ts';
 import { ContentFiles } from '../../packages/store/src/level/content-files.ts';
+import { removeReplacedInBackground } from '../../packages/store/src/level/generation.ts';
 import { LevelEngine } from '../../packages/store/src/level/level-engine.ts';
 import { openRows } from '../../packages/store/src/level/level-rows.ts';
+import { RowVerifier } from '../../packages/store/src/level/row-verifier.ts';
 import { ByteReader } from '../../packages/store/src/leveldb-reader/byte-reader.ts';
-import { Scratch } from './real-member.ts';
+import { TestHost } from '../sim/disk/host.ts';
+import { createMember, openMember, Scratch } from './real-member.ts';
 
 const scratch = new Scratch();
 afterAll(() => scratch.remove());
@@ -62,6 +67,57 @@ test('rows that cannot be read or written are reported, and can still be removed
 
   await rows.remove();
   expect(readdirSync(directory)).toEqual([]);
+});
+
+test('a snapshot that cannot be read fails with the code of the disk, not as damaged', async () => {
+  const directory = scratch.fresh();
+  await createMember(directory);
+  const { store, host, settled, close } = await openMember(directory);
+  store.writeSnapshot('s', 0, Uint8Array.of(1));
+  await settled();
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(ClassicLevel.prototype, '_get').mockImplementation(fail);
+  store.readSnapshot('s', 0, 1);
+  await close();
+  expect(host.take().at(-1)).toEqual({ type: 'snapshotFailed', id: 's', code: 'EIO' });
+});
+
+test('damage that the scrub finds is reported to the member as STATE_DAMAGED', async () => {
+  const directory = scratch.fresh();
+  await createMember(directory);
+  const onFailure = vi.fn();
+  let find;
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(RowVerifier.prototype, 'run').mockReturnValue(
+    new Promise((resolve) => (find = resolve)),
+  );
+  const { close } = await openDirectory({
+    directory,
+    state: 'disk',
+    durability: 'default',
+    events: new TestHost(),
+    onFailure,
+  });
+  onTestFinished(() => close());
+  find('000005.ldb');
+  const failure = await new Promise((resolve) =>
+    onFailure.mockImplementation((...given) => resolve(given)),
+  );
+  expect(failure).toEqual([expect.stringContaining('000005.ldb is damaged'), 'STATE_DAMAGED']);
+});
+
+test('if one replaced generation cannot be deleted, the others still are', async () => {
+  const directory = scratch.fresh();
+  for (const number of [1, 2, 3])
+    mkdirSync(path.join(directory, `store-00000${number}`), { recursive: true });
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+  vi.spyOn(promises, 'rm').mockImplementationOnce(fail);
+  syncBuiltinESMExports();
+  await removeReplacedInBackground(directory);
+  expect(readdirSync(directory)).toEqual(['store-000001', 'store-000003']);
 });
 
 test.each([

@@ -240,3 +240,12 @@ test('without its tail marker a member keeps all its entries, though it could ne
   expect(forcing).toMatchObject({ committed: 10, lastIndex: 30, missing: [] });
   expect(core.entries.at(-1)!.index).toBe(31);
 });
+
+test('a directory of another cluster is refused as a source of entries', async () => {
+  const [directory, other] = [await survivor(), await survivor()];
+  await forceConfiguration(other, async () => 'c2');
+  expect(await forceConfiguration(directory, yes, undefined, [other])).toMatchObject({
+    code: 'IDENTITY_MISMATCH',
+    sentence: expect.stringContaining(`${other} belongs to cluster c2, not to c1`),
+  });
+});

@@ -17,6 +17,7 @@ import {
   recover,
 } from 'seedraft/store';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { rowsInForce } from '../../packages/store/src/format/without-bytes.ts';
 import { Collection } from '../../packages/store/src/recovery/collect.ts';
 import {
   bootstrap,
@@ -128,6 +129,21 @@ describe('verdicts', () => {
     expect(member.core.entries).toEqual(entries(1, 2, 1));
     expect(member.core.repairUntil).toBe(8);
     expect(sentence).toMatch(/known up to 2 of 8/);
+  });
+
+  it('a valid group from another history of the same member is damage', () => {
+    const key = keysOf('group/')[2];
+    const scan = without(key);
+    engine = new MemoryEngine();
+    engine.format(createDirectory(bootstrap, INCARNATION));
+    serve(recover(engine.scan()));
+    persist(write(1, 2, entries(1, 2, 2)), write(2, 2, entries(3, 4, 2)));
+    const foreign = engine.scan().records.find((record) => record.key === key);
+    const { member, sentence } = repairable(
+      recover({ ...scan, records: [...scan.records, foreign] }),
+    );
+    expect(sentence).toContain(`${key} does not continue the one before`);
+    expect(member.core.entries).toEqual(LOG.slice(0, 2));
   });
 
   it('a missing base record is damage, since nothing marks the start of the log', () => {
@@ -425,4 +441,10 @@ it('a long log that was kept for a follower is verified, and read again instead 
     log.slice(36).map((one) => one.checksum),
   );
   expect(recover(corrupted(keysOf('g')[34]!), rows).outcome).toBe('repairable');
+});
+
+it('rows from a received snapshot are used only if the log names a snapshot at their index', () => {
+  const rows = { id: 'received', lastIncludedIndex: 6 };
+  expect(rowsInForce(rows, [{ id: 'local', lastIncludedIndex: 4 }])).toBeNull();
+  expect(rowsInForce(rows, [{ id: 'local', lastIncludedIndex: 6 }])).toBe(rows);
 });
