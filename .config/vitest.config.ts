@@ -97,11 +97,27 @@ function compiledTier(
 
 const quickTier = usesBuild ? compiledTier : sourceTier;
 
-/** Tiers with longer files start first, so that no worker is left alone with one at the end. */
-const ORDER = ['ci', 'system', 'sim', 'bookkeeping', 'quick'];
-class SlowTiersFirst extends BaseSequencer {
+/**
+ * The longest files start first, so that no worker is left alone with one at the end. The others
+ * follow by their tier, since a worker can only go on with a file of the same tier.
+ */
+const ORDER = [
+  'docs/pages.system',
+  '.ci.test',
+  'soak/simulated.system',
+  'soak/real.system',
+  '.system.test',
+  'scenarios/files.sim',
+  'programs/members.sim',
+  'findings.sim',
+  '.sim.test',
+  'known-answers/',
+  '.test',
+];
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = (file: TestSpecification): number => ORDER.indexOf(file.project.name);
+    const rank = ({ moduleId }: TestSpecification): number =>
+      ORDER.findIndex((part) => path.relative(root, moduleId).includes(part));
     return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
   }
 }
@@ -117,7 +133,7 @@ export default defineConfig({
       compiledTier('system', ['test/**/*.system.test.ts']),
     ],
     reporters: ['default', new CostReporter()],
-    sequence: { sequencer: SlowTiersFirst },
+    sequence: { sequencer: LongestFirst },
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
   },

@@ -1,7 +1,7 @@
 name: Soak
 on:
   schedule:
-    - cron: '17 2 * * 6'
+    - cron: "17 2 * * 6"
   workflow_dispatch:
 permissions:
   contents: read

@@ -7,6 +7,7 @@ import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
+import { until } from '../tools/until.ts';
 
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-data-'));
@@ -26,8 +27,8 @@ async function expectKeys(directory: string, state: 'memory' | 'disk' = 'memory'
   try {
     const query = scan('default', '', 9);
     const read = () => node.request({ type: 'Query', mode: 'linearizable', query });
-    await expect.poll(read).toMatchObject({ type: 'Ok' });
-    const { items } = (await read()).value;
+    // A restored member is elected once more after its index jump, so any one read may be refused.
+    const { items } = await until('an answer', async () => (await read()).value);
     const found = items.map(({ key, value, revision }) => [key, value, revision]);
     expect(found).toEqual([
       ['k1', 'again', 15],

@@ -101,7 +101,7 @@ export class Members {
   lastIndex = 0;
   isClosed = false;
   /** This listener gets the token of each attempt of a call. */
-  onToken: (token: string) => void = () => {};
+  onToken: ((token: string) => void) | undefined;
   readonly #options: ConnectOptions;
   /** Each function aborts one call that is under way. */
   readonly #aborts = new Set<() => void>();
@@ -209,7 +209,7 @@ export class Members {
     return async () => {
       if (isSameUser()) {
         const current = await this.token(signal);
-        this.onToken(current);
+        this.onToken?.(current);
         if (isSameUser()) token = current;
       }
       if (token !== undefined) return requestHeaders(token, key);
