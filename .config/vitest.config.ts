@@ -41,8 +41,8 @@ const SHARED = {
   // Modules hold no state, so files share them. Importing them anew would double the run time.
   isolate: false,
   // These limits only end what hangs. A busy machine is many times slower than an idle one.
-  testTimeout: 240_000,
-  hookTimeout: 240_000,
+  testTimeout: 480_000,
+  hookTimeout: 480_000,
   expect: { poll: { timeout: 60_000, interval: 20 } },
 };
 

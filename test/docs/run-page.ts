@@ -16,7 +16,7 @@ const COMMAND_MARK = '\x1e';
 const OUTPUT_MARK = '\x1f';
 
 /** A page that hangs is killed after this time, with everything that it has started. */
-const TIMEOUT_MS = 230_000;
+const TIMEOUT_MS = 470_000;
 
 /** vitest transforms linked packages, unlike installed ones, unless they are marked external. */
 export const LINKED =
