@@ -157,6 +157,9 @@ describe('a cluster of three', () => {
   });
 
   test('recovers from the permanent loss of two disks', async () => {
+    // The two lost members may be the majority that has taken the write.
+    const read = 'seedraft kv get greeting --consistency stale --endpoints a:7401';
+    await expect.poll(() => run(read)).toContain('hello');
     await lose('b', 'c');
     const [backup, ...rest] = recipe('force-configuration') as [string, ...string[]];
     await run(backup);
