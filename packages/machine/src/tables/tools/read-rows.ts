@@ -7,7 +7,8 @@ import { describeThrown } from '../evaluation/answers.ts';
 import type { Task } from '../evaluation/executor.ts';
 import type { TableMachine } from '../machine.ts';
 import { decodeKey, endOfKey, type Key } from '../rows/keys.ts';
-import { CATALOG, FIELDS, layoutOf, type RowView, tableOfRow } from '../rows/layout.ts';
+import { CATALOG, FIELDS, layoutOf, tableOfRow } from '../rows/layout.ts';
+import { Overlay } from '../rows/overlay.ts';
 import { rowsInChunk } from '../rows/snapshot.ts';
 import { type Catalog, decodeCatalog, recordOf } from '../transactions/catalog.ts';
 import { decodeStored } from '../transactions/stored-row.ts';
@@ -111,7 +112,8 @@ export class TableReader {
       // As a member would store it, which also refuses what cannot be stored.
       return [decodeWritten(rows.encodeValue(cell))];
     };
-    const view: RowView = { get: () => stored, seek: () => undefined };
+    const view = new Overlay(this.#machine!.rows);
+    view.put([table.layout.rows + id, stored]);
     const { returned, failure } = executor.run(
       { kind: 'migration', name: table.name, time: 0, mode: 'inspect', run },
       { view, maxBytes: Infinity, changedIndexes: new Set() },
