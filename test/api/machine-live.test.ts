@@ -44,7 +44,7 @@ function delayReply({ gateway }) {
   const { reply } = gateway;
   let release;
   vi.spyOn(gateway, 'reply').mockImplementationOnce(
-    (request) =>
+    (request): unknown =>
       new Promise((resolve) => {
         release = () => resolve(reply(request));
       }),

@@ -5,19 +5,20 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 
 /** A page that follows one query. Its member answers with the token of the request. */
 async function openPage(token = (page) => page.user) {
-  const page = { user: 'ada', note: 'first', streams: [], calls: [], status: () => 200 };
+  const page = { user: 'ada', note: 'first', index: 1, streams: [], calls: [], status: () => 200 };
   vi.stubGlobal('fetch', (url, { headers, signal }) => {
     const user = headers.get('authorization')?.split(' ')[1] ?? 'nobody';
     if (url !== '/live') {
       page.calls.push(user);
-      const init = { status: page.status(), headers: { 'seedraft-index': 1 } };
+      const init = { status: page.status(), headers: { 'seedraft-index': page.index } };
       return Promise.resolve(Response.json({ result: user }, init));
     }
     if (page.refuses?.(user)) return Promise.resolve(new Response('', { status: 401 }));
     const body = new ReadableStream({
       start(controller) {
         const write = (text) => signal.aborted || controller.enqueue(Buffer.from(`${text}\n\n`));
-        const send = () => write(`id: 1\ndata: {"at":0,"result":"${user}: ${page.note}"}`);
+        const send = () =>
+          write(`id: ${page.index}\ndata: {"at":0,"result":"${user}: ${page.note}"}`);
         signal.addEventListener('abort', () => controller.error(signal.reason));
         page.streams.push({ signal, write, send });
         send();
@@ -178,4 +179,13 @@ test('close() ends a call that waits for its token', async () => {
   const paid = client.commands.pay();
   client.close();
   await expect(paid).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not applied' });
+});
+
+test("a result from before the page's own command is not shown, and is read again", async () => {
+  const page = await openPage();
+  page.update('unpaid');
+  Object.assign(page, { note: 'paid', index: 2 });
+  await page.client.commands.pay();
+  expect(await page.next()).toBe('ada: paid');
+  expect(page.streams).toHaveLength(2);
 });

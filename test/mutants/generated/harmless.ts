@@ -6,7 +6,6 @@
 export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',
   'packages/replica/src/clients/invalid-change.ts': 'Its messages are for people.',
-  '0706b9b22d': 'A line feed at the start is found there again.',
   a48289d560: 'Only a sentence of the status changes, which is for people.',
   '5c280405a3': 'Only a sentence of the status changes, which is for people.',
   bdf03eb30c: 'Members compare no digests of the core.',

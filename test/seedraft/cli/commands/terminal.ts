@@ -1,7 +1,7 @@
 /** A user's terminal: an empty folder in which command lines run, in the process of the test. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, type MockInstance, onTestFinished, vi } from 'vitest';
 import { runInProcess } from '../../../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../../../tools/members.ts';
 import { until } from '../../../tools/until.ts';
@@ -66,7 +66,7 @@ export async function startStore() {
 }
 
 /** Spies on a method until the test ends. */
-export function spyOn(owner, method) {
+export function spyOn(owner, method): MockInstance {
   const spy = vi.spyOn(owner, method);
   onTestFinished(() => spy.mockRestore());
   return spy;
