@@ -6,13 +6,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 /** A page that follows one query. Its member answers with the token of the request. */
 async function openPage(token = (page) => page.user) {
   const page = { user: 'ada', note: 'first', index: 1, streams: [], calls: [], status: () => 200 };
-  vi.stubGlobal('fetch', (url, { headers, signal }) => {
+  vi.stubGlobal('fetch', (url, { headers, signal, body: sent }) => {
     const user = headers.get('authorization')?.split(' ')[1] ?? 'nobody';
     if (url !== '/live') {
       page.calls.push(user);
       const init = { status: page.status(), headers: { 'seedraft-index': page.index } };
       return Promise.resolve(Response.json({ result: user }, init));
     }
+    page.asked = JSON.parse(sent);
     if (page.refuses?.(user)) return Promise.resolve(new Response('', { status: 401 }));
     const body = new ReadableStream({
       start(controller) {
@@ -188,4 +189,12 @@ test("a result from before the page's own command is not shown, and is read agai
   await page.client.commands.pay();
   expect(await page.next()).toBe('ada: paid');
   expect(page.streams).toHaveLength(2);
+});
+
+test('the stream for a new user asks for the same queries with their inputs', async () => {
+  const page = await openPage();
+  page.client.live.search({ word: 'tea' });
+  page.client.userChanged();
+  await page.next();
+  expect(page.asked).toEqual([{ name: 'mine' }, { name: 'search', input: { word: 'tea' } }]);
 });
