@@ -2,7 +2,7 @@
  * Rolling upgrades in the simulated world: machines run an earlier version until an operator
  * restarts them.
  */
-import { writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
@@ -17,7 +17,9 @@ const released = await releasedBuild();
 test.skipIf(released === null)(
   'a cluster of the released version loses nothing while it is upgraded, and then raises its level',
   async () => {
-    process.env.BEFORE = path.join(released!, 'packages/seedraft');
+    // Some package managers install a package as a symbolic link.
+    process.env.BEFORE = path.join(folder.path, 'earlier');
+    symlinkSync(path.join(released!, 'packages/seedraft'), process.env.BEFORE);
     const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
     const [upgrade] = config.scenarios!;
     const { verdict, sentence, reason, operations } = simulate(config, upgrade, 1);

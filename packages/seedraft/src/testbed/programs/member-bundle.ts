@@ -1,5 +1,5 @@
 /** Bundles `seedraft serve` as a program for simulated machines. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { bundleProgram } from '#programs';
@@ -88,5 +88,6 @@ export async function bundleEarlierMember(folder: string): Promise<string> {
   const { bin } = JSON.parse(manifest) as { readonly bin?: { readonly seedraft?: string } };
   if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
   const main = path.join(folder, path.dirname(bin.seedraft), '../dist/main.js');
-  return await bundleMember({ plugins: [ANNOUNCE_NODE] }, main);
+  // The folder may be a symbolic link, as under pnpm, and esbuild names files by their real paths.
+  return await bundleMember({ plugins: [ANNOUNCE_NODE] }, realpathSync(main));
 }
