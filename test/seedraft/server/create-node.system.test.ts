@@ -144,7 +144,7 @@ test.each([
   [{ address: '0.0.0.0:1', insecure: true }],
   [{ address: '0.0.0.0:1', secret: 'sixteen characters' }],
   [{ address: '0.0.0.0:1', security: { peers: { kind: 'other' } } }],
-  [{ clientAddress: '0.0.0.0:1', tokens: [] }],
+  [{ clientAddress: '0.0.0.0:1', tokens: [], insecure: true }],
   [{ apis: { redis: '0.0.0.0:1' }, tokens: [{ token: 'a', role: 'read' }] }],
 ])('%j is not refused as an open port', async (more) => {
   muteWarnings();
