@@ -39,7 +39,6 @@ export default defineConfig({
     member: ({ members }) => ({
       step(input) {
         if (input.type !== 'Request') return;
-        for (let spin = 0; spin < SPINS; spin++);
         return {
           send: members.map((to) => ({ to, message: { type: 'Ping' } })),
           replies: [{ request: input.request.id, output: 'pong' }],
@@ -51,6 +50,7 @@ export default defineConfig({
       name: 'calm',
       definition: 'Nobody cries.',
       watch() {
+        onRun();
         let left = 900;
         return {
           check() {
@@ -69,15 +69,15 @@ export default defineConfig({
 const STORY = 'name: story\nworkload: { for: 20s, rate: 50 }\nliveness: false\n';
 const SHORT = 'name: short\nworkload: { for: 300ms }\nliveness: false\n';
 
-function project(name: string, spins: number): string {
+function project(name: string, onRun = 'const onRun = () => {};'): string {
   const folder = path.join(place, name);
   mkdirSync(folder);
-  writeFileSync(path.join(folder, 'seedraft.config.ts'), CONFIG.replace('SPINS', String(spins)));
+  writeFileSync(path.join(folder, 'seedraft.config.ts'), onRun + CONFIG);
   writeFileSync(path.join(folder, 'story.yaml'), STORY);
   return folder;
 }
 
-const crying = project('crying', 0);
+const crying = project('crying');
 const plain = path.join(place, 'plain');
 mkdirSync(plain);
 writeFileSync(path.join(plain, 'short.yaml'), SHORT);
@@ -239,7 +239,18 @@ describe('without disk space', () => {
 });
 
 describe('shrinking', () => {
-  const slow = project('slow', 100_000);
+  // The tenth run of the shrinking thread never ends, so the search cannot finish before Ctrl-C.
+  const slow = project(
+    'slow',
+    `import { writeSync } from 'node:fs';
+    import { isMainThread } from 'node:worker_threads';
+    let runs = 0;
+    function onRun() {
+      if (isMainThread || ++runs < 10) return;
+      writeSync(2, 'the search is stuck');
+      for (;;);
+    }`,
+  );
   let folder = '';
   beforeAll(async () => {
     const { stdout } = await runInProcess(
@@ -253,7 +264,7 @@ describe('shrinking', () => {
     ({ folder } = JSON.parse(stdout));
   });
 
-  /** Ctrl-C once it has said how far it is: at a terminal soon, in a log after ten seconds. */
+  /** Runs the command as at a terminal, and presses Ctrl-C in the middle of its search. */
   function interrupted(...args: string[]): Promise<Exited> {
     const how = { cwd: slow, env: { ...process.env, NO_COLOR: '1' } };
     const terminal = ['--import', 'data:text/javascript,process.stderr.isTTY=true'];
@@ -266,7 +277,7 @@ describe('shrinking', () => {
     child.stderr?.on('data', (text) => {
       stderr += text;
       // A second one would not wait for what it keeps.
-      if (!child.killed && /run \d{2,}: /.test(stderr)) child.kill('SIGINT');
+      if (!child.killed && stderr.includes('the search is stuck')) child.kill('SIGINT');
     });
     return new Promise((resolve) =>
       child.once('close', (code) => resolve({ code, stdout, stderr })),
