@@ -246,7 +246,10 @@ describe('shrinking', () => {
     import { isMainThread } from 'node:worker_threads';
     let runs = 0;
     function onRun() {
-      if (isMainThread || ++runs < 10) return;
+      if (isMainThread) return;
+      // Only a search that has lasted a quarter of a second shows its progress.
+      if (++runs === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+      if (runs < 10) return;
       writeSync(2, 'the search is stuck');
       for (;;);
     }`,
@@ -277,7 +280,8 @@ describe('shrinking', () => {
     child.stderr?.on('data', (text) => {
       stderr += text;
       // A second one would not wait for what it keeps.
-      if (!child.killed && stderr.includes('the search is stuck')) child.kill('SIGINT');
+      if (!child.killed && stderr.includes('the search is stuck') && /run \d+: /.test(stderr))
+        child.kill('SIGINT');
     });
     return new Promise((resolve) =>
       child.once('close', (code) => resolve({ code, stdout, stderr })),
