@@ -59,6 +59,7 @@ export {
   type Supervisor,
   type TransactionKind,
   type TransactionReport,
+  type UserCode,
 } from './contract/evaluation.ts';
 /** @internal */
 export { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';

@@ -155,6 +155,7 @@ export class TableMachine implements StateMachine {
       tables: () => this.#tables(),
       supervise: (supervisor) => {
         this.#supervised.supervisor = supervisor;
+        if (supervisor.around) this.executor.around = supervisor.around;
       },
     };
   }

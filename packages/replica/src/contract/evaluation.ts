@@ -157,6 +157,14 @@ export interface TransactionReport {
   readonly error?: { readonly message: string; readonly frames: readonly string[] };
 }
 
+/** @internal One run of a function that the user has written. */
+export interface UserCode extends Pick<TransactionReport, 'kind' | 'name'> {
+  /** A text that must not appear in the log, such as a token. */
+  readonly secret?: string;
+  /** Fails the run with an error that has escaped from it, unless the run has ended. */
+  fail?(thrown: unknown): void;
+}
+
 /** @internal What a real member adds to the machine: real time. */
 export interface Supervisor {
   /** In ms. */
@@ -165,6 +173,8 @@ export interface Supervisor {
   inTime(action: () => void): boolean;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
+  /** Surrounds the user's code, so that a stray error or a hang can be traced to it. */
+  readonly around?: (<T>(code: UserCode, run: () => T) => T) | undefined;
   /** A transaction may be evaluated more than once, and is reported each time. */
   onTransaction(report: TransactionReport): void;
   /** A timer, a migration or the catalog has succeeded after a failure. */
