@@ -9,11 +9,13 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
+import { describeCommand } from 'seedraft/replica';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
 import { BIN, runSeedraft } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { isReady, serve } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 import seats from './seats.ts';
 
 const SEATS = path.join(import.meta.dirname, 'seats.ts');
@@ -40,6 +42,19 @@ async function clusterUp() {
   return JSON.parse(readFileSync(path.join(cwd, '.seedraft/cluster.json'), 'utf8')).members;
 }
 
+/**
+ * Returns the logged calls and the sessions that were opened for them. Other entries come at any
+ * time: a client does not wait for the end of its session, and keeps it alive with empty batches.
+ */
+async function loggedCalls(client) {
+  // After a linearizable query, the client's member has every acknowledged entry.
+  await client.queries.free();
+  const entries = await client.entries({ from: 1, to: (await client.status()).lastIndex });
+  const isCall = ({ kind, body }) =>
+    kind === 'batch' ? body.length > 0 : ['open session', 'command'].includes(kind);
+  return entries.flatMap((entry) => describeCommand(entry) ?? []).filter(isCall);
+}
+
 test('served, called, the leader killed, a backup restored', async () => {
   const members = await clusterUp();
   const client = await connect({ endpoints: members.map((one) => one.client), machine: seats });
@@ -54,11 +69,11 @@ test('served, called, the leader killed, a backup restored', async () => {
     out: '',
     err: 'error: book was rejected: TAKEN {"by":"Ada"}\n',
   });
-  const logged = async () => (await client.status()).lastIndex;
-  const before = await logged();
+  const before = await loggedCalls(client);
+  expect(before.length).toBeGreaterThanOrEqual(6);
   const invalid = await seedraft('call', 'book', '{"seat": 0, "guest": "Bob"}');
   expect([invalid.code, invalid.err]).toEqual([64, expect.stringContaining('input.seat')]);
-  expect(await logged()).toBe(before);
+  expect(await loggedCalls(client)).toEqual(before);
   expect(await seedraft('call', 'fre')).toMatchObject({
     code: 64,
     err: expect.stringContaining('Did you mean free'),
@@ -69,7 +84,7 @@ test('served, called, the leader killed, a backup restored', async () => {
   const free = await fetch(`http://${members[2].apis.http}/queries/free`);
   expect(await free.json()).toEqual({ result: 49 });
 
-  const { leader } = await client.status();
+  const leader = await until('a leader', async () => (await client.status()).leader || null);
   process.kill(members[leader - 1].pid, 'SIGKILL');
   expect(await client.commands.book({ seat: 2, guest: 'Bob' }, patient)).toBe(2);
   const taken = client.commands.book({ seat: 2, guest: 'Cy' }, patient);
