@@ -12,7 +12,7 @@ import type { Configuration } from 'seedraft/core';
 import { KvMachine, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
 import { freePort } from '../node/free-ports.ts';
-import { NodeCluster } from '../tools/members.ts';
+import { NodeCluster, untilBound } from '../tools/members.ts';
 
 let cluster: NodeCluster;
 const open: { close(): Promise<void> }[] = [];
@@ -63,6 +63,7 @@ test('concurrent requests during leader changes get one unique id per address', 
 
 test('no member is added at an occupied address, even by two concurrent requests', async () => {
   cluster = await NodeCluster.start(1);
+  await untilBound(cluster.node(1));
   const { members } = await client();
   const [one] = cluster.first;
   const free = { peerAddress: '127.0.0.1:1', clientAddress: '127.0.0.1:2' };
@@ -144,7 +145,6 @@ test('an embedded member can reserve an id, join and lead', async () => {
       data: path.join(folder, `${open.length}`),
       machine: () => new KvMachine(),
       tokens: [{ token: 'an-admin', role: 'admin' }],
-      config: { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 40 },
       ...more,
     });
     open.unshift({ close: () => node.stop() });

@@ -21,7 +21,7 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { afterEach, describe, expect, test } from 'vitest';
-import { NodeCluster, type Overrides } from '../tools/members.ts';
+import { NodeCluster, type Overrides, untilBound } from '../tools/members.ts';
 import { MemoryStorage } from './memory-storage.ts';
 import { TcpProxy } from './proxy.ts';
 import { Raw } from './raw.ts';
@@ -218,7 +218,7 @@ describe('admission', () => {
     const removed = cluster.node(id);
     const change = { type: 'remove', id } as const;
     await cluster.until('removed', async () => {
-      const reply = await leader.request({
+      const reply = await (await cluster.leader()).request({
         type: 'ChangeMembership',
         changes: [change],
         mode: 'single',
@@ -322,6 +322,7 @@ test('peers use the newest common protocol version, and a newer one after an upg
 
 /** The member that `handshake` introduces, as a learner at this address. */
 async function record(node: RunningNode, peerAddress: string): Promise<void> {
+  await untilBound(node);
   const { id, incarnation } = handshake;
   const there = { id, incarnation, name: 'n9', peerAddress, clientAddress: '' };
   const changes = [{ type: 'add', member: { ...there, role: 'learner', priority: 0 } }] as const;

@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, test } from 'vitest';
-import { startMember } from '../tools/members.ts';
+import { startMember, untilBound } from '../tools/members.ts';
 import { Counter } from './counter.ts';
 import seats from './seats.ts';
 
@@ -41,6 +41,7 @@ test('a bad request costs no entry', async () => {
   const node = await startMember({ machine: seats, apis });
   const call = caller(node);
   await call('/commands/book', ADA);
+  await untilBound(node);
   const { lastIndex } = node.status();
 
   for (const [status, code, route, body, options] of [

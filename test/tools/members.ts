@@ -10,7 +10,7 @@
  * Campaigns and benchmarks run without Vitest, so they import the modules in members/ directly.
  */
 export { freeAddress } from './members/cluster.ts';
-export { startMember, startMembers, temporaryFolder } from './members/embedded.ts';
+export { startMember, startMembers, temporaryFolder, untilBound } from './members/embedded.ts';
 export {
   command,
   DEFAULT_TIMES,

@@ -27,6 +27,18 @@ export async function startMember(options, create = createNode) {
   return node;
 }
 
+/**
+ * Waits until a single member leads and has bound its id to its data directory. That change of the
+ * configuration follows the election, and another change is refused while it is in flight.
+ */
+export function untilBound(node) {
+  return until('a bound leader', () => {
+    const { role, configuration, commitIndex, lastIndex } = node.status({ digest: false });
+    const isBound = configuration.members.every(({ incarnation }) => incarnation !== '');
+    return role === 'leader' && isBound && commitIndex === lastIndex;
+  });
+}
+
 /** Starts a cluster that serves a definition, and connects a client to it. */
 export async function startMembers(machine, count, options = {}) {
   const folder = temporaryFolder();

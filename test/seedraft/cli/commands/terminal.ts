@@ -3,8 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, type MockInstance, onTestFinished, vi } from 'vitest';
 import { runInProcess } from '../../../tools/in-process.ts';
-import { freeAddress, startMember, temporaryFolder } from '../../../tools/members.ts';
-import { until } from '../../../tools/until.ts';
+import { freeAddress, startMember, temporaryFolder, untilBound } from '../../../tools/members.ts';
 import { S3Server } from '../../server/s3-server.ts';
 
 /** Lines are split at white space, without quoting. Each command may override the `options`. */
@@ -45,7 +44,7 @@ export const PATIENT = { electionTimeoutMin: 20_000, electionTimeoutMax: 40_000 
 export async function terminalWithMember(options = {}, env = {}) {
   const data = temporaryFolder();
   const node = await startMember({ data, config: PATIENT, ...options });
-  if (!options.peers && !options.join) await until('a leader', () => node.isLeader);
+  if (!options.peers && !options.join) await untilBound(node);
   return { node, data, ...terminal({ env: { SEEDRAFT_ENDPOINTS: node.clientAddress, ...env } }) };
 }
 
