@@ -42,14 +42,12 @@ test('every Ok write is applied exactly once, and none twice, across leader tran
     }
     await cluster.until('progress', () => replies.length > 40 * (n + 1));
   }
-  const leader = await cluster.leader();
-  if (leader.id === bystander.id) {
-    const target = cluster.running().find(({ id }) => id !== bystander.id)!.id;
-    await leader.request({ type: 'TransferLeadership', target });
-  }
-  const last = await cluster.until('another leader', () =>
-    cluster.running().find((node) => node.status().role === 'leader' && node !== bystander),
-  );
+  const last = await cluster.until('another leader', async () => {
+    const leader = await cluster.leader();
+    if (leader !== bystander) return leader;
+    await leader.request({ type: 'TransferLeadership', target: 0 });
+    return null;
+  });
   await last.stop();
   const before = replies.length;
   await cluster.until('writes under the next leader', () => replies.length > before + 40);

@@ -16,6 +16,7 @@ import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
 import { freePort } from '../node/free-ports.ts';
 import { RawClient } from '../node/raw.ts';
 import { ApiCluster } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './raftnode-client.ts';
 
@@ -148,7 +149,7 @@ test('no client is redirected to the cluster that the backup came from', async (
   await expect.poll(leads).toBeDefined();
   for (let round = 0; round < 3; round += 1) await whereTheySend('new');
   await expect.poll(() => whereTheySend('new')).toBeGreaterThan(3);
-  await leads()!.node.request({ type: 'TransferLeadership', target: 0 });
+  await (await until('a leader', leads)).node.request({ type: 'TransferLeadership', target: 0 });
   await expect.poll(() => whereTheySend('newer')).toBeGreaterThan(3);
 
   const client = await connect({ endpoints: [members[0]!.clientAddress] });

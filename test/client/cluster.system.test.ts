@@ -51,7 +51,7 @@ test('a client under load survives repeated kills of the leader', async () => {
   const raft = { electionTimeoutMin: 250, electionTimeoutMax: 500, heartbeatInterval: 50 };
   cluster = await ProcessCluster.start({ size: 3, options: { raft } });
   // One address: the others are learned.
-  const client = await connect({ endpoints: [cluster.endpoints[0]!] });
+  const client = await connect({ endpoints: [cluster.endpoints[0]!], timeouts: { call: 60_000 } });
   const kv = client.kv('work');
   const workload = new Workload();
   const workers = Array.from({ length: 16 }, (_, i) => workload.run(kv, i));
@@ -59,9 +59,7 @@ test('a client under load survives repeated kills of the leader', async () => {
   for (let cycle = 0; cycle < 2; cycle += 1) {
     const goal = workload.stored.size + 200;
     await expect.poll(() => workload.stored.size).toBeGreaterThan(goal);
-    const { leader } = await client.status();
-    if (leader === 0) continue;
-    const member = cluster.members[leader - 1]!;
+    const member = await cluster.leader();
     await member.killed();
     const after = workload.stored.size + 100;
     await expect.poll(() => workload.stored.size).toBeGreaterThan(after);

@@ -6,7 +6,7 @@ import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { command, NodeCluster, type Overrides } from '../tools/members.ts';
+import { command, DEFAULT_TIMES, NodeCluster, type Overrides } from '../tools/members.ts';
 import { RawClient } from './raw.ts';
 
 let cluster: NodeCluster;
@@ -43,7 +43,7 @@ async function asking(address: string, token = ''): Promise<RawClient> {
 }
 
 test('a backup of any member is a consistent snapshot while writes continue', async () => {
-  await filled(3, 1024);
+  await filled(3, 1024, DEFAULT_TIMES);
   await cluster.bound();
   await cluster.converged();
   const leader = await cluster.leader();

@@ -18,10 +18,11 @@ const read = (key: string) =>
   ({ type: 'Query', mode: 'linearizable', query: get('', key) }) as const;
 
 test('three members elect a leader, commit, and answer linearizable reads anywhere', async () => {
-  cluster = await NodeCluster.start(3);
+  cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   const stored = await cluster.put('a', '1');
   expect(stored).toMatchObject({ type: 'Ok', value: { status: 'stored' } });
   for (const node of cluster.running()) {
+    await cluster.until('it knows the leader', () => node.status().leader !== 0);
     expect(await node.request(read('a'))).toMatchObject({
       type: 'Ok',
       value: { status: 'found', item: { value: '1' } },

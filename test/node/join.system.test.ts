@@ -49,7 +49,9 @@ test('two empty directories join through a follower, catch up, and become voters
     return reply.type === 'Ok';
   });
   expect(await last.stopped).toMatchObject({ code: 'MEMBER_REMOVED' });
-  const six = await cluster.boot(6, joinAt([four.clientAddress], { promote: false }));
+  // The two joined concurrently, so either may have got the id 5.
+  const remaining = last === four ? five : four;
+  const six = await cluster.boot(6, joinAt([remaining.clientAddress], { promote: false }));
   expect(six.id).toBe(6);
   await cluster.put('more', '1');
   await cluster.converged();

@@ -14,7 +14,7 @@ import {
 } from '../../packages/seedraft/src/server/serve/http.ts';
 import { MonitoredMember } from '../../packages/seedraft/src/server/serve/monitored-member.ts';
 import { ROOT } from '../mutants/root.ts';
-import { NodeCluster } from '../tools/members.ts';
+import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();
@@ -73,7 +73,7 @@ describe.skipIf(executablePath === null)('in a browser', () => {
   const page = silentPages(executablePath!, home);
   let cluster: NodeCluster;
   beforeAll(async () => {
-    cluster = await NodeCluster.start(3);
+    cluster = await NodeCluster.start(3, DEFAULT_TIMES);
   });
   afterAll(() => cluster.stop());
 
@@ -94,7 +94,7 @@ describe.skipIf(executablePath === null)('in a browser', () => {
     const width = await page().evaluate('document.documentElement.scrollWidth');
     expect(width).toBe(390);
     const light = () => page().getAttribute('.light', 'class');
-    expect(await light()).toBe('light well');
+    await expect.poll(light).toBe('light well');
     expect(await those(leader.clientAddress)).toHaveLength(1);
 
     for (const event of cluster.events) if (event.node === own.id) watched.onEvent(event);

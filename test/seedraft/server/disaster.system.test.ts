@@ -242,10 +242,16 @@ test.each(['memory', 'disk'])(
     }
     await eventually('three voters with one state', async () => {
       const { members } = await client.members.configuration();
-      const voters = members.filter(({ role }) => role === 'voter');
       const all = await Promise.all(members.map(({ clientAddress }) => statusOf(clientAddress)));
       expect(members.map(({ id }) => id)).toEqual([1, 4, 5]);
-      return voters.length === 3 && new Set(all.map((one) => one.stateDigest)).size === 1;
+      // The new members can elect a leader only if they know of both promotions.
+      const voters = all.map(({ configuration }) =>
+        configuration.members.filter(({ role }) => role === 'voter'),
+      );
+      return (
+        voters.every(({ length }) => length === 3) &&
+        new Set(all.map((one) => one.stateDigest)).size === 1
+      );
     });
     // The cluster tolerates the loss of one member again.
     alone.member.signal('SIGKILL');

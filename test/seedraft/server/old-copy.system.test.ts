@@ -14,6 +14,7 @@ import {
   type LocalMember,
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
+import { runInProcess } from '../../tools/in-process.ts';
 import { statusAt } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 
@@ -81,8 +82,10 @@ test('a member that must drop committed entries says so as an error, and names t
   await until('the leader knows that member 2 has it', async () => {
     const statuses = await Promise.all([one, three].map(({ http }) => statusAt(http)));
     const leader = statuses.find((status) => status?.role === 'leader');
-    const progress = leader?.progress.find(({ id }) => id === 2);
-    return progress?.matchIndex === leader?.lastIndex;
+    if (leader) return leader.progress.find(({ id }) => id === 2)?.matchIndex === leader.lastIndex;
+    // Member 2 may have won an election itself.
+    await runInProcess({}, 'leader', 'transfer', '1', '--endpoints', one.client);
+    return false;
   });
   await setBack();
   await cluster.start(two).ready;

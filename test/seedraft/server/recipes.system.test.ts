@@ -135,7 +135,7 @@ describe('a cluster of three', () => {
     await run(join);
     await expect.poll(() => run(list)).toMatch(/^4 /m);
     // LAGGING until it has caught up, as the manual says.
-    await expect.poll(() => run(replace).catch(String)).not.toContain('LAGGING');
+    await expect.poll(() => run(replace).catch(String)).not.toMatch(/LAGGING|CHANGE_IN_FLIGHT/);
     await expect.poll(() => run(list)).not.toMatch(/^3 /m);
   });
 
@@ -148,7 +148,9 @@ describe('a cluster of three', () => {
     await greetingAt('10.1.0.1:7401');
     const list = (): Promise<string> => run('seedraft member list --endpoints 10.1.0.1:7401');
     await expect.poll(list).toContain(await here('10.1.0.3:7401'));
-    expect(await run(update)).toContain('member 3 is changed');
+    // The update is refused while the new address of another member is being recorded.
+    await expect.poll(() => run(update)).toContain('member 3 is changed');
+    await expect.poll(list).toContain(await here('clients.example.org:7401'));
     // Any leader keeps checking what members announce about themselves.
     const later = performance.now() + 1500;
     while (performance.now() < later) {

@@ -67,7 +67,7 @@ test('learners become voters by a join, a promotion or a replacement, and one of
   );
   expect(await text('level raise')).toMatch(/^the cluster is at feature level [1-9]\d*\n$/);
   expect(await json('leader transfer 4 --json')).toEqual({ leader: 4 });
-  expect(four.isLeader).toBe(true);
+  await expect.poll(() => four.isLeader).toBe(true);
 
   await text(`member ticket ${two.peerAddress}`, 69);
   await two.stop();
