@@ -12,14 +12,17 @@ import { exchange } from './raftnode-client.ts';
 
 let cluster: ApiCluster;
 let address: string;
-const port = () => Number(address.split(':')[1]);
+/** Another shared port, which waits only briefly for the first request. */
+let impatient: string;
+const port = (at = address) => Number(at.split(':')[1]);
 
 beforeAll(async () => {
   cluster = await ApiCluster.start('raftnode', 1);
   const [only] = cluster.members;
   const native = only!.node.accept.bind(only!.node);
   const limits = { firstRequest: 200 };
-  address = (await cluster.also(only!, 'raftnode', { native, limits })).address;
+  address = (await cluster.also(only!, 'raftnode', { native })).address;
+  impatient = (await cluster.also(only!, 'raftnode', { native, limits })).address;
 });
 afterAll(() => cluster.stop());
 
@@ -51,7 +54,7 @@ test('a frame is recognised when it arrives byte by byte', async () => {
 
 test("a silent client or half a magic number times out; unknown bytes get an error in the port's protocol", async () => {
   for (const bytes of ['', ']', ']\u0001']) {
-    const socket = connect(port(), '127.0.0.1');
+    const socket = connect(port(impatient), '127.0.0.1');
     if (bytes !== '') socket.write(bytes);
     socket.resume();
     await once(socket, 'close');

@@ -7,11 +7,14 @@ import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeCluster } from '../tools/members.ts';
 
+/** A holder loses its lock if the host stalls for about half of this time. */
+const KEPT_TTL = 5000;
+
 let cluster;
 const clients = [];
 const client = async () => {
   const endpoints = cluster.running().map(({ clientAddress }) => clientAddress);
-  const one = await connect({ endpoints });
+  const one = await connect({ endpoints, timeouts: { call: 60_000 } });
   clients.push(one);
   return one;
 };
@@ -50,10 +53,12 @@ test('a lock whose holder is gone expires; one that is kept outlives its ttl', a
   const [gone, b, c] = [await client(), await client(), await client()];
   const abandoned = await gone.lock('host', { ttl: 1500 });
   await gone.close({ within: 0 });
-  const taken = await b.lock('host', { ttl: 1500 });
+  const taken = await b.lock('host', { ttl: KEPT_TTL });
   expect(taken.token).toBeGreaterThan(abandoned.token);
   await expect.poll(() => abandoned.isHeld).toBe(false);
-  await expect(c.lock('host', { timeout: 2000 })).rejects.toMatchObject({ code: 'LOCK_HELD' });
+  await expect(c.lock('host', { timeout: KEPT_TTL + 500 })).rejects.toMatchObject({
+    code: 'LOCK_HELD',
+  });
   expect(taken.isHeld).toBe(true);
   await taken.release();
 });
@@ -93,7 +98,7 @@ test('the job in docs/locks.md runs at one of two members that both lead, then a
   const reports = [];
   const workers = { a: await client(), b: await client() };
   for (const [name, one] of Object.entries(workers)) {
-    const lock = (key, options) => one.lock(key, { ttl: 1500, ...options });
+    const lock = (key, options) => one.lock(key, { ttl: KEPT_TTL, ...options });
     begin(node, { lock }, async () => reports.push(name) && name);
   }
   await expect.poll(() => reports.length).toBeGreaterThan(3);

@@ -9,6 +9,7 @@ import { get, KvMachine, put } from 'seedraft/kv';
 import { type NodeEvent, type NodeOptions, type RunningNode, startNode } from 'seedraft/node';
 import { afterEach, expect, test } from 'vitest';
 import { command, startAgain } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
 import { freePort } from './free-ports.ts';
 
 const made: string[] = [];
@@ -160,15 +161,12 @@ test('a damaged log is repaired by the peers or prevents the start, and is alway
     }),
   );
   const nodes = await Promise.all(options.map(boot));
-  const anywhere = async (key: string) => {
-    for (let tries = 0; tries < 500; tries += 1) {
+  const anywhere = (key: string) =>
+    until('a write', async () => {
       const leader = running.find((node) => node.status().role === 'leader');
       const reply = await leader?.request(command(put('', key, 'x'.repeat(1000))));
-      if (reply?.type === 'Ok') return;
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
-    throw new Error('nobody takes a write');
-  };
+      return reply?.type === 'Ok';
+    });
   for (let i = 0; i < 40; i += 1) await anywhere(`k${i}`);
   await nodes[2]!.stop();
   running.splice(running.indexOf(nodes[2]!), 1);
@@ -186,12 +184,11 @@ test('a damaged log is repaired by the peers or prevents the start, and is alway
   const warning = events.find(({ type }) => type === 'StorageWarning');
   expect(warning).toMatchObject({ sentence: expect.stringContaining('.log') });
   await anywhere('after');
-  for (let tries = 0; tries < 500; tries += 1) {
+  const isRepaired = () => {
     const states = new Set(running.map((node) => node.status().stateDigest));
-    if (states.size === 1 && started.node.status().damaged === null) return;
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-  throw new Error(`not repaired: ${JSON.stringify(started.node.status())}`);
+    return states.size === 1 && started.node.status().damaged === null;
+  };
+  await until('the repair', isRepaired, () => JSON.stringify(started.node.status()));
 });
 
 function largestLog(where: string): string {

@@ -110,7 +110,7 @@ describe.runIf(process.platform === 'linux')('the job', () => {
     await client.kv('locks').delete(job.name);
     expect(await job.code).toBe(69);
     expect(isRunning(pid)).toBe(false);
-    expect(job.text).toMatch(/LOCK_LOST/);
+    await job.says(/LOCK_LOST/);
   });
 
   test('SIGKILL to seedraft kills the job, and leaves the lock to expire', async () => {

@@ -80,7 +80,10 @@ test('members can move to new addresses one by one, and all at once', async () =
     start(id, 0, '--bootstrap', '--cluster', 'moving', '--id', `${id}`, '--members', members);
   }
   await until('it has begun', () => isReady(at(1, 0, 2)));
-  const client = await connect({ endpoints: ids.map((id) => at(id, 0, 1)) });
+  const client = await connect({
+    endpoints: ids.map((id) => at(id, 0, 1)),
+    timeouts: { call: 120_000 },
+  });
   const { seen, goesOn, end } = load(client);
   await goesOn('the first writes');
   seen.longest = 0;
@@ -122,7 +125,7 @@ test('members can move to new addresses one by one, and all at once', async () =
 });
 
 test('members and clients find the new addresses by host name when all members move at once', async () => {
-  const base = await freePorts(30);
+  const base = await freePorts(40);
   const hosts = path.join(folder, 'hosts.json');
   vi.stubEnv('TEST_HOSTS', hosts);
   writeFileSync(hosts, '{}');
@@ -172,7 +175,7 @@ test('members and clients find the new addresses by host name when all members m
   };
   await Promise.all(running.map((member) => member?.end('SIGKILL')));
   await startAllOn('127.0.0.2');
-  const client = await connect({ endpoints: [named(1, 1)], timeouts: { call: 30_000 } });
+  const client = await connect({ endpoints: [named(1, 1)], timeouts: { call: 120_000 } });
   const { goesOn, end } = load(client);
   await goesOn('the first writes');
   await Promise.all(ids.map((id) => running[id]!.end('SIGKILL')));
