@@ -2,14 +2,16 @@
  * Files of the project on simulated machines: folders, and files that an operator replaces before a
  * signal.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { loadConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
+import { ROOT } from '../mutants/root.ts';
 import { simulate } from '../tools/struck.ts';
 
-const folder = mkdtempSync(path.join(fileURLToPath(new URL('.', import.meta.url)), 'files-'));
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-files-'));
+symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const CONFIG = `

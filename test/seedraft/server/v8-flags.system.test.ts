@@ -30,7 +30,7 @@ test('with --log-format json every line is JSON, also what a library warns of', 
   const flags = ['--bootstrap', '--cluster', 'one', '--data', path.join(folder, 'data')];
   const ports = ['--peer-listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'];
   const member = new ProcessMember({
-    flags: [...flags, ...ports, '--log-format', 'json'],
+    flags: [...flags, ...ports, '--http-listen', '127.0.0.1:0', '--log-format', 'json'],
     onLine: (line) => lines.push(line),
     onExit: () => {},
   });
