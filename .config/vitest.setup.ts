@@ -23,6 +23,20 @@ if (process.env.PROBE_LOGS !== undefined) {
   (globalThis as { $probes?: { reopen(): void } }).$probes?.reopen();
 }
 
+/**
+ * Vitest ends a worker with SIGTERM, at which Node runs no exit listeners. Those remove temporary
+ * folders, such as the one of each bundled config, and kill the members that are left.
+ */
+function runExitListeners(): void {
+  try {
+    process.emit('exit', 0);
+  } finally {
+    process.kill(process.pid, 'SIGKILL');
+  }
+}
+if (!process.listeners('SIGTERM').some(({ name }) => name === runExitListeners.name))
+  process.on('SIGTERM', runExitListeners);
+
 /** The CPU time of this process and, on Linux, of its descendants that have exited. */
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();

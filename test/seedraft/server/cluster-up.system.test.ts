@@ -3,7 +3,7 @@
  * without an address, and that leave nothing behind.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
 import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';
+import { temporaryFolder } from '../../tools/members.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
 const lines: string[] = [];
@@ -63,6 +64,7 @@ beforeAll(async () => {
 
 afterAll(() => {
   up.kill('SIGKILL');
+  rmSync(folder, { recursive: true, force: true });
 });
 
 test('the other commands find it, and can write, read, monitor and administer it', async () => {
@@ -195,7 +197,7 @@ test('a second cluster in the same folder is refused, and a missing cluster is r
 });
 
 test('all taken ports are named before anything starts, with their owners', async () => {
-  const elsewhere = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
+  const elsewhere = temporaryFolder();
   const [, second] = runningMembers();
   const at = Number(second!.client.split(':')[1]);
   const { code, stderr } = await runInProcess(

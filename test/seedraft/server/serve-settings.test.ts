@@ -2,10 +2,10 @@
  * Proves which source of a `serve` setting wins, and that an invalid value never falls back to a
  * default. Uses no process or socket.
  */
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { problemOf } from '../../../packages/seedraft/src/server/member-options.ts';
 import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
 import {
@@ -162,6 +162,7 @@ describe('settings that belong together', () => {
 
   test('off loopback, a member accepts no unauthenticated access unless that is allowed explicitly', () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-settings-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
     const secret = path.join(folder, 'secret');
     const tokens = path.join(folder, 'tokens');
     writeFileSync(secret, 'sixteen characters or more\n');
