@@ -39,11 +39,14 @@ export async function converge(
   signal: AbortSignal,
 ): Promise<Convergence> {
   const until = performance.now() + within;
+  const findings = cluster.findings.length;
   let last = NOT_CONVERGED;
   while (!signal.aborted) {
     await cluster.refresh();
     last = checkStates(cluster, operator.isBusy);
     if (last.converged || last.isDiverged || performance.now() >= until) break;
+    // A finding fails the run anyway, and a member that stops at each start never converges.
+    if (cluster.findings.length > findings) return last;
     await sleep(POLL_MS, undefined, { signal }).catch(() => {});
   }
 
