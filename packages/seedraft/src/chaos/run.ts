@@ -2,6 +2,7 @@
  * One run against real processes: start, inject faults under load, heal, converge, read everything
  * back, and check. Whatever happens, every process that it started has exited when it returns.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
 import { type CheckResult, checkRun, type Evidence } from './check.ts';
@@ -63,6 +64,7 @@ export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>,
  */
 const RECOVERY_TIMEOUT_MS = 60_000;
 const PROGRESS_MS = 250;
+const POLL_MS = 20;
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   const { plan, network, folder, signal, apis, machine, stores = STORES } = options;
@@ -89,6 +91,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   try {
     await Promise.race([cluster.start(), aborted(signal)]);
     log(`${plan.members.length} members run`);
+    await firstElection(cluster, signal);
     cluster.rules.add(null, null, {
       ...(network.latency !== undefined && { delay: network.latency.mean / 1000 }),
       ...(network.drop !== undefined && { loss: network.drop }),
@@ -190,6 +193,18 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     stopFollowing.abort();
     await cluster.stop();
     process.off('exit', killAll);
+  }
+}
+
+/**
+ * Waits for the first leader. On a busy machine a short run could otherwise end, or kill a
+ * majority, before any operation can be answered.
+ */
+async function firstElection(cluster: ChaosCluster, signal: AbortSignal): Promise<void> {
+  const deadline = performance.now() + RECOVERY_TIMEOUT_MS;
+  while (cluster.leader === null && performance.now() < deadline) {
+    if (signal.aborted || cluster.findings.length > 0) return;
+    await sleep(POLL_MS);
   }
 }
 
