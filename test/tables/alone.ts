@@ -22,6 +22,7 @@ export class Alone {
   date = START;
   maxBytes = 4 << 20;
   isFull = false;
+  maxStateBytes = Infinity;
   pending = [];
   reports = [];
   /** What the machine has proposed by itself. */
@@ -86,7 +87,8 @@ export class Alone {
       calls.map((call) => (Array.isArray(call) ? encodeRequest(...call) : call)),
     );
     const { date, maxBytes, isFull, isRestored } = this;
-    const context = { date, maxBytes, isFull, isRestored };
+    const freeBytes = this.maxStateBytes - this.machine.size();
+    const context = { date, maxBytes, isFull, freeBytes, isRestored };
     const { entries } = this.machine.evaluation.evaluate(requests, context);
     this.pending.push(...entries);
     return entries.map(({ results }) => results.map(resultOf));

@@ -19,12 +19,14 @@ const definitionOf = (effect = {}, outside = {}) =>
         concurrency: 2,
         ...effect,
       },
+      other: { run() {} },
     },
     commands: {
       ...handlers({
         emit(_, inputs, { emit }) {
           for (const input of inputs) emit.call(input);
         },
+        other: (_, __, { emit }) => emit.other(),
         refuse: (_, __, { emit }) => emit.call(0) ?? reject('NO'),
         alarm(state, at) {
           state.alarm = at;
@@ -32,7 +34,7 @@ const definitionOf = (effect = {}, outside = {}) =>
       }),
       called: {
         internal: true,
-        input: anything,
+        input: outside.resultSchema ?? anything,
         run({ results }, { input, result }) {
           if (outside.isBroken) throw new Error('a bug');
           results.set(results.size, [input, result]);
@@ -237,6 +239,127 @@ test('an input above 256 KiB, and an effect beyond 100,000, are refused', () => 
     undefined,
     'TOO_MANY_EFFECTS',
   ]);
+});
+
+test('the backlog of one effect leaves room for another', () => {
+  const leader = new Leading();
+  leader.machine.evaluation.write([leader.date, layoutOf('$effects').count, encode(99_999)], 9);
+  const answers = ['emit', 'other', 'other', 'emit'].map(
+    (name) => leader.command(name, [1])?.rejected,
+  );
+  expect(answers).toEqual([undefined, undefined, undefined, 'TOO_MANY_EFFECTS']);
+});
+
+test('one command may emit 10,000 effects', () => {
+  expect(new Leading().evaluate([['emit', Array(10_000).fill(1)]])).toEqual([[undefined]]);
+});
+
+test('a backlog is failing while all its runs fail, although no effect has failed twice', () => {
+  const leader = new Leading();
+  leader.command('emit', Array(20).fill(1));
+  const failAll = () => {
+    for (const run of leader.begin()) leader.end(run, run.name === 'call' ? DOWN : { result: 1 });
+  };
+  failAll();
+  failAll();
+  expect(leader.status.failing).toBe(0);
+  leader.date += 3000;
+  leader.command('other');
+  failAll();
+  leader.command('other');
+  leader.restart();
+  expect(leader.status).toMatchObject({ waiting: 21, failing: 20 });
+  expect(leader.machine.evaluation.builtIn().backlogs).toEqual([
+    { name: 'call', waiting: 20, dueAt: START, failedRuns: 6, isFailing: true },
+    { name: 'other', waiting: 1, dueAt: leader.date, failedRuns: 0, isFailing: false },
+  ]);
+
+  leader.end(leader.begin()[0], { result: 'sent' });
+  expect(leader.status.failing).toBe(0);
+  expect(leader.machine.evaluation.builtIn().backlogs[0]).toMatchObject({
+    waiting: 19,
+    failedRuns: 0,
+  });
+});
+
+/** Emits one effect, whose first run fails. Returns the inputs of both runs and of its command. */
+async function inputsSeen(input, given, { ofResult = input, deployed = input } = {}) {
+  vi.useFakeTimers();
+  const seen = [];
+  const run = (one) => {
+    if (seen.push(one) === 1) throw new Error('down');
+    return 'sent';
+  };
+  const resultSchema = z.object({ input: ofResult, result: z.string() });
+  const leader = new Leading(definitionOf({ input, run }, { resultSchema }), true);
+  leader.command('emit', [given]);
+  for (let runs = 0; runs < 2; runs += 1) {
+    leader.begin();
+    await vi.advanceTimersByTimeAsync(1000);
+    leader.end();
+    leader.date += 1000;
+    leader.restart(definitionOf({ input: deployed, run }, { resultSchema }));
+  }
+  return [...seen, leader.query('results')[0][0]];
+}
+
+const id = z.string().default(() => crypto.randomUUID());
+const price = z.number().transform((euros) => 100 * euros);
+const SOME = expect.anything();
+
+test.each([
+  ['a random default', id, undefined, SOME],
+  ['a default beside a transform', z.object({ id, price }), { price: 5 }, { id: SOME, price: 500 }],
+  ['defaults in a list', z.array(z.object({ id })), [{}, { id: 'a' }], [{ id: SOME }, { id: 'a' }]],
+  ['defaults in a Map', z.map(z.int(), id), new Map([[1, undefined]]), new Map([[1, SOME]])],
+  ['the date', z.object({ at: z.int().default(() => Date.now()) }).readonly(), {}, { at: SOME }],
+  [
+    'a transformed default',
+    z.object({ id, price: price.prefault(5) }),
+    {},
+    { id: SOME, price: 500 },
+  ],
+  ['a renamed default', z.object({ id }).transform((one) => ({ to: one.id })), {}, { to: SOME }],
+  ['a transform by the clock', z.int().transform((delay) => Date.now() + delay), 5, SOME],
+])(
+  'all runs and the result get one input from a schema with %s',
+  async (_, schema, given, expected) => {
+    const [first, ...others] = await inputsSeen(schema, given);
+    expect(first).toEqual(expected);
+    expect(others).toEqual([first, first]);
+  },
+);
+
+test('the command for the result parses the emitted input with its own schema', async () => {
+  const schema = z.object({ id, price, url: z.string().transform((text) => new URL(text)) });
+  const given = { price: 5, url: 'https://shop.example/' };
+  const [first, second, loose] = await inputsSeen(schema, given, { ofResult: z.any() });
+  expect([second, second.url.host, loose]).toEqual([
+    first,
+    'shop.example',
+    { ...given, id: first.id },
+  ]);
+
+  const ofResult = z.strictObject({
+    price: z.number().transform((euros) => -euros),
+    url: z.string(),
+  });
+  expect((await inputsSeen(schema, given, { ofResult }))[2]).toEqual({ ...given, price: -5 });
+});
+
+test('a later schema can add to the input of a waiting effect, and change its types', async () => {
+  const deployed = z.object({
+    id,
+    price: z.number(),
+    tip: z.coerce.string(),
+    unit: z.string().default('EUR'),
+  });
+  const [first, second] = await inputsSeen(
+    z.object({ id, price, tip: price }),
+    { price: 5, tip: 1 },
+    { deployed },
+  );
+  expect(second).toEqual({ id: first.id, price: 5, tip: '1', unit: 'EUR' });
 });
 
 test('a command that meets too many effects leaves its idempotency key unused', () => {

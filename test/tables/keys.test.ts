@@ -83,7 +83,8 @@ test('a key expires after 24 hours, under a new leader too, and leaves no row', 
   const { machine } = start();
   machine.command('add');
   const bytes = machine.machine.size();
-  machine.evaluate(Array.from({ length: 600 }, (_, n) => keyed(`k${n}`, 'large', n)));
+  for (const half of ['a', 'b'])
+    machine.evaluate(Array.from({ length: 300 }, (_, n) => keyed(half + n, 'large', n)));
   machine.apply();
   machine.send(keyed('k', 'add'));
   machine.restart();
@@ -169,4 +170,41 @@ test('a caller with 100,000 keys is refused a further one, and others are not', 
     of(':ada', 'last'),
     of(':bob', 'more'),
   ]).toEqual([1, 'TOO_MANY_KEYS', 1, 2]);
+});
+
+test.each([
+  ['long keys', (n) => keyed(`${n}`.padEnd(255), 'refuse', undefined, ':guest'), 0.25],
+  ['large answers', (n) => keyed(`${n}`, 'large', 5000, ':guest'), 0.25],
+  ['an id for each rejection', (n) => keyed('k'.repeat(255), 'refuse', undefined, `:${n}`), 0.6],
+])('a guest with %s leaves room for others, until its keys expire', (_, nth, share) => {
+  const { machine } = start();
+  machine.maxStateBytes = 200_000;
+  const send = (call) => machine.send({ ...call, caller });
+  let kept = 0;
+  while (kept < 400 && send(nth(kept)).rejected !== 'TOO_MANY_KEYS') kept += 1;
+  expect(machine.machine.size()).toBeLessThan(share * machine.maxStateBytes);
+  const { keys, keyBytes } = machine.machine.evaluation.builtIn();
+  expect([keys, keyBytes > 30_000]).toEqual([kept, true]);
+
+  expect(send(nth(0)).rejected).not.toBe('TOO_MANY_KEYS');
+  expect(send(keyed('k', 'set', [1, 'row'], ':ada'))).toBeUndefined();
+  expect(send(keyed('frees room', 'remove', 1, ':guest'))).toBe(true);
+  machine.date += DAY;
+  machine.settle();
+  expect(send(nth(kept)).rejected).not.toBe('TOO_MANY_KEYS');
+});
+
+test('a size that 0.4.0 has left behind after deleting the keys does not count', () => {
+  const { machine } = start();
+  machine.maxStateBytes = 200_000;
+  const { writes } = machine.machine.executor.run(
+    {
+      kind: 'bookkeeping',
+      mode: 'write',
+      run: (_, one) => addToCount(one, ['key bytes', ''], 1e9),
+    },
+    { view: machine.machine.rows, maxBytes: Infinity },
+  );
+  machine.machine.evaluation.write([machine.date, ...writes.flat()], 1);
+  expect(['a', 'b'].map((key) => machine.send(keyed(key, 'add')))).toEqual([1, 2]);
 });

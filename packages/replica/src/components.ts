@@ -183,7 +183,17 @@ function createTables(
   if (wallClock === undefined)
     throw new TypeError('a definition with tables needs createNode or the simulator');
   const isFull = (): boolean => limits.fullMember !== 0;
-  return new Tables(member, { machine, info, peers, snapshots, jump, wallClock, isFull });
+  const freeBytes = (): number => limits.freeBytes;
+  return new Tables(member, {
+    machine,
+    info,
+    peers,
+    snapshots,
+    jump,
+    wallClock,
+    isFull,
+    freeBytes,
+  });
 }
 
 function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJump): Snapshots {

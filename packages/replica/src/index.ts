@@ -6,7 +6,7 @@
  */
 
 export type { ReplicaOptions } from './components.ts';
-export type { EffectsStatus, TableStatus } from './contract/evaluation.ts';
+export type { BuiltInStatus, EffectsStatus, TableStatus } from './contract/evaluation.ts';
 export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {

@@ -4,7 +4,7 @@
  * readers ignore unknown ones.
  */
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
-import type { EffectsStatus, MachineInfo, TableStatus } from 'seedraft/replica';
+import type { BuiltInStatus, EffectsStatus, MachineInfo, TableStatus } from 'seedraft/replica';
 
 /** A lasting state of a member that an operator should know about. */
 export interface Problem {
@@ -92,6 +92,8 @@ export interface MemberStatus {
     readonly handlers: readonly HandlerStatus[];
     /** Null while the rows cannot be read. */
     readonly effects: EffectsStatus | null;
+    /** Null while the rows cannot be read. Undefined before 0.5.0. */
+    readonly builtIn?: BuiltInStatus | null;
     /** The subscribers that this member serves. */
     readonly liveQueries: number;
   };

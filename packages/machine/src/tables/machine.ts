@@ -15,6 +15,7 @@ import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
 import { answerToCheck } from '../validation.ts';
 import { concernsEffects, statusOfEffects } from './built-in/effects.ts';
+import { builtInStatus } from './built-in/status.ts';
 import { reading } from './built-in/tables.ts';
 import { Callers } from './callers.ts';
 import { EffectRunner } from './effects/runner.ts';
@@ -147,9 +148,10 @@ export class TableMachine implements StateMachine {
       effects: {
         dueAt: () => this.effects.dueAt,
         start: (date) => this.effects.start(this.#applied, date),
-        status: () => statusOfEffects(reading(this.#applied)),
+        status: () => statusOfEffects(reading(this.#applied), this.#applied.head.date),
         stop: () => this.effects.stop(),
       },
+      builtIn: () => builtInStatus(this.#applied),
       senderOf,
       authenticate: (operation) => this.callers.authenticate(operation),
       tables: () => this.#tables(),

@@ -16,6 +16,8 @@ export interface Call {
   readonly key?: readonly [scope: string, key: string];
   /** The key of the effect whose result this is. */
   readonly effect?: string;
+  /** The stored values that its run has got besides the input. A run on 0.4.0 gets none. */
+  readonly computed?: Uint8Array;
 }
 
 /** Ends a run of an effect that has failed, or that has no command for its result. */

@@ -10,6 +10,7 @@ import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
+import { describeBuiltInSize } from './tables.ts';
 
 /** Free space on the volume of the data directory. */
 export interface DiskSpace {
@@ -28,6 +29,8 @@ export interface Resources {
   heapBytes(): number;
   readonly maxStateBytes: number;
   readonly maxHeapBytes: number;
+  /** Sentences on what the state holds besides the user's data. */
+  describeState?(): readonly string[];
   /** Describes recent refusals of clients for lack of file descriptors, or returns null. */
   refusesClients(): string | null;
 }
@@ -73,6 +76,7 @@ export function watchResources(
     writeAge: writeAge(clock, () => driver().replica.raft),
     stateBytes: () => machine.size?.() ?? 0,
     heapBytes: () => machine.heapBytes?.() ?? 0,
+    describeState: () => describeBuiltInSize(machine),
     refusesClients: () => connectionLimit().problem(),
   });
 
@@ -90,12 +94,14 @@ export function watchResources(
 
 export function watchAll(problems: Problems, resources: Resources): void {
   const { clock } = resources;
+  const withContents = (problem: string | null): string | null =>
+    problem && [problem, ...(resources.describeState?.() ?? [])].join(' ');
   const checks = {
     DISK_FULL: withFirstMessage(() => diskFull(resources.space())),
     DISK_LOW: withFirstMessage(() => diskLow(resources.space(), resources.stateBytes())),
     DISK_SLOW: () => diskSlow(resources.space(), resources.writeAge()),
-    STATE_LIMIT: () => stateAtLimit(resources),
-    STATE_NEAR_LIMIT: () => stateNearLimit(resources),
+    STATE_LIMIT: () => withContents(stateAtLimit(resources)),
+    STATE_NEAR_LIMIT: () => withContents(stateNearLimit(resources)),
     CLIENTS_REFUSED: () => resources.refusesClients(),
   };
 

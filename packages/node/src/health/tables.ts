@@ -1,5 +1,5 @@
 /** What an operator is told about a definition with tables. */
-import type { Replica } from 'seedraft/replica';
+import type { Replica, StateMachine } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { NodeEnvironment } from '../node-environment.ts';
 
@@ -21,6 +21,7 @@ export function rowsStatus(
       tables: ifReadable(evaluation.tables) ?? [],
       handlers: supervisor!.metrics,
       effects: ifReadable(evaluation.effects.status),
+      builtIn: ifReadable(evaluation.builtIn),
       liveQueries: evaluation.live.size,
     },
   };
@@ -38,8 +39,24 @@ export function ifReadable<T>(read: () => T): T | null {
 export function describeFailingEffects({ machine }: NodeEnvironment): string | null {
   const failing = ifReadable(machine.evaluation!.effects.status)?.failing ?? 0;
   if (failing === 0) return null;
-  const subject = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
+  const { backlogs = [] } = ifReadable(machine.evaluation!.builtIn) ?? {};
+  const names = backlogs.filter(({ isFailing }) => isFailing).map(({ name }) => name);
+  const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
+  const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;
   return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: mend their cause, or drop the effects.`;
+}
+
+/** Names the built-in tables that take much of the state, since deleting rows leaves them. */
+export function describeBuiltInSize(machine: StateMachine): string[] {
+  const builtIn = machine.evaluation && ifReadable(machine.evaluation.builtIn);
+  if (!builtIn) return [];
+  const parts = [
+    [builtIn.keyBytes, 'idempotency keys, which expire after 24 hours'],
+    [builtIn.effectBytes, 'waiting effects, which `npx seedraft effects list` shows'],
+  ] as const;
+  return parts
+    .filter(([bytes]) => bytes > machine.size!() / 4)
+    .map(([, what]) => `More than a quarter of the state is ${what}.`);
 }
 
 export function describePausedEffects({ machine }: NodeEnvironment): string | null {

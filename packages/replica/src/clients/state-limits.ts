@@ -56,6 +56,21 @@ export class StateLimits {
       : 0;
   }
 
+  /** The bytes by which the state may grow until a voter is full. Negative beyond that limit. */
+  get freeBytes(): number {
+    const { raft, state, now, config } = this.#member;
+    const since = now - Math.max(SILENT_VOTER_MS, config.electionTimeoutMax);
+    const freeUnder = ({ bytes, heapBytes }: StateLimit): number =>
+      Math.min(bytes - state.size, state.heapBytes > 0 ? heapBytes - state.heapBytes : Infinity);
+    let free = freeUnder(this.#own);
+    for (const [id, seenAt] of this.#lastSeenAt) {
+      const limit = this.#peers.get(id)?.limit;
+      if (limit !== undefined && seenAt >= since && isVoterIn(raft.configuration, id))
+        free = Math.min(free, freeUnder(limit));
+    }
+    return free;
+  }
+
   /** Returns another voter that is at its limit and has sent a message since `since`, or 0. */
   fullVoter(since = -Infinity): MemberId {
     const { raft, state } = this.#member;

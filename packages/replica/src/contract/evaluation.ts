@@ -43,6 +43,7 @@ export interface Evaluation {
    */
   authenticate(operation: unknown): PromiseLike<{ readonly operation: unknown } | Refusal> | null;
   tables(): readonly TableStatus[];
+  builtIn(): BuiltInStatus;
   supervise(supervisor: Supervisor): void;
 }
 
@@ -79,10 +80,29 @@ export interface Effects {
 /** The effects of a definition that have been emitted, and have no result yet. */
 export interface EffectsStatus {
   readonly waiting: number;
-  /** Those of them that have failed three times or more. */
+  /** Those of them that have failed three times or more, or under whose name all runs fail. */
   readonly failing: number;
   /** After a restore or a forced configuration, until an operator resumes them. */
   readonly isPaused: boolean;
+}
+
+/** What the state of a definition holds besides its own tables and fields. */
+export interface BuiltInStatus {
+  /** The number of idempotency keys, and their size with their answers. */
+  readonly keys: number;
+  readonly keyBytes: number;
+  readonly effectBytes: number;
+  /** One for each name under which effects wait. */
+  readonly backlogs: readonly {
+    readonly name: string;
+    readonly waiting: number;
+    /** The earliest date at which one of them is or was due, in ms since 1970. */
+    readonly dueAt: number;
+    /** The number of consecutive runs that have failed. */
+    readonly failedRuns: number;
+    /** Whether those are three or more, and began at least 3 s ago. */
+    readonly isFailing: boolean;
+  }[];
 }
 
 /** @internal */
@@ -93,6 +113,8 @@ export interface EvaluationContext {
   readonly maxBytes: number;
   /** Whether the state is at its limit. */
   readonly isFull: boolean;
+  /** The bytes by which the state may still grow; negative beyond its limit. Default: no limit. */
+  readonly freeBytes?: number;
   /** Whether nothing has changed the state since a restore or a forced configuration. */
   readonly isRestored?: boolean;
 }

@@ -40,6 +40,7 @@ export interface Conditions {
   /** The date for an evaluation. Null while the leader cannot evaluate. */
   date(): number | null;
   isFull(): boolean;
+  freeBytes(): number;
   isRestored(): boolean;
 }
 
@@ -222,6 +223,7 @@ export class Evaluator {
       date,
       maxBytes: config.maxEntryBytes,
       isFull: isFull(),
+      freeBytes: this.#conditions.freeBytes(),
       isRestored: isRestored(),
     };
     const { entries, hasTimedOut } = this.#machine.evaluate(proposals, context);

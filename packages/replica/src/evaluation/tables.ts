@@ -24,6 +24,7 @@ export interface TablesOptions {
   readonly jump: IndexJump;
   readonly wallClock: () => number;
   isFull(): boolean;
+  freeBytes(): number;
 }
 
 /** The least time between two entries for timers and migrations, in ms. */
@@ -52,6 +53,7 @@ export class Tables {
     this.#evaluator = new Evaluator(member, machine, {
       date: () => this.#dateToEvaluate(),
       isFull,
+      freeBytes: options.freeBytes,
       isRestored: () => this.#isRestored,
     });
     this.#live = new LiveSchedule(member, machine.live, {

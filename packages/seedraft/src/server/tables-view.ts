@@ -1,6 +1,6 @@
 /** What `seedraft status` and the status page show of a definition with tables. */
 import { quorumSize } from 'seedraft/core';
-import type { TableStatus } from 'seedraft/replica';
+import type { BuiltInStatus, TableStatus } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 import type { ReportedRows } from '#viewer';
 import { type ClusterView, nameOf } from './cluster-view.ts';
@@ -32,6 +32,7 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
       `the rows have version ${version}`,
       ...dryRuns,
       ...effectsLines(furthest.rows),
+      ...keysLines(furthest.rows),
       ...liveLines(answers),
     ],
     tables: {
@@ -45,12 +46,33 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
   };
 }
 
-function effectsLines({ effects }: Rows): string[] {
+function effectsLines({ effects, builtIn }: Rows): string[] {
   if (!effects || (effects.waiting === 0 && !effects.isPaused)) return [];
   const { waiting, failing, isPaused } = effects;
+  const size = builtIn ? `, ${number(builtIn.effectBytes)} bytes` : '';
   return [
-    `effects: ${number(waiting)} waiting, ${number(failing)} failing${isPaused ? ', paused' : ''}`,
+    `effects: ${number(waiting)} waiting, ${number(failing)} failing${isPaused ? ', paused' : ''}${size}`,
+    ...(builtIn?.backlogs ?? []).map(describeBacklog),
   ];
+}
+
+function describeBacklog({
+  name,
+  waiting,
+  dueAt,
+  failedRuns,
+}: BuiltInStatus['backlogs'][number]): string {
+  const seconds = Math.floor((Date.now() - dueAt) / 1000);
+  const parts = [`${number(waiting)} waiting`];
+  if (seconds > 0) parts.push(`the first due for ${number(seconds)} s`);
+  if (failedRuns > 0)
+    parts.push(`the last ${failedRuns === 1 ? 'run' : `${number(failedRuns)} runs`} failed`);
+  return `effect ${name}: ${parts.join(', ')}`;
+}
+
+function keysLines({ builtIn }: Rows): string[] {
+  if (!builtIn?.keys) return [];
+  return [`idempotency keys: ${number(builtIn.keys)} kept, ${number(builtIn.keyBytes)} bytes`];
 }
 
 function liveLines(answers: readonly { readonly rows: Rows }[]): string[] {

@@ -3,18 +3,22 @@
  * keys are random, since a counter would repeat the keys of writes that a restore has lost.
  */
 import { hash64 } from 'seedraft/codec';
-import type { EffectsStatus } from 'seedraft/replica';
+import type { BuiltInStatus, EffectsStatus } from 'seedraft/replica';
 import { reject } from '../../rejection.ts';
 import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { addToCount, builtIn, countOf, rowOfCount } from './tables.ts';
+import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
 
-export const MAX_WAITING_EFFECTS = 100_000;
+const MAX_WAITING_EFFECTS = 100_000;
+/** Each name may have this many beyond that limit, so one backlog leaves room for the others. */
+const RESERVED_FOR_NAME = 10_000;
 export const MAX_EFFECT_BYTES = 256 << 10;
 /** An effect counts as failing after so many failures. */
 const FAILING = 3;
+/** A name counts as failing after these ms, since one short outage fails all concurrent runs. */
+const FAILING_TIME = 3000;
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 300_000;
 const PAUSED = 'effects are paused';
@@ -25,14 +29,29 @@ export const TOO_MANY_EFFECTS = reject(
   '100,000 effects are waiting. Try again later; `npx seedraft effects list` shows an operator why',
 );
 
-export interface EffectRow {
+export interface Emitted {
   readonly name: string;
   readonly input: Uint8Array;
+  /** What the effect's schema has made of the input (effects/fixed-input.ts). */
+  readonly computed?: Uint8Array;
+}
+
+export interface EffectRow extends Emitted {
   readonly emittedAt: number;
   dueAt: number;
   failures: number;
   /** Of the last failure. */
   error: string | null;
+}
+
+/**
+ * The counters of the effects with one name. A leader of 0.4.0 does not maintain them, so
+ * `currentBacklog` corrects them by the rows, as far as that needs no scan.
+ */
+interface Backlog {
+  waiting: number;
+  /** The consecutive runs that have failed: the date of the first, and the key of the last. */
+  failed: { readonly runs: number; readonly since: number; readonly key: string } | null;
 }
 
 export const effectsIn = builtIn(
@@ -41,6 +60,7 @@ export const effectsIn = builtIn(
 );
 
 const [LAYOUT, PAUSE_ROW] = [layoutOf('$effects'), rowOfCount(PAUSED)];
+const COUNTERS = layoutOf('$counters');
 
 /** Whether writing this row can make an effect due. */
 export const concernsEffects = (name: string): boolean =>
@@ -48,7 +68,10 @@ export const concernsEffects = (name: string): boolean =>
 
 /** Whether `emit` writes this row. */
 export const isOfEffects = (name: string): boolean =>
-  name.startsWith(LAYOUT.rows) || name.startsWith(LAYOUT.entries) || name === LAYOUT.count;
+  [LAYOUT, COUNTERS].some(
+    ({ rows, entries, count }) =>
+      name.startsWith(rows) || name.startsWith(entries) || name === count,
+  );
 
 const DUE = LAYOUT.entries + encodeKey('due');
 
@@ -74,14 +97,51 @@ export function* waitingNames(view: RowView): Generator<string> {
   }
 }
 
-export function addEffect(
+const storedBacklog = (transaction: Transaction, name: string): Backlog | undefined =>
+  countersIn(transaction).get(['backlog', name]) as Backlog | undefined;
+
+function storeBacklog(transaction: Transaction, name: string, backlog: Backlog): void {
+  if (backlog.waiting > 0) countersIn(transaction).set(['backlog', name], backlog);
+  else countersIn(transaction).delete(['backlog', name]);
+}
+
+/** The transaction must not have added or removed an effect yet. */
+function currentBacklog(transaction: Transaction, name: string): Backlog {
+  const effects = effectsIn(transaction);
+  const names = [...waitingNames(transaction.setting.view)];
+  const stored = storedBacklog(transaction, name);
+  const failed = stored?.failed && effects.has(stored.failed.key) ? stored.failed : null;
+  if (names.every((one) => one === name)) return { waiting: effects.size, failed };
+  const waiting = names.includes(name) ? Math.min(stored?.waiting ?? 1, effects.size) : 0;
+  return { waiting, failed };
+}
+
+/** With `isLimited`, it fails the transaction if too many effects would wait. */
+export function addEffects(
   transaction: Transaction,
-  name: string,
-  input: Uint8Array,
+  emitted: readonly Emitted[],
   time: number,
+  isLimited: boolean,
 ): void {
-  const row = { name, input, emittedAt: time, dueAt: time, failures: 0, error: null };
-  effectsIn(transaction).set(crypto.randomUUID(), row);
+  const effects = effectsIn(transaction);
+  const isCrowded = isLimited && effects.size + emitted.length > MAX_WAITING_EFFECTS;
+  const backlogs = new Map<string, Backlog>();
+  for (const { name } of emitted) {
+    const backlog = backlogs.get(name) ?? currentBacklog(transaction, name);
+    backlogs.set(name, backlog);
+    backlog.waiting += 1;
+    if (isCrowded && backlog.waiting > RESERVED_FOR_NAME) transaction.fail(TOO_MANY_EFFECTS);
+  }
+
+  for (const [name, backlog] of backlogs) storeBacklog(transaction, name, backlog);
+  for (const one of emitted)
+    effects.set(crypto.randomUUID(), {
+      emittedAt: time,
+      dueAt: time,
+      failures: 0,
+      error: null,
+      ...one,
+    });
 }
 
 /** Returns false if there is no such effect. */
@@ -89,11 +149,17 @@ export function removeEffect(transaction: Transaction, key: string): boolean {
   return change(transaction, key, (row) => {
     row.failures = 0;
     effectsIn(transaction).delete(key);
+    const waiting = (storedBacklog(transaction, row.name)?.waiting ?? 0) - 1;
+    storeBacklog(transaction, row.name, { waiting, failed: null });
   });
 }
 
 export function retryEffect(transaction: Transaction, key: string, time: number): boolean {
-  return change(transaction, key, (row) => Object.assign(row, { failures: 0, dueAt: time }));
+  return change(transaction, key, (row) => {
+    Object.assign(row, { failures: 0, dueAt: time });
+    const backlog = storedBacklog(transaction, row.name);
+    if (backlog !== undefined) backlog.failed = null;
+  });
 }
 
 /** `failures` is their number when the run began: two leaders may report a failure of one run. */
@@ -108,6 +174,10 @@ export function postponeEffect(
     // Effects that have failed together must not return together.
     const jitter = (hash64(`${key} ${row.failures}`).lo >>> 0) % (delay / 4);
     Object.assign(row, { failures: row.failures + 1, dueAt: time + delay - jitter, error });
+
+    const { waiting, failed } = currentBacklog(transaction, row.name);
+    const { runs = 0, since = time } = failed ?? {};
+    storeBacklog(transaction, row.name, { waiting, failed: { runs: runs + 1, since, key } });
   });
 }
 
@@ -126,11 +196,28 @@ export function setPaused(transaction: Transaction, isPaused: boolean): void {
   addToCount(transaction, PAUSED, Number(isPaused) - countOf(transaction, PAUSED));
 }
 
-export function statusOfEffects(transaction: Transaction): EffectsStatus {
+export function statusOfBacklogs(
+  transaction: Transaction,
+  date: number,
+): BuiltInStatus['backlogs'] {
+  const { view } = transaction.setting;
+  return Array.from(waitingNames(view), (name) => {
+    const { waiting, failed } = currentBacklog(transaction, name);
+    const [first] = inOrderOfDue(view, name);
+    const isFailing =
+      failed !== null && failed.runs >= FAILING && date - failed.since >= FAILING_TIME;
+    return { name, waiting, dueAt: first![1], failedRuns: failed?.runs ?? 0, isFailing };
+  });
+}
+
+export function statusOfEffects(transaction: Transaction, date: number): EffectsStatus {
   const waiting = effectsIn(transaction).size;
+  // In a long backlog, hours can pass before any single effect has its third run.
+  let blocked = 0;
+  for (const one of statusOfBacklogs(transaction, date)) if (one.isFailing) blocked += one.waiting;
   return {
     waiting,
-    failing: countOf(transaction, FAILING_COUNT),
+    failing: Math.max(countOf(transaction, FAILING_COUNT), Math.min(blocked, waiting)),
     isPaused: arePaused(transaction),
   };
 }

@@ -7,7 +7,7 @@ import { encodeKey } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { addToCount, builtIn, countOf, reading } from './tables.ts';
+import { addToCount, builtIn, countOf, reading, setCount } from './tables.ts';
 
 export const KEY_LIFETIME = 24 * 3_600_000;
 const MAX_KEYS_OF_CALLER = 100_000;
@@ -23,7 +23,7 @@ interface KeyRow {
   readonly expiresAt: number;
 }
 
-const keysIn = builtIn(
+export const keysIn = builtIn(
   '$keys',
   table<KeyedCall['key'], KeyRow>().index('expiry', ({ expiresAt }) => expiresAt),
 );
@@ -33,6 +33,16 @@ const KEY_REUSED = encodeAnswer(
     'KEY_REUSED',
     'this idempotency key was used for another command or input. Use a new key for each command',
   ),
+);
+
+export const OWN_KEYS_TOO_LARGE = reject(
+  'TOO_MANY_KEYS',
+  'your idempotency keys of the last 24 hours take your whole share of the state. Wait until some expire, or have --max-state raised on every member',
+);
+
+export const KEYS_FILL_STATE = reject(
+  'TOO_MANY_KEYS',
+  'the command was rejected, and the state has too many idempotency keys to keep that answer. Wait until some expire, or have --max-state raised on every member',
 );
 
 export const hasKey = (call: Call | undefined): call is KeyedCall => call?.key !== undefined;
@@ -55,12 +65,35 @@ export function storeAnswer(
   time: number,
 ): void {
   keysIn(transaction).set(call.key, { hash: hashOf(call), answer, expiresAt: time + KEY_LIFETIME });
-  addToCount(transaction, ['keys', call.key[0]], 1);
+  countKey(transaction, call.key, answer, 1);
+}
+
+/**
+ * The approximate size of the keys of one caller or token, with their answers. A leader of 0.4.0
+ * maintains only their number, so the size starts again from 0 whenever the number does.
+ */
+export const bytesOfScope = (transaction: Transaction, scope: string): number =>
+  countOf(transaction, ['keys', scope]) === 0 ? 0 : countOf(transaction, ['key bytes', scope]);
+
+function countKey(
+  transaction: Transaction,
+  key: KeyedCall['key'],
+  [result]: Answer,
+  sign: 1 | -1,
+): void {
+  const [scope] = key;
+  const bytes = bytesOfScope(transaction, scope) + sign * (bytesOfKey({ key }) + result.length);
+  addToCount(transaction, ['keys', scope], sign);
+  setCount(
+    transaction,
+    ['key bytes', scope],
+    countOf(transaction, ['keys', scope]) === 0 ? 0 : bytes,
+  );
 }
 
 /** What the row, its index entry and the counters add to an entry, besides the answer. */
 export const bytesOfKey = ({ key }: Pick<KeyedCall, 'key'>): number =>
-  3 * encodeKey(key).length + 320;
+  2 * (encodeKey(key).length + encodeKey(key[0]).length) + 384;
 
 /** Deletes at least one key if one has expired, and further ones while `bytes` last. */
 export function deleteExpired(transaction: Transaction, time: number, bytes: number): void {
@@ -71,8 +104,8 @@ export function deleteExpired(transaction: Transaction, time: number, bytes: num
     left -= bytesOfKey({ key });
     // A large answer counts towards the limit of bytes read.
     if (!isFirst && (left < 0 || transaction.bytesRead > bytes)) return;
+    countKey(transaction, key, keys.get(key)!.answer, -1);
     keys.delete(key);
-    addToCount(transaction, ['keys', key[0]], -1);
   }
 }
 

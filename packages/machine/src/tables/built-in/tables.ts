@@ -1,4 +1,5 @@
 /** The tables that every definition has besides its own. Handlers cannot reach them. */
+import type { AppliedRows } from '../rows/applied-rows.ts';
 import { encodeKey, type Key } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { Table } from '../table.ts';
@@ -20,15 +21,21 @@ export function builtIn<K extends Key, Row, Indexes>(
   return (transaction) => new Table(() => transaction.table(declaration), indexes);
 }
 
-const countersIn = builtIn('$counters', new Table<Key, number>());
+export const bytesOfBuiltIn = (applied: AppliedRows, name: (typeof NAMES)[number]): number =>
+  applied.bytesOf(encodeKey(name));
+
+/** Its rows are numbers, except for those of backlogs in effects.ts. */
+export const countersIn = builtIn('$counters', new Table<Key, unknown>());
 
 export const countOf = (transaction: Transaction, name: Key): number =>
-  countersIn(transaction).get(name) ?? 0;
+  (countersIn(transaction).get(name) as number | undefined) ?? 0;
 
 export function addToCount(transaction: Transaction, name: Key, amount: number): void {
-  if (amount === 0) return;
-  const count = countOf(transaction, name) + amount;
-  if (count === 0) countersIn(transaction).delete(name);
+  if (amount !== 0) setCount(transaction, name, countOf(transaction, name) + amount);
+}
+
+export function setCount(transaction: Transaction, name: Key, count: number): void {
+  if (count <= 0) countersIn(transaction).delete(name);
   else countersIn(transaction).set(name, count);
 }
 

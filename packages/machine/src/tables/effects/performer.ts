@@ -1,11 +1,13 @@
 /** Calls the handlers of effects, in real time. */
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
+import { inputOfRun } from './fixed-input.ts';
 
 export interface Run {
   readonly name: string;
   readonly key: string;
   readonly input: unknown;
+  readonly computed?: Uint8Array | undefined;
 }
 
 export type Ending = { readonly result: unknown } | { readonly thrown: unknown };
@@ -47,12 +49,12 @@ export class Performer {
       );
   }
 
-  #call({ name, key, input }: Run, signal: AbortSignal): unknown {
+  #call({ name, key, input, computed }: Run, signal: AbortSignal): unknown {
     const effect = this.#effects.get(name);
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
     const parsed = parseInput(effect.input, input);
     if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);
-    return effect.run(parsed.value, { key, signal });
+    return effect.run(inputOfRun(input, parsed.value, computed), { key, signal });
   }
 
   stop(): void {

@@ -74,11 +74,11 @@ export class EffectRunner {
   }
 
   #run(key: string, row: EffectRow): void {
-    const { name, input } = row;
+    const { name, input, computed } = row;
     const started: Started = { name, unsent: null };
     this.#started.set(key, started);
     const began = this.#supervisor().now();
-    this.perform({ name, key, input: decodeWritten(input) }, (ending) => {
+    this.perform({ name, key, input: decodeWritten(input), computed }, (ending) => {
       const [command, failure] = this.#commandFor(key, row, ending);
       const report = {
         kind: 'effect',
@@ -109,7 +109,7 @@ export class EffectRunner {
       });
       if (call[1]!.length > MAX_RESULT_BYTES)
         throw new RangeError('its result has more than 1 MiB');
-      return [{ call, effect: key }, null];
+      return [{ call, effect: key, ...(row.computed && { computed: row.computed }) }, null];
     } catch (thrown) {
       return [
         { effect: key, failure: [row.failures, shortened(describeThrown(thrown))] },

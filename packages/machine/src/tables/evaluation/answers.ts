@@ -13,7 +13,7 @@ export class EntryFull extends Error {}
 
 export const STATE_LIMIT = reject(
   'STATE_LIMIT',
-  'the state has reached its size limit, and the command would add to it. Delete rows, or raise --max-state on every member',
+  'the state has reached its size limit, and the transaction would add to it. Delete rows, or raise --max-state on every member. `npx seedraft status` shows what takes the room',
 );
 
 /** A caller gets the message of an exception, but not its stack. */

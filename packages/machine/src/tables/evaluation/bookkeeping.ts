@@ -12,15 +12,28 @@ import {
   setPaused,
   TOO_MANY_EFFECTS,
 } from '../built-in/effects.ts';
-import { bytesOfKey, deleteExpired, hasKey, storeAnswer } from '../built-in/idempotency-keys.ts';
+import {
+  bytesOfKey,
+  deleteExpired,
+  hasKey,
+  KEYS_FILL_STATE,
+  OWN_KEYS_TOO_LARGE,
+  storeAnswer,
+} from '../built-in/idempotency-keys.ts';
 import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { answerOf, describeThrown, EntryFull, MAX_MESSAGE_LENGTH, STATE_LIMIT } from './answers.ts';
 import { BuiltInAnswer, type Outcome, type Recording, type Task } from './executor.ts';
 
-/** Of the row of an effect and its index entries, besides its input and its error. */
-const EFFECT_BYTES = 768;
+const NO_ROOM: readonly unknown[] = [
+  STATE_LIMIT,
+  TOO_MANY_EFFECTS,
+  OWN_KEYS_TOO_LARGE,
+  KEYS_FILL_STATE,
+];
+/** Of the row of an effect, its index entries and its counters, besides its input and its error. */
+const EFFECT_BYTES = 1024;
 const PAGE = { rows: 1000, bytes: 1 << 20 };
 
 function task(
@@ -61,9 +74,10 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
       storeAnswer(transaction, call, answerOf(outcome), time),
     );
 
-  const { effect, call: request } = call;
+  const { effect, call: request, computed } = call;
   if (effect === undefined) return undefined;
-  return recording(EFFECT_BYTES + (request[1]?.length ?? 0), (transaction, { failure }) => {
+  const bytes = EFFECT_BYTES + (request[1]?.length ?? 0) + (computed?.length ?? 0);
+  return recording(bytes, (transaction, { failure }) => {
     if (failure === null) return removeEffect(transaction, effect);
     const error = shortened(`the command ${request[0]} failed: ${describeThrown(failure.thrown)}`);
     return postponeEffect(transaction, effect, { error, time });
@@ -75,7 +89,7 @@ function isFinal({ returned, failure }: Outcome): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
   const { thrown } = failure;
   const isPutOff = thrown instanceof EntryFull || thrown instanceof IndexNotBuilt;
-  return !isPutOff && thrown !== STATE_LIMIT && thrown !== TOO_MANY_EFFECTS;
+  return !isPutOff && !NO_ROOM.includes(thrown);
 }
 
 /** The cut may leave half of a surrogate pair, which no frame can hold. */
@@ -93,7 +107,7 @@ export function endRun(
 }
 
 /** A waiting effect, as an operator's `list` returns it. */
-export interface ListedEffect extends Omit<EffectRow, 'input'> {
+export interface ListedEffect extends Omit<EffectRow, 'input' | 'computed'> {
   readonly key: string;
   readonly input: unknown;
 }
@@ -120,7 +134,8 @@ export function administerEffects(
 function pageAfter(transaction: Transaction, after: string): ListedEffect[] {
   const page: ListedEffect[] = [];
   for (const [key, row] of effectsIn(transaction).entries({ after, limit: PAGE.rows })) {
-    page.push({ key, ...row, input: decodeWritten(row.input) });
+    const { name, input, emittedAt, dueAt, failures, error } = row;
+    page.push({ key, name, input: decodeWritten(input), emittedAt, dueAt, failures, error });
     if (transaction.bytesRead > PAGE.bytes) break;
   }
   return page;

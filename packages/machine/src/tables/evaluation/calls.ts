@@ -7,6 +7,7 @@ import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
+import { inputOfResult } from '../effects/fixed-input.ts';
 import { type Call, fieldsOf, isCall } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
@@ -54,7 +55,7 @@ export function callTask(
 }
 
 function runCommand(
-  { commands, effects }: Spec,
+  spec: Spec,
   request: unknown,
   call: Call | undefined,
   state: object,
@@ -68,7 +69,7 @@ function runCommand(
   if (effect !== undefined && !effectsIn(transaction).has(effect))
     return new BuiltInAnswer(encodeAnswer(undefined));
 
-  const found = callOf(commands, request, true, effect === undefined);
+  const found = callOf(spec.commands, request, true, effect === undefined);
   if (found instanceof Rejection) {
     if (effect !== undefined)
       throw new TypeError(`the result of an effect does not fit: ${found.details}`);
@@ -76,9 +77,13 @@ function runCommand(
     return hasKey(call) ? new BuiltInAnswer(encodeAnswer(found)) : found;
   }
 
-  const emitter = new Emitter(effects, transaction);
+  const input =
+    effect !== undefined && call?.computed
+      ? inputOfResult(spec, effectsIn(transaction).get(effect)!, found.input)
+      : found.input;
+  const emitter = new Emitter(spec, transaction);
   const context = { time, caller: decodeCaller(call), emit: emitter.emit };
-  const returned = found.operation.run(state, found.input, context);
+  const returned = found.operation.run(state, input, context);
   // The result of an effect frees the room that it takes.
   if (!(returned instanceof Rejection)) emitter.store(time, effect === undefined);
   return returned;

@@ -15,17 +15,11 @@ import type { Write } from '../rows/layout.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
-import { answerOf, EntryFull, MAX_MESSAGE_LENGTH, STATE_LIMIT } from './answers.ts';
+import { answerOf, EntryFull, MAX_MESSAGE_LENGTH } from './answers.ts';
 import { expiryTask, pauseTask } from './bookkeeping.ts';
 import { callTask } from './calls.ts';
-import {
-  BuiltInAnswer,
-  type Executor,
-  failed,
-  type Outcome,
-  type Surroundings,
-  type Task,
-} from './executor.ts';
+import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
+import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
 
 export interface Step {
@@ -45,8 +39,7 @@ export interface DraftContext extends Surroundings {
   readonly view: Overlay;
   readonly executor: Executor;
   readonly time: number;
-  /** At the limit of the state, a command must not add to it. */
-  readonly isFull: boolean;
+  readonly quota: Quota;
   /** Whether the state comes from a backup or a forced configuration, and is unchanged since. */
   isRestored: boolean;
   /** The date at which the oldest idempotency key expires. */
@@ -181,8 +174,8 @@ export class Draft {
     if (isTooLarge) return this.judged(task, refused(changesTooMuch(this.#context.maxBytes)));
     // The first step is never put off, or it would be for ever.
     if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(new EntryFull());
-    if (task.kind === 'command' && this.#context.isFull && addsToState(task, outcome))
-      return refused(STATE_LIMIT);
+    const refusal = this.#context.quota.refusalFor(task, outcome, this.#context.view);
+    if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
     // Its `at` cannot see effects, so a timer that only emits would do so again and again.
     return writes.every(([name]) => isOfEffects(name)) ? refused(new Error(STAYS_DUE)) : outcome;
@@ -287,12 +280,6 @@ export class Draft {
     const isBehind = this.#timerWork >= MAX_TIMER_WORK;
     return { commands, results, change, steps: this.steps, isBehind };
   }
-}
-
-/** The result of an effect is never refused, since its effect would then run again and again. */
-function addsToState({ call }: Task, { returned, growth }: Outcome): boolean {
-  if (call?.effect !== undefined || returned instanceof BuiltInAnswer) return false;
-  return call?.key === undefined ? growth > 0 : growth >= 0;
 }
 
 /** What a step adds to the entry: its writes, and a command's request, answer and record. */

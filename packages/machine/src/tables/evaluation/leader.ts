@@ -12,6 +12,7 @@ import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import { EntryFull } from './answers.ts';
 import { Draft, type DraftContext, STAYS_DUE, type Step } from './draft.ts';
 import { failed, type Outcome, type Task } from './executor.ts';
+import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';
 
 /** In rows read and written. Further entries wait for the next turn, so that heartbeats go out. */
@@ -57,7 +58,7 @@ export class Leader {
 
   evaluate(
     proposals: readonly (readonly unknown[])[],
-    { date, maxBytes, isFull, isRestored = false }: EvaluationContext,
+    { date, maxBytes, isFull, freeBytes, isRestored = false }: EvaluationContext,
     changedIndexes: ReadonlySet<string>,
   ): { entries: EvaluatedEntry[]; hasTimedOut: boolean } {
     const { executor, supervisor } = this.#supervised;
@@ -68,7 +69,7 @@ export class Leader {
       changedIndexes,
       executor,
       time: this.#time,
-      isFull,
+      quota: new Quota(this.#applied, isFull, freeBytes),
       isRestored: isRestored && this.#pending.length === 0,
       keysAt: this.#keysAt ?? Infinity,
       retryAt: (task) => this.#retries.get(keyOf(task))?.at ?? -Infinity,

@@ -21,11 +21,11 @@ export function deadlineTask(name: string, { at }: Timer<object>, time: number):
   return { kind: 'deadline', name, time, mode: 'read', run };
 }
 
-export function timerTask({ timers, effects }: Spec, name: string, time: number): Task {
+export function timerTask(spec: Spec, name: string, time: number): Task {
   const run: Task['run'] = (state, transaction) => {
-    const emitter = new Emitter(effects, transaction);
+    const emitter = new Emitter(spec, transaction);
     const context = { time, emit: emitter.emit };
-    const returned: unknown = timers.get(name)!.run(state, context);
+    const returned: unknown = spec.timers.get(name)!.run(state, context);
     emitter.store(time, true);
     return returned;
   };

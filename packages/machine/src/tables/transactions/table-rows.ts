@@ -314,7 +314,8 @@ export class TableRows {
 
     const { layout } = this.#table;
     const { version } = transaction.setting.declarations;
-    transaction.countChangedRow();
+    // The limit is for the rows that a handler changes and the effects that it emits.
+    if (this.#table.name !== '$counters') transaction.countChangedRow();
     const row = value === undefined ? null : encodeStored({ version, value, entries });
     transaction.write(layout.rows + id, row, cell.storedBytes);
     for (const entry of removed) transaction.write(layout.entries + entry + id, null, 0);

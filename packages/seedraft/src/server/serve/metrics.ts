@@ -5,7 +5,7 @@
 
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
-import type { MachineInfo, TableStatus } from 'seedraft/replica';
+import type { BuiltInStatus, MachineInfo, TableStatus } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 import type { BackupMetrics } from './backup-schedule.ts';
 
@@ -152,7 +152,7 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     rows_version: ['The version of the definition that the rows have.', version],
     dry_run_rows: ['Rows that the dry run of a migration has tried.', dryRun?.rows ?? 0],
     effects_waiting: ['Effects that were emitted, and have no result yet.', effects?.waiting ?? 0],
-    effects_failing: ['Those of them that have failed three times or more.', effects?.failing ?? 0],
+    effects_failing: ['Those of them that keep failing.', effects?.failing ?? 0],
     live_queries: ['Subscribers of live queries at this member.', rows.liveQueries],
   });
   page.labelled(
@@ -180,7 +180,34 @@ function tables(page: Page, machine: MachineInfo, rows: NonNullable<MemberStatus
     'Rows that this migration has done.',
     (table) => table.migratedRows ?? 0,
   );
+  if (rows.builtIn) builtInTables(page, rows.builtIn);
   handlers(page, machine, rows.handlers);
+}
+
+function builtInTables(page: Page, { keys, keyBytes, effectBytes, backlogs }: BuiltInStatus): void {
+  page.add({
+    idempotency_keys: ['Idempotency keys in the state.', keys],
+    idempotency_keys_bytes: ['Size of those keys and their answers.', keyBytes],
+    effects_bytes: ['Size of the effects that wait.', effectBytes],
+  });
+  if (backlogs.length === 0) return;
+  const ofEach = (
+    name: string,
+    help: string,
+    value: (backlog: (typeof backlogs)[number]) => number,
+  ): void =>
+    page.labelled(
+      name,
+      help,
+      backlogs.map((one) => [{ effect: one.name }, value(one)]),
+    );
+  ofEach('effect_backlog', 'Effects of this name that wait.', (one) => one.waiting);
+  ofEach('effect_failed_runs', 'Consecutive runs that have failed.', (one) => one.failedRuns);
+  ofEach(
+    'effect_overdue_seconds',
+    'Time for which the first of them has been due.',
+    (one) => Math.max(0, Date.now() - one.dueAt) / 1000,
+  );
 }
 
 function handlers(page: Page, machine: MachineInfo, called: readonly HandlerStatus[]): void {

@@ -23,7 +23,7 @@ interface First {
 /** As the manual states it, in ms. */
 const LIFETIME = 24 * 3_600_000;
 /** Refusals whose cause passes, so the key stays free. */
-const PASSING: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS'];
+const PASSING: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS', 'TOO_MANY_KEYS'];
 /** Refusals of a request before its handler. */
 const UNRUN: readonly unknown[] = ['INVALID_INPUT', 'UNKNOWN_OPERATION', 'TOO_MANY_KEYS'];
 

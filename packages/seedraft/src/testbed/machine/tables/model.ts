@@ -28,7 +28,7 @@ import type { EntryInput, Moment } from './timeline.ts';
 /** A model need not know the messages of these. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
 /** These say nothing about the state. */
-const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT'];
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS'];
 /** A model cannot know which version has answered. With one version they are a handler's own. */
 const OF_OTHER_VERSION = ['UNKNOWN_OPERATION', 'INVALID_INPUT'];
 const MAX_TIMER_RUNS = 100_000;

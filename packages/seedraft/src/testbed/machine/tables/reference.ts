@@ -100,6 +100,8 @@ const EXPECTED = Symbol.for('seedraft.expected');
 const CHECKED_TIMER_RUNS = 20;
 /** The ms by which a jump may pass a timer, so that it passes those that were set after it too. */
 const MAX_OVERSHOOT = 30_000;
+/** As the manual states it, in ms. */
+const MAX_TIMER_RETRY = 60_000;
 /** More than the rows that a run writes, which may all have one deadline. */
 const MAX_RUNS_AT_ONE_TIME = 10_000;
 
@@ -119,6 +121,8 @@ export class TableReference {
   readonly #latest = new Map<string, Trial>();
   /** For each timer that is due: its latest deadline, and its runs since that moved. */
   readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
+  /** Until this date, a timer for which the state had no room may be waiting for its retry. */
+  #timersWaitUntil = -Infinity;
   /** The versions that have written rows. */
   readonly #writers = new Set<Version>();
   /** Invariants and handlers with which the earlier version is wrong by itself. */
@@ -184,7 +188,12 @@ export class TableReference {
     const lacksTimers = [...current.spec.timers.keys()].some(
       (name) => !version.spec.timers.has(name),
     );
-    timeline.begin({ index, time: date, results, isBehind: isBehind || lacksTimers });
+    if (
+      steps.some(({ ran, kept }) => ran.task.kind === 'timer' && isStateLimit(kept.failure?.thrown))
+    )
+      this.#timersWaitUntil = date + MAX_TIMER_RETRY;
+    const mayLeaveTimers = isBehind || lacksTimers || date <= this.#timersWaitUntil;
+    timeline.begin({ index, time: date, results, isBehind: mayLeaveTimers });
     const written = new Map<string, Uint8Array | null>();
     let operation = (): string => named('state()', version);
     let timerRuns = 0;
@@ -251,6 +260,7 @@ export class TableReference {
     const isOrdinary =
       thrown instanceof IndexNotBuilt ||
       thrown instanceof EntryFull ||
+      isStateLimit(thrown) ||
       isOfOtherVersion(version, task) ||
       (isCall && thrown instanceof Rejection && limit === null);
     if (isOrdinary || (thrown as Record<symbol, unknown> | null)?.[EXPECTED] === true) return;
@@ -531,6 +541,9 @@ export class TableReference {
     });
   }
 }
+
+const isStateLimit = (thrown: unknown): boolean =>
+  thrown instanceof Rejection && thrown.code === 'STATE_LIMIT';
 
 const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;

@@ -1,0 +1,16 @@
+/** What an operator is shown of the built-in tables. */
+import type { BuiltInStatus } from 'seedraft/replica';
+import type { AppliedRows } from '../rows/applied-rows.ts';
+import { statusOfBacklogs } from './effects.ts';
+import { keysIn } from './idempotency-keys.ts';
+import { bytesOfBuiltIn, reading } from './tables.ts';
+
+export function builtInStatus(applied: AppliedRows): BuiltInStatus {
+  const transaction = reading(applied);
+  return {
+    keys: keysIn(transaction).size,
+    keyBytes: bytesOfBuiltIn(applied, '$keys'),
+    effectBytes: bytesOfBuiltIn(applied, '$effects'),
+    backlogs: statusOfBacklogs(transaction, applied.head.date),
+  };
+}

@@ -1,0 +1,157 @@
+/**
+ * Gives all runs of an effect one input, although its schema may use randomness or the clock.
+ *
+ * The schema's output cannot be stored in place of the input: a later version of the definition,
+ * the command for the result and a leader of 0.4.0 all parse the input again, and would repeat its
+ * transforms. So random defaults are filled into the input. Other values that the schema has
+ * computed are stored beside it, and replace those of each later parse.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { parseInput, type Schema } from '../../schema.ts';
+import type { Spec } from '../../spec.ts';
+import { decodeWritten, encodeRow, encodeValue } from '../../values/cbor.ts';
+import { MAX_DEPTH } from '../../values/kinds.ts';
+import { assertStorable } from '../../values/storable.ts';
+import { type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
+
+/** A value, or the changes of some properties or elements. */
+type Changes = readonly [value: unknown] | Map<string, Changes>;
+type Container = Record<string, unknown>;
+
+/** `output` is what the effect's schema has returned for `given`. Throws UnstorableError. */
+export function fixInput(spec: Spec, name: string, given: unknown, output: unknown): Emitted {
+  const root = `the input of emit.${name}`;
+  const input = encodeValue(given, root);
+  if (isDeepStrictEqual(given, output)) return { name, input };
+
+  const filled = withRandomDefaults(spec, name, given, output);
+  const emitted = { name, input: filled === given ? input : encodeValue(filled, root) };
+  const changes = changesBetween(filled, output, []);
+  const computed = changes && encodeRow(changes, MAX_EFFECT_BYTES, () => root);
+  return computed ? { computed, ...emitted } : emitted;
+}
+
+/** Returns `given` itself if the filled input would mean anything else to one of the schemas. */
+function withRandomDefaults(
+  { effects, commands }: Spec,
+  name: string,
+  given: unknown,
+  output: unknown,
+): unknown {
+  const { input: schema, onResult } = effects.get(name)!;
+  const filled = fill(given, output, parse(schema, given));
+  if (filled === given || !isStorable(filled) || !isDeepStrictEqual(parse(schema, filled), output))
+    return given;
+  if (onResult === undefined) return filled;
+
+  // A strict schema of the command may refuse the added keys. Its issues with the result, which is
+  // missing here, do not count.
+  const parsed = parseInput(commands.get(onResult)!.input, { input: filled });
+  return parsed.ok || !parsed.message.includes('input.input') ? filled : given;
+}
+
+/** Adds the parts of `output` that `given` lacks, and in which a second output differs. */
+function fill(given: unknown, output: unknown, second: unknown): unknown {
+  if (isDeepStrictEqual(output, second)) return given;
+  if (given === undefined) return output;
+  if (!isContainer(given) || !isContainer(output)) return given;
+  return withParts(given, Object.keys(output), (key) =>
+    fill(part(given, key), output[key], part(second, key)),
+  );
+}
+
+/** Leaves out what cannot be stored, such as an instance of a class or a cycle. */
+function changesBetween(
+  given: unknown,
+  output: unknown,
+  parents: readonly unknown[],
+): Changes | null {
+  if (parents.includes(output) || parents.length >= MAX_DEPTH / 2) return null;
+  if (isDeepStrictEqual(given, output)) return null;
+  const isOtherList = Array.isArray(output) && output.length !== part(given, 'length');
+  if ((isOtherList || !isContainer(output)) && isStorable(output)) return [output];
+  if (!isContainer(output)) return null;
+
+  const changes = new Map<string, Changes>();
+  for (const [key, value] of Object.entries(output)) {
+    const inner = changesBetween(part(given, key), value, [...parents, output]);
+    if (inner !== null) changes.set(key, inner);
+  }
+  return changes.size > 0 ? changes : null;
+}
+
+/** The input of a run. `output` is what the effect's schema returns for the stored input now. */
+export function inputOfRun(input: unknown, output: unknown, computed?: Uint8Array): unknown {
+  return computed ? restore(decodeWritten(computed) as Changes, input, output) : output;
+}
+
+/** The input of the command for a result. `output` is what the command's schema has returned. */
+export function inputOfResult(
+  { effects }: Spec,
+  { name, input, computed }: Emitted,
+  output: unknown,
+): unknown {
+  if (computed === undefined || !isContainer(output)) return output;
+  const given = decodeWritten(input);
+  const ofEffect = parse(effects.get(name)?.input, given);
+  return withParts(output, ['input'], () =>
+    restore(decodeWritten(computed) as Changes, given, output.input, ofEffect),
+  );
+}
+
+/**
+ * Puts stored values in place of those that a schema has computed again. That schema may be another
+ * one, so its output stays where it has computed nothing, or a value of another type. It also stays
+ * where `ofEffect` shows that the effect's schema transforms a given value in a repeatable way.
+ */
+function restore(changes: Changes, given: unknown, output: unknown, ofEffect?: unknown): unknown {
+  if (isDeepStrictEqual(given, output)) return output;
+  if (changes instanceof Map) {
+    if (!isContainer(output)) return output;
+    return withParts(output, changes.keys(), (key) =>
+      restore(changes.get(key)!, part(given, key), part(output, key), part(ofEffect, key)),
+    );
+  }
+  const [stored] = changes;
+  const isRepeatable = given !== undefined && isDeepStrictEqual(stored, ofEffect);
+  return isRepeatable || prototypeOf(stored) !== prototypeOf(output) ? output : stored;
+}
+
+/** Copies the container if a part changes, since a schema's output may be frozen or shared. */
+function withParts(
+  container: Container,
+  keys: Iterable<string>,
+  partAt: (key: string) => unknown,
+): unknown {
+  const changed = Array.from(keys, (key) => [key, partAt(key)] as const).filter(
+    ([key, value]) => !Object.is(value, part(container, key)),
+  );
+  if (changed.length === 0) return container;
+  const parts = Object.fromEntries(changed);
+  return Array.isArray(container)
+    ? Object.assign([...container], parts)
+    : { ...container, ...parts };
+}
+
+const prototypeOf = (value: unknown): unknown =>
+  value == null ? value : Object.getPrototypeOf(value);
+
+const isContainer = (value: unknown): value is Container =>
+  Array.isArray(value) || prototypeOf(value) === Object.prototype;
+
+const part = (value: unknown, key: string): unknown =>
+  isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined;
+
+function parse(schema: Schema | undefined, input: unknown): unknown {
+  const parsed = parseInput(schema, input);
+  return parsed.ok ? parsed.value : undefined;
+}
+
+function isStorable(value: unknown): boolean {
+  try {
+    assertStorable(value, 'input');
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,57 @@
+/** Decides whether the state has room for what a command or timer adds to it. */
+import { Rejection } from '../../rejection.ts';
+import { bytesOfScope, KEYS_FILL_STATE, OWN_KEYS_TOO_LARGE } from '../built-in/idempotency-keys.ts';
+import { bytesOfBuiltIn, reading } from '../built-in/tables.ts';
+import type { AppliedRows } from '../rows/applied-rows.ts';
+import type { RowView } from '../rows/layout.ts';
+import { STATE_LIMIT } from './answers.ts';
+import { BuiltInAnswer, type Outcome, type Task } from './executor.ts';
+
+/** The size of one caller's idempotency keys, as a share of the room that is still free. */
+const CALLER_SHARE = 1 / 4;
+/** The share of the state by which timers may exceed its limit, so that expiries go on. */
+const TIMER_SHARE = 1 / 10;
+/** No share is smaller, so a caller with few keys is not blamed when rows fill the state. */
+const MIN_SHARE_BYTES = 32 << 10;
+
+const exceeds = (bytes: number, share: number): boolean => bytes > Math.max(MIN_SHARE_BYTES, share);
+
+export class Quota {
+  readonly #applied: AppliedRows;
+  readonly #isFull: boolean;
+  readonly #freeBytes: number;
+
+  constructor(applied: AppliedRows, isFull: boolean, freeBytes = Infinity) {
+    this.#applied = applied;
+    this.#isFull = isFull;
+    this.#freeBytes = freeBytes;
+  }
+
+  /** Returns null if the outcome may be kept. `view` holds the rows before the task. */
+  refusalFor(task: Task, outcome: Outcome, view: RowView): Rejection | null {
+    if (task.kind === 'timer' && outcome.growth > 0)
+      return exceeds(-this.#freeBytes, TIMER_SHARE * this.#applied.bytes) ? STATE_LIMIT : null;
+    if (task.kind !== 'command' || !addsToState(task, outcome)) return null;
+    return this.#isFull ? STATE_LIMIT : this.#refusalOfKey(task, outcome, view);
+  }
+
+  #refusalOfKey({ call, record }: Task, outcome: Outcome, view: RowView): Rejection | null {
+    if (call?.key === undefined || !record?.taskFor(outcome)) return null;
+    const free = this.#freeBytes;
+    // All of an application's servers may share one operator's token.
+    const share = call.caller === undefined ? free : CALLER_SHARE * free;
+    if (exceeds(bytesOfScope(reading(view), call.key[0]), share)) return OWN_KEYS_TOO_LARGE;
+
+    // A guest can take any number of ids, so the keys of rejected commands have a common limit.
+    const isRejected = outcome.failure !== null || outcome.returned instanceof Rejection;
+    return isRejected && exceeds(bytesOfBuiltIn(this.#applied, '$keys'), free)
+      ? KEYS_FILL_STATE
+      : null;
+  }
+}
+
+/** The result of an effect is never refused, since its effect would then run again and again. */
+function addsToState({ call }: Task, { returned, growth }: Outcome): boolean {
+  if (call?.effect !== undefined || returned instanceof BuiltInAnswer) return false;
+  return call?.key === undefined ? growth > 0 : growth >= 0;
+}
