@@ -72,7 +72,13 @@ test('a long backlog is applied in parts, so that the member answers in between'
   const policy = { batchBytes: 1000, mostBytes: 100_000 };
   const disk = new StateOnDisk(store, new KvMachine().disk, null, policy);
   const sessions = { takeChanged: () => [] } as unknown as Sessions;
-  const endTurn = () => disk.write(0, sessions, () => ({}) as SavedState);
+  const endTurn = () =>
+    disk.write(
+      0,
+      sessions,
+      () => ({}) as SavedState,
+      () => 0,
+    );
   const applied = (): number => {
     let entries = 0;
     for (; !disk.isFull; entries += 1) disk.rows.put(`${disk.rows.bytes}`, new Uint8Array(400));

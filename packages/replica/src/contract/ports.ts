@@ -98,6 +98,8 @@ export interface RowBatch {
   readonly puts: readonly Row[];
   /** The state that this batch completes, or null if the rows hold only part of a state. */
   readonly saved: SavedState | null;
+  /** @internal The size of that state. It is absent while dropped rows await their deletion. */
+  readonly stateBytes?: number | undefined;
 }
 
 /**

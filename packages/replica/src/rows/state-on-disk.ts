@@ -168,19 +168,26 @@ export class StateOnDisk {
    * Writes a batch if one is due at local time `at`. Called between two entries; `describe` returns
    * the state there.
    */
-  write(at: number, sessions: Sessions, describe: () => Omit<SavedState, 'dropped'>): void {
+  write(
+    at: number,
+    sessions: Sessions,
+    describe: () => Omit<SavedState, 'dropped'>,
+    size: () => number | undefined,
+  ): void {
     this.#bytesBeforeInput = this.isWriting ? this.rows.bytes : 0;
     if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
     if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
     this.#complete(sessions);
     const { snapshot, clusterTime, level, digest } = describe();
     this.#dueAt = Infinity;
-    this.#issueBatch({ snapshot, clusterTime, level, digest, dropped: this.rows.dropped });
+    const { dropped } = this.rows;
+    const stateBytes = dropped.length === 0 ? size() : undefined;
+    this.#issueBatch({ snapshot, clusterTime, level, digest, dropped }, stateBytes);
   }
 
-  #issueBatch(saved: SavedState | null): void {
+  #issueBatch(saved: SavedState | null, stateBytes?: number): void {
     const { deletes, puts } = this.rows.take();
-    this.#writing = { deletes, puts, saved };
+    this.#writing = { deletes, puts, saved, stateBytes };
     this.#issue();
   }
 

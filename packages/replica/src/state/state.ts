@@ -258,7 +258,12 @@ export class ReplicatedState {
   save(at: number): void {
     this.disk?.retry(at);
     if (this.#filled === null && (this.#partial !== null || !this.isComplete)) return;
-    this.disk?.write(at, this.sessions, () => this.#describe());
+    this.disk?.write(
+      at,
+      this.sessions,
+      () => this.#describe(),
+      () => this.#machine.size?.(),
+    );
   }
 
   /** The state that `freeze` freezes. */

@@ -26,6 +26,8 @@ export interface Database {
   freeze(): View;
   /** Compacts a range of keys in LevelDB's own thread, which frees the space of deleted values. */
   compact(first: string, last: string): Promise<void>;
+  /** The approximate bytes that a range of keys takes in the tables, deleted values included. */
+  sizeOf(from: string, before: string): Promise<number>;
   close(): Promise<void>;
 }
 
@@ -78,6 +80,7 @@ export async function openDatabase(
     read: (from, before, limit, view) => readPage(level, from, before, limit, view),
     freeze: () => level.snapshot(),
     compact: (first, last) => level.compactRange(first, last),
+    sizeOf: (from, before) => level.approximateSize(from, before),
     close: () => level.close(),
   };
 }

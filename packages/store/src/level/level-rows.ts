@@ -13,6 +13,7 @@ import { ContentFiles } from './content-files.ts';
 import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
+import { RowCompactor } from './row-compactor.ts';
 import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './row-verifier.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
@@ -37,6 +38,7 @@ export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 interface Opened extends RowFiles {
   readonly names: DirectoryNames;
   readonly verifier: RowVerifier;
+  readonly compactor: RowCompactor;
 }
 
 /** A placeholder for a row that LevelDB cannot decode. It fails its checksum. */
@@ -80,6 +82,8 @@ export class LevelRows implements RowEngine {
   #lastView = 0;
   /** True once damage was found. A batch in flight must not bring the head record back. */
   #isDamaged = false;
+  /** True once a write of the compactor has failed. It may have left a torn record in the log. */
+  #hasFailed = false;
   /** The queue of writes and deletions, which run one at a time. */
   #work: Promise<void> = Promise.resolve();
   #deleting: Promise<void> = Promise.resolve();
@@ -114,8 +118,27 @@ export class LevelRows implements RowEngine {
     const database = await openDatabase(location, 'either', TUNING);
     const opened = { database, location, contents };
     const verifier = new RowVerifier(opened, this.#verification);
-    this.#opened = { ...opened, names: new DirectoryNames(location), verifier };
+    const compactor = new RowCompactor({
+      database,
+      location,
+      isFrozen: () => this.#views.size > 0,
+      delete: (keys) => this.#deleteForCompactor(keys),
+    });
+    this.#opened = { ...opened, names: new DirectoryNames(location), verifier, compactor };
     this.#isDamaged = false;
+  }
+
+  #deleteForCompactor(deletes: readonly string[]): Promise<void> {
+    return new Promise((resolve) =>
+      this.write({ deletes, puts: [] }, (failure) => {
+        this.#hasFailed ||= failure !== null;
+        resolve();
+      }),
+    );
+  }
+
+  noteSize(stateBytes: number): void {
+    this.#opened?.compactor.note(stateBytes);
   }
 
   /**
@@ -178,6 +201,7 @@ export class LevelRows implements RowEngine {
 
   write({ deletes, puts }: Batch, done: (failure: WriteFailure | null) => void): void {
     this.#enqueue(done, async () => {
+      if (this.#hasFailed) return WRITE_FAILED;
       this.#isDamaged ||= deletes.includes(HEAD_KEY);
       const batch = {
         deletes,
@@ -258,6 +282,7 @@ export class LevelRows implements RowEngine {
   release(view: number): void {
     void this.#views.get(view)?.close();
     this.#views.delete(view);
+    this.#opened?.compactor.beginIfDue();
   }
 
   /** Switches to a new, empty database, unless this one is empty. */
@@ -275,6 +300,7 @@ export class LevelRows implements RowEngine {
 
   async close(): Promise<void> {
     this.#opened?.verifier.end();
+    this.#opened?.compactor.end();
     await this.#work;
     await this.#deleting;
     await this.#close();
@@ -301,6 +327,7 @@ export class LevelRows implements RowEngine {
     this.#opened = null;
     for (const view of this.#views.keys()) this.release(view);
     opened?.verifier.end();
+    opened?.compactor.end();
     opened?.names.close();
     await opened?.database.close();
     await opened?.contents.close();

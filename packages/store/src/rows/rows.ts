@@ -70,6 +70,8 @@ export interface RowEngine {
   ): void;
   /** Frees the space of all contents before this offset. */
   drop(before: number): void;
+  /** Takes the size of the durable state, by which the engine knows when to free space. */
+  noteSize?(stateBytes: number): void;
 }
 
 export interface Page {
@@ -126,13 +128,14 @@ export class MemberRows implements RowStore {
     return row;
   }
 
-  write(token: number, { deletes, puts, saved }: RowBatch): void {
+  write(token: number, { deletes, puts, saved, stateBytes }: RowBatch): void {
     const head =
       saved === null ? [] : [{ key: HEAD_KEY, value: encodeSaved(this.#incarnation, saved) }];
     this.#enqueue((end) => {
       this.#valueLog.write(deletes, puts, head, (failure) => {
         for (const name of deletes) this.#prefetched.forget(name);
         for (const { key } of puts) this.#prefetched.forget(key);
+        if (failure === null && stateBytes !== undefined) this.#engine.noteSize?.(stateBytes);
         end();
         this.#answer(token, failure);
       });

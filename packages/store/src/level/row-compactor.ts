@@ -1,0 +1,132 @@
+/**
+ * Gives the space of deleted rows back. LevelDB compacts only as new data arrives, and a deletion
+ * is a few bytes, so it would keep the deleted values indefinitely.
+ *
+ * When the files are much larger than the state, a pass reads the rows slice by slice, and compacts
+ * the slices that take much more space than their rows. It pauses for as long as it has worked,
+ * because LevelDB has one thread for the compactions of the rows and of the log.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Database } from './database.ts';
+import { bytesBelow } from './files.ts';
+import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
+
+/** Less garbage than this is not worth a pass. */
+const MIN_GARBAGE = 16 << 20;
+/** Overwritten rows take up to this much in the upper levels, which LevelDB compacts by itself. */
+const ORDINARY_GARBAGE = 1 << 30;
+const SLICE_BYTES = 32 << 20;
+/** A compaction writes the write buffer and a slice before it deletes any file. */
+const WORKING_BYTES = 128 << 20;
+const ROWS_PER_READ = 2048;
+/** While the state does not shrink, the files are measured once in so many batches. */
+const BATCHES_PER_MEASUREMENT = 256;
+/** No key contains this character, and all keys sort between these two. */
+const LAST = '\uffff';
+const FIRST = '\0';
+
+interface CompactedRows {
+  readonly database: Database;
+  readonly location: string;
+  /** Whether a view is open. A compaction would have to keep the rows that it sees. */
+  isFrozen(): boolean;
+  delete(keys: readonly string[]): Promise<void>;
+}
+
+export class RowCompactor {
+  readonly #rows: CompactedRows;
+  readonly #abortController = new AbortController();
+  #isRunning = false;
+  #stateBytes: number | null = null;
+  /** The largest state since the last pass. It is unknown after a start. */
+  #peakBytes = Infinity;
+  #bytesAfterPass = 0;
+  #batches = 0;
+
+  constructor(rows: CompactedRows) {
+    this.#rows = rows;
+  }
+
+  /** Takes the size of the state after a durable batch. */
+  note(stateBytes: number): void {
+    this.#stateBytes = stateBytes;
+    this.#peakBytes = Math.max(this.#peakBytes, stateBytes);
+    this.#batches += 1;
+    this.beginIfDue();
+  }
+
+  beginIfDue(): void {
+    const state = this.#stateBytes;
+    if (state === null || this.#isRunning || this.#rows.isFrozen()) return;
+    const peak = this.#peakBytes;
+    const hasShrunk = state <= Math.min(0.75 * peak, peak - MIN_GARBAGE / 4);
+    if (!hasShrunk && this.#batches < BATCHES_PER_MEASUREMENT) return;
+    this.#batches = 0;
+    this.#peakBytes = hasShrunk ? state : peak;
+
+    const allowed = hasShrunk
+      ? 2 * state + MIN_GARBAGE
+      : 2 * Math.max(state, this.#bytesAfterPass) + ORDINARY_GARBAGE;
+    if (this.#measureFiles() <= allowed) return;
+    this.#isRunning = true;
+    this.#run().then(
+      () => {
+        this.#isRunning = false;
+        this.#bytesAfterPass = this.#measureFiles();
+        this.beginIfDue();
+      },
+      () => {
+        // The next batch tries again. A failing disk also fails that batch, which reports it.
+        this.#isRunning = false;
+        this.#peakBytes = Infinity;
+      },
+    );
+  }
+
+  /** Must be called before the database is closed, which waits for a running compaction. */
+  end(): void {
+    this.#abortController.abort();
+  }
+
+  #measureFiles(): number {
+    return bytesBelow(this.#rows.location, (name) => /\.(ldb|log)$/.test(name));
+  }
+
+  async #run(): Promise<void> {
+    const { database } = this.#rows;
+    const { signal } = this.#abortController;
+    // Any compaction moves the write buffer into a table, where its size counts.
+    await this.#compact(FIRST, FIRST);
+    for (let from = FIRST; from !== LAST; ) {
+      const began = performance.now();
+      const { before, bytes } = await this.#readSlice(from);
+      if ((await database.sizeOf(from, before)) > 1.5 * bytes) {
+        signal.throwIfAborted();
+        // LevelDB rewrites a table of its lowest level only if a higher one overlaps it.
+        await this.#rows.delete([from + LAST, before + LAST]);
+        await this.#compact(from, before);
+      }
+      from = before;
+      await pause(performance.now() - began, null, { ref: false, signal });
+    }
+  }
+
+  async #readSlice(from: string): Promise<{ before: string; bytes: number }> {
+    let [before, bytes] = [from, 0];
+    while (before !== LAST && bytes < SLICE_BYTES) {
+      this.#abortController.signal.throwIfAborted();
+      const { rows, isLast } = await this.#rows.database.read(before, LAST, ROWS_PER_READ);
+      for (const { key, value } of rows) bytes += key.length + value.length;
+      before = isLast ? LAST : `${rows.at(-1)!.key}\0`;
+    }
+    return { before, bytes };
+  }
+
+  async #compact(first: string, last: string): Promise<void> {
+    const rows = this.#rows;
+    this.#abortController.signal.throwIfAborted();
+    if (rows.isFrozen() || freeBytesOf(rows.location) < RESERVE_BYTES + WORKING_BYTES)
+      throw new Error('the rows cannot be compacted now');
+    await rows.database.compact(first, last);
+  }
+}

@@ -1,0 +1,40 @@
+/** Proves that deleted rows give their disk space back, and that the other rows stay. */
+import { DurableFiles } from 'seedraft/store/level';
+import { expect, onTestFinished, test } from 'vitest';
+import { bytesBelow } from '../../packages/store/src/level/files.ts';
+import { openRows } from '../../packages/store/src/level/level-rows.ts';
+import { temporaryFolder } from '../tools/members.ts';
+import { until } from '../tools/until.ts';
+
+const value = new Uint8Array(100_000).fill(7);
+const keys = Array.from({ length: 240 }, (_, n) => `m${n}`);
+const kept = keys.filter((_, n) => n % 40 === 0);
+
+test.each(['at once', 'after a restart', 'when a view of them closes'])('%s', async (when) => {
+  const directory = temporaryFolder();
+  const open = () => openRows(new DurableFiles(), directory, () => {});
+  let rows = await open();
+  onTestFinished(() => rows.close());
+  const write = (deletes, puts) => new Promise((done) => rows.write({ deletes, puts }, done));
+
+  await write(
+    [],
+    keys.map((key) => ({ key, value })),
+  );
+  rows.noteSize(keys.length * value.length);
+  const view = when.includes('view') ? rows.freeze() : null;
+  await write(
+    keys.filter((key) => !kept.includes(key)),
+    [],
+  );
+  if (when.includes('restart')) {
+    await rows.close();
+    rows = await open();
+  }
+  expect(bytesBelow(directory)).toBeGreaterThan(20e6);
+
+  rows.noteSize(kept.length * value.length);
+  if (view !== null) rows.release(view);
+  await until('the files to shrink', () => bytesBelow(directory) < 2e6);
+  expect(keys.filter((key) => rows.get(key)?.length === value.length)).toEqual(kept);
+});
