@@ -8,6 +8,7 @@ test('a build that takes several entries is logged, and not as a migration', () 
     head: () => ({ version: 1, index: 1 }),
     tables: () => [table],
     dryRun: () => null,
+    indexes: { check: () => null },
   };
   const lines = [];
   const log = new MigrationLog(evaluation, 1, 0, ({ sentence }) => lines.push(sentence));

@@ -76,9 +76,23 @@ describe('peer messages', () => {
       expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
     }
     const machine = { version: 2, commands: ['add', 'clear'] };
+    const tables = { date: 1, isReady: false };
+    const declaring = {
+      ...about,
+      machine: { ...machine, tables: { ...tables, declared: ['a.b'] } },
+    };
+    // To a member of 0.4.0, the declarations are further commands.
+    expect(encodePeer(declaring)).toEqual(
+      encodePeer({
+        ...about,
+        machine: { version: 2, commands: ['add', 'clear', '\0a.b'], tables },
+      }),
+    );
     for (const message of [
       { ...about, machine },
       { ...about, limit, machine },
+      { ...about, machine: { ...machine, tables } },
+      declaring,
     ]) {
       expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
     }

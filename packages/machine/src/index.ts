@@ -34,11 +34,18 @@ export { answerOf, EntryFull } from './tables/evaluation/answers.ts';
 export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
 export { callTask } from './tables/evaluation/calls.ts';
 export { type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
+export type { DroppedRows } from './tables/evaluation/drop-table.ts';
 export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
 export { UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
 export { TableMachine } from './tables/machine.ts';
-export { type Call, type EffectsRequest, isCall, withToken } from './tables/operations.ts';
+export {
+  type Call,
+  dropRequest,
+  type EffectsRequest,
+  isCall,
+  withToken,
+} from './tables/operations.ts';
 export { decodeKey, encodeKey, endOfKey, isKey, type Key } from './tables/rows/keys.ts';
 export {
   CATALOG,
@@ -56,6 +63,7 @@ export { type Preview, previewMigration } from './tables/tools/preview-migration
 export { readChange, TableReader } from './tables/tools/read-rows.ts';
 export { describeRows, type ReadRow, rowsReadLast } from './tables/tools/rows-read-last.ts';
 export { tryMigration } from './tables/tools/try-migration.ts';
+export { decodeCatalog } from './tables/transactions/catalog.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';
 export { IndexNotBuilt } from './tables/transactions/table-rows.ts';

@@ -208,6 +208,12 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
   }
 }
 
+/**
+ * Marks the tables and unique indexes in the list of a machine's commands. A member of 0.4.0
+ * ignores further commands, but would close the connection at a further field.
+ */
+const DECLARED = '\0';
+
 function aboutTuple(m: About): unknown[] {
   const { from, to, term, level, process, version, name, peerAddress, clientAddress } = m;
   const tuple = [
@@ -227,10 +233,8 @@ function aboutTuple(m: About): unknown[] {
   const limited = [...tuple, limit ? [limit.bytes, limit.heapBytes, limit.isFull === true] : null];
   if (machine === undefined) return limited;
   const { tables } = machine;
-  return [
-    ...limited,
-    [machine.version, machine.commands, ...(tables ? [tables.date, tables.isReady] : [])],
-  ];
+  const names = [...machine.commands, ...(tables?.declared ?? []).map((name) => DECLARED + name)];
+  return [...limited, [machine.version, names, ...(tables ? [tables.date, tables.isReady] : [])]];
 }
 
 function installTuple(m: InstallSnapshot): unknown[] {
@@ -373,11 +377,18 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
 function readMachine(value: unknown): NonNullable<About['machine']> {
   const hasTables = field.list(value, 'machine').length > 2;
   const [version, commands, date, isReady] = field.tuple(value, hasTables ? 4 : 2, 'machine');
+  const names = field.list(commands, 'commands').map((name) => field.text(name, 'a command'));
+  const isDeclared = (name: string): boolean => hasTables && name.startsWith(DECLARED);
+  const declared = names.filter(isDeclared).map((name) => name.slice(DECLARED.length));
   return {
     version: field.identity(version, 'machine'),
-    commands: field.list(commands, 'commands').map((name) => field.text(name, 'a command')),
+    commands: names.filter((name) => !isDeclared(name)),
     ...(hasTables && {
-      tables: { date: field.natural(date, 'date'), isReady: field.flag(isReady, 'isReady') },
+      tables: {
+        date: field.natural(date, 'date'),
+        isReady: field.flag(isReady, 'isReady'),
+        ...(declared.length > 0 && { declared }),
+      },
     }),
   };
 }

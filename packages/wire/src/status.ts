@@ -88,6 +88,14 @@ export interface MemberStatus {
     readonly whyNoQueries: string | null;
     /** Empty while the rows cannot be read. */
     readonly tables: readonly TableStatus[];
+    /** How its machine differs from the rows. Undefined before 0.5.0. */
+    readonly differences?: {
+      /** The unique indexes that it lacks, such as `users.email`. */
+      readonly lackedIndexes: readonly string[];
+      /** The indexes for which its functions give other keys than the rows have. */
+      readonly editedIndexes: readonly string[];
+      readonly lackedTables: readonly string[];
+    };
     /** Since this member started. Commands and timers run on the leader only. */
     readonly handlers: readonly HandlerStatus[];
     /** Null while the rows cannot be read. */

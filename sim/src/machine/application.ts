@@ -3,6 +3,7 @@
  * queries. packages/seedraft/src/testbed/machine/tables draws and checks them.
  */
 import type { Operation } from 'seedraft/check';
+import type { About } from 'seedraft/replica';
 
 /** What a member gives its machine, from its boot to its crash. */
 export interface MachineHost {
@@ -14,6 +15,8 @@ export interface MachineHost {
   propose(command: unknown, done: (answer: unknown) => void): void;
   /** The replica's deadline may have moved. */
   wake(): void;
+  /** The announcements of the voters from which one has reached this member within these ms. */
+  votersHeard(within: number): readonly About[];
   /** Tells a recording what has happened to an effect. `line` is called only if there is one. */
   note(effect: string, line: () => string): void;
 }

@@ -1,4 +1,6 @@
 /** The timers and proposals of a member's machine, in one boot. They run in its ticks. */
+import { isVoterIn, type MemberId } from 'seedraft/core';
+import type { About } from 'seedraft/replica';
 import type { MachineHost } from '../machine/application.ts';
 import type { MemberWorld, SimMember } from './member.ts';
 
@@ -15,6 +17,8 @@ export class MemberHost implements MachineHost {
   readonly #epoch: number;
   /** In the order in which they are due. */
   readonly #timers: Timer[] = [];
+  /** When an announcement of each member has last arrived, on this member's clock. */
+  readonly #heardAt = new Map<MemberId, number>();
 
   constructor(member: SimMember, world: MemberWorld) {
     this.name = member.name;
@@ -49,6 +53,19 @@ export class MemberHost implements MachineHost {
   /** A member sets its tick by itself at the end of each input. */
   wake(): void {
     if (this.#world.acting !== this.#member) this.#member.arm();
+  }
+
+  noteAnnouncement({ from, machine }: About, at: number): void {
+    // The replica ignores a sender with another data directory than the configuration names.
+    if (this.#member.replica?.peers.get(from)?.machine === machine) this.#heardAt.set(from, at);
+  }
+
+  votersHeard(within: number): About[] {
+    const { raft, peers } = this.#member.replica!;
+    const since = this.#member.clock() - within;
+    return [...this.#heardAt]
+      .filter(([id, at]) => at >= since && isVoterIn(raft.configuration, id))
+      .flatMap(([id]) => peers.get(id) ?? []);
   }
 
   note(effect: string, line: () => string): void {

@@ -236,6 +236,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       // It was sent to an earlier process of this member, and a real one closes the connection.
       if (message.type === 'StateDigest' && this.level < VALIDATION_LEVEL) return;
       replica.receive(at, incarnation, this.#inOwnVersion(message));
+      if (message.type === 'About') this.#host?.noteAnnouncement(message, at);
     } else if (kind === EventKind.Tick) {
       this.#host?.runDue(at);
       replica.tick(at);

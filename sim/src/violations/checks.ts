@@ -69,6 +69,9 @@ const DEFINITIONS = {
   'S22.state-size': safety(
     'A member accepts no command that adds data while its state is above the configured limit.',
   ),
+  'S22.unique': safety(
+    'A leader removes no unique index while it hears from a voter of the same version that declares it.',
+  ),
   'S22.answer-size': safety("An answer with several items stays within the store's size limit."),
   'S22.client-limit': safety(
     'A client stays within its credits, its session window and its batch size.',

@@ -98,6 +98,17 @@ export const TABLES: readonly ProgramMutant[] = [
     test: UPGRADE,
   },
   {
+    id: 'UNIQUE-DROPPED',
+    title: 'a leader drops a unique index that another voter declares (S22.unique)',
+    file: 'packages/replica/src/evaluation/unique-indexes.ts',
+    find: '    if (this.#lacking.length === 0) return false;',
+    replace: '    if (this.#lacking.length >= 0) return false;',
+    test: {
+      file: 'test/machine/indexes.sim.test.ts',
+      name: 'a unique index outlasts the leaders of a deployment and a rollback',
+    },
+  },
+  {
     id: 'OLD-ROW',
     title: 'the leader does not notice an old row from a damaged disk',
     file: 'packages/machine/src/tables/rows/tree.ts',

@@ -21,6 +21,7 @@ import { Callers } from './callers.ts';
 import { EffectRunner } from './effects/runner.ts';
 import { answerOf, describeThrown } from './evaluation/answers.ts';
 import { callTask } from './evaluation/calls.ts';
+import { DeployedIndexes } from './evaluation/deployed-indexes.ts';
 import { capacityOf } from './evaluation/draft.ts';
 import { DryRun } from './evaluation/dry-run.ts';
 import { Executor, NO_CHANGE, type Outcome } from './evaluation/executor.ts';
@@ -59,6 +60,7 @@ export class TableMachine implements StateMachine {
   readonly disk: MachineOnDisk;
   readonly #live: LiveQueries;
   readonly #supervised: Supervised;
+  readonly #indexes: DeployedIndexes;
   #storage!: Storage;
   #applied!: AppliedRows;
   #leader!: Leader;
@@ -80,6 +82,8 @@ export class TableMachine implements StateMachine {
       date: this.#applied.head.date,
       changedIndexes: this.#changedIndexes(),
     }));
+    // A live query that waits for an index runs again when the catalog is written.
+    this.#indexes = new DeployedIndexes(this.#supervised, () => this.#live.noteWrite(CATALOG));
     this.#open(new MemoryStorage());
     this.#assertInitialRows();
     this.evaluation = this.#evaluation();
@@ -124,6 +128,7 @@ export class TableMachine implements StateMachine {
   #open(storage: Storage): void {
     this.#storage = storage;
     this.#applied = new AppliedRows(storage);
+    this.#indexes.open(this.#applied);
     this.#leader?.resign();
     this.#leader = new Leader(this.#supervised, this.#applied);
     this.effects.dueAt = -Infinity;
@@ -139,7 +144,8 @@ export class TableMachine implements StateMachine {
       settle: () => this.#leader.settle(),
       discard: (kept) => this.#leader.discard(kept),
       resign: () => this.#leader.resign(),
-      dueAt: () => this.#leader.dueAt,
+      dueAt: () => (this.#indexes.check()?.edited.size ? -Infinity : this.#leader.dueAt),
+      indexes: this.#indexes,
       dryRun: () => this.#currentDryRun(),
       restartDryRun: () => {
         this.#dryRun = null;
@@ -181,6 +187,7 @@ export class TableMachine implements StateMachine {
     }
     applied.head = { version, index, date: change[0] as number };
     this.#live.noteDate(applied.head.date);
+    this.#indexes.noteChange(change, before);
     if (before === null) return;
     const { executor } = this;
     this.#supervised.supervisor.onMigration?.(
@@ -196,7 +203,10 @@ export class TableMachine implements StateMachine {
   }
 
   #changedIndexes(): ReadonlySet<string> {
-    return this.#dryRun?.changedIndexes ?? NO_INDEXES;
+    const check = this.#indexes.check();
+    // A query can follow the entries that a start replays before any background step does.
+    if (check?.isUrgent) check.step();
+    return check?.edited ?? this.#dryRun?.changedIndexes ?? NO_INDEXES;
   }
 
   #tables(): TableStatus[] {
@@ -284,6 +294,7 @@ export class TableMachine implements StateMachine {
       end: () =>
         stopping(() => {
           end();
+          this.#indexes.open(this.#applied);
           this.#dryRun = null;
         }),
     };

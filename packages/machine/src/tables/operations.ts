@@ -40,7 +40,16 @@ export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller'> {
   readonly after: number;
 }
 
-type Any = Partial<Call & EndOfRun & EffectsRequest & LiveRequest>;
+/** Deletes some rows of a table that the machine no longer declares. */
+interface DropRequest {
+  readonly drop: string;
+  /** It makes the request an admin's, also on a member of 0.4.0 that passes it to the leader. */
+  readonly import: null;
+}
+
+export const dropRequest = (table: string): DropRequest => ({ drop: table, import: null });
+
+type Any = Partial<DropRequest & Call & EndOfRun & EffectsRequest & LiveRequest>;
 
 export const fieldsOf = (operation: unknown): Any =>
   typeof operation === 'object' && operation !== null ? operation : {};

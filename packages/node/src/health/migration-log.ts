@@ -11,6 +11,7 @@ export class MigrationLog {
   readonly #log: EventLog;
   #version = 0;
   #hasPassed = false;
+  readonly #edited = new Set<string>();
   /** Such as `the migration of users`. */
   #running = new Set<string>();
 
@@ -35,6 +36,14 @@ export class MigrationLog {
       this.#say(`the dry run ${versions} has passed on ${rowsText(dryRun.rows)}`);
     }
     this.#hasPassed = hasPassed;
+
+    for (const name of this.#evaluation.indexes.check()?.edited ?? []) {
+      if (this.#edited.has(name)) continue;
+      this.#edited.add(name);
+      this.#say(
+        `the function of the index ${name} has changed: a leader with this file rebuilds it`,
+      );
+    }
 
     const say = (sentence: string): void => {
       if (index > this.#replayed) this.#say(sentence);

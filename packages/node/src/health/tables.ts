@@ -13,12 +13,19 @@ export function rowsStatus(
 ): Pick<MemberStatus, 'rows'> {
   if (evaluation === undefined) return {};
   const dryRun = evaluation.dryRun();
+  const tables = ifReadable(evaluation.tables) ?? [];
+  const { declared, droppedBy } = evaluation.indexes;
   return {
     rows: {
       version: evaluation.head().version,
       dryRun: dryRun && { status: dryRun.status, rows: dryRun.rows },
       whyNoQueries,
-      tables: ifReadable(evaluation.tables) ?? [],
+      tables,
+      differences: {
+        lackedIndexes: ifReadable(() => droppedBy(declared)) ?? [],
+        editedIndexes: [...(evaluation.indexes.check()?.edited ?? [])],
+        lackedTables: tables.map(({ name }) => name).filter((name) => !declared.includes(name)),
+      },
       handlers: supervisor!.metrics,
       effects: ifReadable(evaluation.effects.status),
       builtIn: ifReadable(evaluation.builtIn),

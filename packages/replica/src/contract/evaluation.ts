@@ -33,6 +33,7 @@ export interface Evaluation {
   dryRun(): DryRun | null;
   restartDryRun(): void;
 
+  readonly indexes: Indexes;
   readonly live: LiveQueries;
   readonly effects: Effects;
 
@@ -139,6 +140,27 @@ export interface DryRun {
   /** After it has passed, it still tries the rows that change. */
   readonly hasWork: boolean;
   step(maxBytes: number): void;
+}
+
+/** @internal Indexes are named like `users.email`. */
+interface Indexes {
+  /** The names of this machine's tables and unique indexes. */
+  readonly declared: readonly string[];
+  /** The unique indexes of the rows that a leader with these declarations would remove. */
+  readonly droppedBy: (declared: readonly string[]) => readonly string[];
+  /** Null unless the rows have the version of this machine. */
+  check(): IndexCheck | null;
+  /** The changes that follow come from another leader than the earlier ones. */
+  noteLeader(isSelf: boolean): void;
+}
+
+/** @internal Looks for indexes whose functions give other entries than the rows have. */
+interface IndexCheck {
+  readonly edited: ReadonlySet<string>;
+  readonly hasWork: boolean;
+  /** Whether commands should wait for its next step. */
+  readonly isUrgent: boolean;
+  step(): void;
 }
 
 /** The rows of one table of a definition. */

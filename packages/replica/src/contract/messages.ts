@@ -40,6 +40,8 @@ export interface TableFacts {
   readonly date: number;
   /** Whether the migration to its version has passed its dry run. */
   readonly isReady: boolean;
+  /** The names of its tables and unique indexes. Members before 0.5.0 omit them. */
+  readonly declared?: readonly string[];
 }
 
 /** A member is at its limit when `machine.size` or `machine.heapBytes` exceeds these. */

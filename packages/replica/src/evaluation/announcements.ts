@@ -19,6 +19,7 @@ export interface Voter {
   readonly version: number;
   /** Whether its dry run has passed. */
   readonly isReady: boolean;
+  readonly declared: readonly string[] | undefined;
 }
 
 export class Announcements {
@@ -29,6 +30,7 @@ export class Announcements {
   readonly #wallClock: () => number;
   /** When each member was last heard, and by how much its date was ahead of the local clock. */
   readonly #heard = new Map<MemberId, { readonly at: number; readonly offset: number }>();
+  #firstSentAt = Infinity;
   #known: { readonly configuration: Configuration; readonly voterIds: readonly MemberId[] } | null =
     null;
 
@@ -51,6 +53,7 @@ export class Announcements {
   send(): void {
     const { id, raft, transport, now } = this.#member;
     this.dueAt = now + INTERVAL;
+    this.#firstSentAt = Math.min(this.#firstSentAt, now);
     for (const other of raft.configuration.members) {
       if (other.id !== id) transport.send(this.#peers.introduction(other.id));
     }
@@ -71,13 +74,26 @@ export class Announcements {
 
   /** The other voters that are running. */
   get voters(): Voter[] {
+    return this.recentVoters.filter(({ id }) => this.#peers.isConnected(id));
+  }
+
+  /** Whether every voter that is running has had the time to announce itself to this member. */
+  get isComplete(): boolean {
+    const { id: self, now } = this.#member;
+    if (now - this.#firstSentAt > MAX_SILENCE) return true;
+    return this.#voterIds.every((id) => id === self || this.#heard.has(id));
+  }
+
+  /** The other voters that were running a moment ago. A broken connection may come back. */
+  get recentVoters(): Voter[] {
     const { now } = this.#member;
     const voters: Voter[] = [];
     for (const id of this.#voterIds) {
-      const machine = this.#peers.isConnected(id) ? this.#peers.get(id)?.machine : undefined;
+      const machine = this.#peers.get(id)?.machine;
       const isRecent = now - (this.#heard.get(id)?.at ?? -Infinity) <= MAX_SILENCE;
-      if (machine?.tables && isRecent)
-        voters.push({ id, version: machine.version, isReady: machine.tables.isReady });
+      if (!machine?.tables || !isRecent) continue;
+      const { isReady, declared } = machine.tables;
+      voters.push({ id, version: machine.version, isReady, declared });
     }
     return voters;
   }

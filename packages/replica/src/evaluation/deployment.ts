@@ -1,23 +1,30 @@
 /**
- * What a member may do while its code has another version than the rows. It always stores and
- * votes, since it may be the only one that can win an election. But no handler runs on rows of a
- * later version, and the switch to a later version needs a majority with it and a dry run.
+ * What a member may do while its code has another version or other indexes than the rows. It always
+ * stores and votes, since it may be the only one that can win an election. But no handler runs on
+ * rows of a later version, and the switch to a later version needs a majority with it and a dry
+ * run.
  */
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { Evaluation } from '../contract/evaluation.ts';
 import type { Member } from '../member.ts';
 import type { Announcements, Voter } from './announcements.ts';
+import { UniqueIndexes } from './unique-indexes.ts';
 
 /**
  * A dry run that has failed begins again after these ms, since commands may have mended the rows.
  */
 const DRY_RUN_RETRY = 10_000;
+/** The ms between two steps of the check of indexes, unless commands wait for it. */
+const INDEX_CHECK_INTERVAL = 50;
 
 export class Deployment {
   readonly #member: Member;
   readonly #machine: Evaluation;
   readonly #version: number;
   readonly #announcements: Announcements;
+  readonly #uniqueIndexes: UniqueIndexes;
+  #appliedTerm = 0;
+  #checkedAt = -INDEX_CHECK_INTERVAL;
   #dryRunAt = 0;
   #transferAt = 0;
   #transfers = 0;
@@ -28,6 +35,7 @@ export class Deployment {
     this.#machine = machine;
     this.#version = version;
     this.#announcements = announcements;
+    this.#uniqueIndexes = new UniqueIndexes(machine, announcements);
   }
 
   get #fits(): boolean {
@@ -48,7 +56,13 @@ export class Deployment {
    * last rows that the earlier leader wrote.
    */
   get mayEvaluate(): boolean {
-    return this.#fits || (this.#maySwitch && !this.#machine.dryRun()!.hasWork);
+    if (!this.#fits) return this.#maySwitch && !this.#machine.dryRun()!.hasWork;
+    return !this.#uniqueIndexes.areKeptElsewhere && !this.isChecking;
+  }
+
+  /** Whether it is about to evaluate, once it has checked a few more rows against its indexes. */
+  get isChecking(): boolean {
+    return this.#machine.indexes.check()?.isUrgent === true;
   }
 
   /** Null if it answers them. A later version does so by migrating the rows that it reads. */
@@ -68,7 +82,10 @@ export class Deployment {
     return others.length + Number(isOwn) >= this.#announcements.majority;
   }
 
-  /** The voters that should lead instead: one that can make the switch, or else one that fits. */
+  /**
+   * The voters that should lead instead: one that can make the switch, or else one that fits
+   * better.
+   */
   #successors(): Voter[] {
     const { version } = this.#machine.head();
     if (this.#maySwitch) return [];
@@ -76,9 +93,10 @@ export class Deployment {
     const switching = voters.filter(
       (one) => one.version > version && one.isReady && this.#isOfMajority(one.version),
     );
-    return switching.length > 0 || this.#fits
-      ? switching
-      : voters.filter((one) => one.version === version);
+    if (switching.length > 0) return switching;
+    if (!this.#fits) return voters.filter((one) => one.version === version);
+    const unique = this.#uniqueIndexes;
+    return unique.areKeptElsewhere ? voters.filter((one) => unique.keepsMore(one)) : [];
   }
 
   /** For a leader that has the current rows. */
@@ -100,19 +118,38 @@ export class Deployment {
     if (id !== this.#transferId) return false;
     this.#transferId = 0;
     // Clients are refused during a transfer, so one that fails must leave time for them.
-    if (this.#fits)
+    if (this.#fits && !this.#uniqueIndexes.areKeptElsewhere)
       this.#transferAt = this.#member.now + 2 * this.#member.config.electionTimeoutMax;
     return true;
   }
 
-  /** On the local clock. */
+  /** The first entry of a term changes no rows, so this precedes the changes of its leader. */
+  noteApplied(term: number): void {
+    if (term === this.#appliedTerm) return;
+    this.#appliedTerm = term;
+    const { isLeader, raft } = this.#member;
+    this.#machine.indexes.noteLeader(isLeader && term === raft.currentTerm);
+  }
+
+  /** On the local clock. On rows of its own version, the dry run is the check of the indexes. */
   get dryRunAt(): number {
+    const check = this.#machine.indexes.check();
+    if (check?.hasWork) {
+      const isAwaited = this.#member.isLeader && check.isUrgent;
+      return Math.max(0, this.#checkedAt + (isAwaited ? 1 : INDEX_CHECK_INTERVAL));
+    }
     const dryRun = this.#machine.dryRun();
     return dryRun?.hasWork || dryRun?.status === 'failed' ? this.#dryRunAt : Infinity;
   }
 
   continueDryRun(): void {
     const { now, config } = this.#member;
+    const check = this.#machine.indexes.check();
+    if (check !== null) {
+      this.#checkedAt = now;
+      check.step();
+      return;
+    }
     if (this.#machine.dryRun()!.status === 'failed') this.#machine.restartDryRun();
     const dryRun = this.#machine.dryRun()!;
     const before = dryRun.status;

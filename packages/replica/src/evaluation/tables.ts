@@ -64,6 +64,7 @@ export class Tables {
     peers.setMachine(info, () => ({
       date: Math.max(0, Math.floor(wallClock())),
       isReady: this.#hasRows && this.#deployment.hasPassed,
+      declared: machine.indexes.declared,
     }));
   }
 
@@ -138,7 +139,10 @@ export class Tables {
     if (this.#options.jump.isPending) return false;
     // Sessions expire under a leader of another version too, so its ticks do not wait.
     const isIdle =
-      input.type === 'Propose' && this.#isCurrentLeader && !this.#deployment.mayEvaluate;
+      input.type === 'Propose' &&
+      this.#isCurrentLeader &&
+      !this.#deployment.mayEvaluate &&
+      !this.#deployment.isChecking;
     if (isIdle && input.proposals.every((one) => decodeProposal(one)?.kind === TICK)) return false;
     return this.#evaluator.takes(input);
   }
@@ -176,6 +180,7 @@ export class Tables {
   }
 
   onApplied(entry: Entry): void {
+    this.#deployment.noteApplied(entry.term);
     this.#evaluator.onApplied(entry);
   }
 

@@ -100,7 +100,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     level: 'raise the feature level after an upgrade',
     backup: 'back up a running cluster to a file or S3, or verify a backup',
     restore: 'create a member of a new cluster from a backup',
-    rows: 'export or import the rows of a table',
+    rows: 'export, import or drop the rows of a table',
     effects: 'list, retry, drop or resume the effects that wait',
     migrate: 'try a migration on a backup, or convert a backup to tables',
     debug: 'inspect a data directory or a member',

@@ -31,6 +31,10 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
     lines: [
       `the rows have version ${version}`,
       ...dryRuns,
+      ...answers
+        .filter(({ status }) => status.machine?.version === version)
+        .flatMap(({ name, rows }) => indexLines(name, rows)),
+      ...removedLines(tables, answers),
       ...effectsLines(furthest.rows),
       ...keysLines(furthest.rows),
       ...liveLines(answers),
@@ -44,6 +48,34 @@ export function reportRows({ rows: members }: ClusterView): ReportedRows | null 
       rows: summed(answers.flatMap(({ rows }) => rows.handlers)).map(handlerCells),
     },
   };
+}
+
+function indexLines(member: string, { differences }: Rows): string[] {
+  const { lackedIndexes = [], editedIndexes = [] } = differences ?? {};
+  return [
+    ...lackedIndexes.map(
+      (name) =>
+        `${member} lacks the unique index ${name}, which stays while a running voter declares it`,
+    ),
+    ...editedIndexes.map(
+      (name) =>
+        `${member} has another function for the index ${name}, and rebuilds it when it leads`,
+    ),
+  ];
+}
+
+function removedLines(
+  tables: Rows['tables'],
+  answers: readonly { readonly rows: Rows }[],
+): string[] {
+  return tables
+    .filter(({ name }) =>
+      answers.every(({ rows }) => rows.differences?.lackedTables.includes(name)),
+    )
+    .map(
+      ({ name }) =>
+        `no running member declares the table ${name}; to delete it: npx seedraft rows drop ${name}`,
+    );
 }
 
 function effectsLines({ effects, builtIn }: Rows): string[] {

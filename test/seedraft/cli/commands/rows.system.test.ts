@@ -163,3 +163,25 @@ test('an export ends quietly when its reader has gone', async () => {
     stderr: '',
   });
 });
+
+test('a table can be dropped once no member declares it, and status says so', async () => {
+  const first = await terminalWithMember({ machine });
+  await first.seedraft('rows import users -', { stdin: lines(501) });
+  await first.refuses('rows drop users', 'member 1 still declares the table users');
+  await first.node.stop();
+
+  const { text, json, refuses } = await terminalWithMember({
+    data: first.data,
+    machine: defineMachine({
+      name: 'users',
+      state: () => ({ other: table() }),
+      commands: { nothing() {} },
+    }),
+  });
+  await refuses('rows drop user', 'there is no table user.');
+  expect(await text('status')).toContain('to delete it: npx seedraft rows drop users');
+  expect(await text('rows drop users')).toBe('Dropped users with 501 rows.\n');
+  expect(await json('rows drop empty --json')).toEqual({ table: 'empty', rows: 0 });
+  expect(await text('status')).not.toContain('rows drop');
+  await (await terminalWithMember()).refuses('rows drop users', 'has no tables');
+});

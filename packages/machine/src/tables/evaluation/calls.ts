@@ -1,5 +1,5 @@
 /** The transaction of a command or query. */
-import { encodeAnswer, importedBy } from '../../protocol.ts';
+import { encodeAnswer, importedBy, isImport } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
 import type { HandlerContext } from '../../types.ts';
@@ -11,6 +11,7 @@ import { inputOfResult } from '../effects/fixed-input.ts';
 import { type Call, fieldsOf, isCall } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
+import { dropRows } from './drop-table.ts';
 import { Emitter } from './emitter.ts';
 import { BuiltInAnswer, type Task } from './executor.ts';
 
@@ -129,6 +130,8 @@ function runBuiltIn(
     return answered(administerEffects(kind, effects, transaction, context));
   if (kind === 'query') return undefined;
   if (effect !== undefined) return answered(endRun(transaction, effect, failure, context.time));
+  const { drop } = fieldsOf(operation);
+  if (isImport(operation) && typeof drop === 'string') return answered(dropRows(transaction, drop));
   const imported = importedBy(operation);
   return imported && importRows(imported, transaction);
 }

@@ -111,7 +111,10 @@ export class Draft {
     const { executor, time, keysAt } = this.#context;
     this.#pauseEffects();
     if (this.#commands.length === 0 && keysAt <= time) this.#take(expiryTask(time, this.#room));
-    if (!tasks.isRecorded(executor.declarations, this.#catalog)) {
+    const rebuilds =
+      this.#commands.length === 0 &&
+      tasks.needsRebuild(this.#catalog, this.#context.changedIndexes);
+    if (rebuilds || !tasks.isRecorded(executor.declarations, this.#catalog)) {
       if (this.#take(tasks.catalogTask(time)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }

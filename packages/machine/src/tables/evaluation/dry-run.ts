@@ -2,64 +2,28 @@
  * Tries the migration to a later version on every row, and writes nothing. The switch to that
  * version cannot be undone, so it waits for this. It also finds the indexes whose entries change.
  */
-import { hash64 } from 'seedraft/codec';
 import type { DryRunStatus } from 'seedraft/replica';
 import type { Head } from '../rows/applied-rows.ts';
 import { AFTER } from '../rows/keys.ts';
 import { FIELDS, type RowView } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
-import { nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
-import type { TableRows } from '../transactions/table-rows.ts';
+import { entryIn, nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
+import type { Transaction } from '../transactions/transaction.ts';
 import { BACKGROUND_TIME, capacityOf } from './draft.ts';
 import type { Outcome, Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
+import { UniqueKeys } from './unique-keys.ts';
 
 const ROWS_PER_STEP = 500;
-/** With this many bits for each row, one key in 128 is a suspect without being a duplicate. */
-const BITS_PER_ROW = 64;
-const MAX_BITS = 2 ** 31;
 const NONE: ReadonlySet<string> = new Set();
-
-/**
- * Finds duplicates without holding all keys. The first pass notes the hashes that occur twice, and
- * a second one, if there are any, the rows that have those.
- */
-class UniqueKeys {
-  isSecondPass = false;
-  readonly #bits: Uint8Array;
-  readonly #suspects = new Set<number>();
-  readonly #rows = new Map<string, string>();
-
-  constructor(keys: number) {
-    this.#bits = new Uint8Array(Math.min(BITS_PER_ROW * (keys + 1), MAX_BITS) / 8);
-  }
-
-  get needsSecondPass(): boolean {
-    return !this.isSecondPass && this.#suspects.size > 0;
-  }
-
-  /** Returns another row that has had this entry. */
-  add(entry: string, id: string): string | undefined {
-    const bit = (hash64(entry).lo >>> 0) % (8 * this.#bits.length);
-    if (!this.isSecondPass) {
-      const mask = 1 << (bit & 7);
-      if ((this.#bits[bit >>> 3]! & mask) !== 0) this.#suspects.add(bit);
-      this.#bits[bit >>> 3]! |= mask;
-      return undefined;
-    }
-    if (!this.#suspects.has(bit)) return undefined;
-    const other = this.#rows.get(entry);
-    this.#rows.set(entry, id);
-    return other === id ? undefined : other;
-  }
-}
 
 type CommittedRows = RowView & { readonly head: Head };
 
 interface Position {
   readonly table: TableDeclaration;
   from: string;
-  unique: UniqueKeys | null;
+  /** Later passes only decide whether suspected keys are duplicates. */
+  readonly isFirstPass: boolean;
 }
 
 export class DryRun {
@@ -74,6 +38,7 @@ export class DryRun {
   readonly #positions: Position[];
   /** Rows that were written after they were tried. */
   readonly #written = new Set([FIELDS]);
+  readonly #uniqueKeys = new Map<TableDeclaration, UniqueKeys>();
   /** The one that ran last. */
   #task: Task | null = null;
 
@@ -91,12 +56,17 @@ export class DryRun {
     this.#positions = this.#tables.map((table) => ({
       table,
       from: table.layout.rows,
-      unique: null,
+      isFirstPass: true,
     }));
   }
 
   get hasWork(): boolean {
-    return this.status !== 'failed' && this.#positions.length + this.#written.size > 0;
+    if (this.status === 'failed') return false;
+    return this.#positions.length + this.#written.size > 0 || this.#findSuspected() !== undefined;
+  }
+
+  #findSuspected(): TableDeclaration | undefined {
+    return this.#tables.find((table) => this.#uniqueKeys.get(table)?.needsPass);
   }
 
   noteWrite(name: string): void {
@@ -143,7 +113,8 @@ export class DryRun {
       ? this.#applied.seek(position.from, position.table.layout.rows + AFTER, false)
       : written;
     if (name === undefined) {
-      this.#endPass(position!);
+      if (position === undefined) this.#beginPass(this.#findSuspected()!);
+      else this.#endPass(position);
       return null;
     }
 
@@ -155,15 +126,20 @@ export class DryRun {
     });
     if (position === undefined) this.#written.delete(name);
     else position.from = `${name}\0`;
-    if (position !== undefined && position.unique?.isSecondPass !== true) this.rows += 1;
+    if (position?.isFirstPass) this.rows += 1;
     return outcome;
   }
 
-  #endPass(position: Position): void {
-    if (position.unique?.needsSecondPass) {
-      position.from = position.table.layout.rows;
-      position.unique.isSecondPass = true;
-    } else this.#positions.shift();
+  #beginPass(table: TableDeclaration): void {
+    this.#positions.unshift({ table, from: table.layout.rows, isFirstPass: false });
+    this.#uniqueKeys.get(table)!.beginPass();
+  }
+
+  #endPass({ table, isFirstPass }: Position): void {
+    const keys = this.#uniqueKeys.get(table);
+    keys?.endPass();
+    this.#positions.shift();
+    if (isFirstPass && keys?.needsPass) this.#beginPass(table);
   }
 
   #taskFor(name: string, position: Position | undefined): Task {
@@ -175,31 +151,44 @@ export class DryRun {
       return { kind: 'dry run', name: '', time, mode: 'read', run };
     }
     const id = name.slice(table.layout.rows.length);
-    const run: Task['run'] = (_, transaction) =>
-      this.#try(table, transaction.table(table), id, position);
+    const run: Task['run'] = (_, transaction) => this.#try(table, transaction, id, position);
     return { kind: 'dry run', name: table.name, subject: id, time, mode: 'read', run };
   }
 
-  #try(table: TableDeclaration, rows: TableRows, id: string, position: Position | undefined): void {
+  #try(
+    table: TableDeclaration,
+    transaction: Transaction,
+    id: string,
+    position: Position | undefined,
+  ): void {
+    const rows = transaction.table(table);
     const cell = rows.cellAt(id);
     if (!cell.isThere) return;
     rows.valueOf(cell);
     rows.encodeValue(cell);
     const entries = rows.entriesOf(cell);
+    const recorded = recordOf(transaction.setting.catalog, table.name)?.indexes ?? [];
 
     for (const index of table.indexes) {
-      const isOwn = (entry: string): boolean => entry.startsWith(index.prefix);
-      const entry = entries.find(isOwn);
-      if (entry !== cell.stored!.entries.find(isOwn))
+      const entry = entryIn(index, entries);
+      if (entry !== entryIn(index, cell.stored!.entries))
         this.changedIndexes.add(nameOfIndex(table, index));
-      if (entry === undefined || !index.isUnique || position === undefined) continue;
-      position.unique ??= new UniqueKeys(
-        rows.size * table.indexes.filter(({ isUnique }) => isUnique).length,
-      );
-      const other = position.unique.add(entry, id);
+      if (entry === undefined || !index.isUnique) continue;
+
+      if (!this.#uniqueKeys.has(table)) {
+        const count = rows.size * table.indexes.filter(({ isUnique }) => isUnique).length;
+        this.#uniqueKeys.set(table, new UniqueKeys(count));
+      }
+      const keys = this.#uniqueKeys.get(table)!;
+      const isEnforced =
+        !position?.isFirstPass &&
+        !this.changedIndexes.has(nameOfIndex(table, index)) &&
+        recorded.some(({ name, isUnique, isBuilt }) => name === index.name && isUnique && isBuilt);
+      const other = keys.add(entry, id, isEnforced);
       // The other row may have changed since.
       if (other !== undefined && rows.entriesOf(rows.cellAt(other)).includes(entry))
         throw rows.duplicate(entry);
+      keys.confirm(entry, id);
     }
   }
 }

@@ -56,6 +56,13 @@ export function isRecorded({ version, fields, tables }: Declarations, catalog: C
   );
 }
 
+/** Whether an index is recorded as built, although the leader's function gives other entries. */
+export function needsRebuild({ tables }: Catalog, changedIndexes: ReadonlySet<string>): boolean {
+  return tables.some((table) =>
+    table.indexes.some((index) => index.isBuilt && changedIndexes.has(nameOfIndex(table, index))),
+  );
+}
+
 /** Records what the leader's code declares. If its version is a later one, this is the switch. */
 export function catalogTask(time: number): Task {
   const run: Task['run'] = (_, transaction) => {

@@ -45,3 +45,7 @@ export function withRecord(catalog: Catalog, record: TableRecord): Catalog {
   const tables = at === -1 ? [...catalog.tables, record] : catalog.tables.with(at, record);
   return { ...catalog, tables };
 }
+
+export function isIndexBuilt(catalog: Catalog, table: string, index: string): boolean {
+  return recordOf(catalog, table)?.indexes.find(({ name }) => name === index)?.isBuilt === true;
+}

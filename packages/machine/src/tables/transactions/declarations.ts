@@ -31,8 +31,16 @@ export interface Declarations {
   readonly migrations: ReadonlyMap<string, Migration>;
 }
 
-export const nameOfIndex = (table: TableDeclaration, index: IndexDeclaration): string =>
-  `${table.name}.${index.name}`;
+/** The one of a row's entries that belongs to this index. */
+export const entryIn = (
+  { prefix }: IndexDeclaration,
+  entries: readonly string[],
+): string | undefined => entries.find((entry) => entry.startsWith(prefix));
+
+export const nameOfIndex = (
+  table: { readonly name: string },
+  index: { readonly name: string },
+): string => `${table.name}.${index.name}`;
 
 /** A function that changes its argument and returns nothing would erase the row or field. */
 export function migrated(

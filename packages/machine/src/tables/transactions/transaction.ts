@@ -20,7 +20,7 @@ export interface Setting {
   readonly mode: 'write' | 'read' | 'inspect';
   /** The most bytes that it may write. */
   readonly maxBytes: number;
-  /** While the rows have an earlier version: the indexes that this one computes differently. */
+  /** The indexes for which this code computes other entries than the rows have. */
   readonly changedIndexes: ReadonlySet<string>;
 }
 

@@ -1,8 +1,9 @@
-/** `seedraft rows`: the rows of a table as JSON lines, out of a cluster and into it. */
+/** `seedraft rows`: exports, imports and drops the rows of a table. */
 import type { CliCommand } from '../command.ts';
+import { addRowsDrop } from './rows-drop.ts';
 import { addRowsExport } from './rows-export.ts';
 import { addRowsImport } from './rows-import.ts';
 
 export function addRows(program: CliCommand): void {
-  program.command('rows').use(addRowsExport).use(addRowsImport);
+  program.command('rows').use(addRowsExport).use(addRowsImport).use(addRowsDrop);
 }

@@ -24,6 +24,7 @@ export function alone(machine: StateMachine): SoloMachine {
     propose: (command, done): void => host.after(0, () => done(commit([command]))),
     wake() {},
     note() {},
+    votersHeard: () => [],
   } satisfies MachineHost;
   member.connect(host);
 

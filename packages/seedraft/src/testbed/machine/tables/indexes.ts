@@ -8,11 +8,12 @@ import type { Version } from './version.ts';
 export function misindexed(
   version: Version,
   rows: CommittedRows,
+  position: number,
   names: readonly string[] | null,
   state: object,
 ): Misindexed | null {
   const { executor } = version;
-  const catalog = executor.catalogOf(rows.at());
+  const catalog = executor.catalogOf(rows.at(position));
   for (const { name: table, layout, indexes } of executor.declarations.tables) {
     if (
       indexes.length === 0 ||
@@ -23,7 +24,10 @@ export function misindexed(
     const idOfEntry = (name: string): string =>
       name.slice(endOfKey(name, endOfKey(name, layout.entries.length)));
     const concerned =
-      names ?? [...rows.list(layout.rows), ...rows.list(layout.entries)].map(([name]) => name);
+      names ??
+      [...rows.list(layout.rows, position), ...rows.list(layout.entries, position)].map(
+        ([name]) => name,
+      );
     const ids = new Set(
       concerned.flatMap((name) => {
         if (name.startsWith(layout.rows)) return name.slice(layout.rows.length);
@@ -34,7 +38,7 @@ export function misindexed(
     for (const index of indexes) {
       if (!recorded.some(({ name, isBuilt }) => name === index.name && isBuilt)) continue;
       const prefix = layout.entries + index.prefix;
-      const entries = rows.list(prefix).map(([name]) => name);
+      const entries = rows.list(prefix, position).map(([name]) => name);
       for (const id of ids) {
         const key = decodeKey(id);
         const all = (state as Record<string, Table>)[table]!;

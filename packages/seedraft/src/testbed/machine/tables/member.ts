@@ -24,6 +24,7 @@ import type { Effects, Place } from './effects.ts';
 import type { LiveResults } from './live-results.ts';
 import type { Ran, TableReference } from './reference.ts';
 import { Subscribers } from './subscribers.ts';
+import { checkUniqueIndexes } from './unique-indexes.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 const NUMBER_BYTES = 8;
@@ -199,9 +200,14 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const seed = reference.seedOf(task, this.rows.head.index);
     const outcome = reference.guarded(task, () => this.#version.around(task, seed, run));
     if (task.kind === 'dry run') {
-      if (outcome.failure !== null) reference.judge(this.#version, task, outcome.failure.thrown);
+      const check = this.evaluation.indexes.check();
+      if (check?.edited.size) reference.checkIndexes(this.#version, this.rows.head.index);
+      if (check === null && outcome.failure !== null)
+        reference.judge(this.#version, task, outcome.failure.thrown);
       return outcome;
     }
+    if (task.kind === 'catalog' && task.name === '')
+      checkUniqueIndexes(this.#host, this.rows, outcome.writes);
 
     const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });

@@ -249,6 +249,15 @@ export class TableReference {
     );
   }
 
+  /**
+   * A member has found an index edited. It would rebuild the index, but on a large table only after
+   * some wrong answers, so this remains a finding.
+   */
+  checkIndexes(version: Version, index: number): void {
+    const operation = (): string => named('the check of the indexes', version);
+    this.#checkRows(version, operation, null, this.headAt(index).position);
+  }
+
   /** Reports the failure of a task, unless it is an ordinary answer. */
   judge(version: Version, task: Task, thrown: unknown, previous = (): string => 'state()'): void {
     const { kind, name } = task;
@@ -520,7 +529,12 @@ export class TableReference {
     });
   }
 
-  #checkRows(version: Version, operation: () => string, names: readonly string[] | null): void {
+  #checkRows(
+    version: Version,
+    operation: () => string,
+    names: readonly string[] | null,
+    position = this.#rows.position,
+  ): void {
     if (names?.length === 0) return;
     const { current } = this.#parts;
     this.#checker.call('onRows', {
@@ -532,9 +546,9 @@ export class TableReference {
         // A function that throws for a row fails the next transaction that writes it.
         const { returned } = version.inspect(
           'the indexes',
-          this.#rows.at(),
+          this.#rows.at(position),
           this.#last.date,
-          (state) => misindexed(version, this.#rows, names, state),
+          (state) => misindexed(version, this.#rows, position, names, state),
         );
         return (returned as ReturnType<typeof misindexed> | undefined) ?? null;
       },

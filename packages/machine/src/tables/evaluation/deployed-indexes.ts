@@ -1,0 +1,64 @@
+/** Compares the indexes of this member's code with those of the applied rows. */
+import type { Evaluation } from 'seedraft/replica';
+import type { AppliedRows } from '../rows/applied-rows.ts';
+import type { Catalog } from '../transactions/catalog.ts';
+import { nameOfIndex } from '../transactions/declarations.ts';
+import { IndexCheck } from './index-check.ts';
+import type { Supervised } from './supervised.ts';
+
+type Port = Evaluation['indexes'];
+
+export class DeployedIndexes implements Port {
+  readonly declared: readonly string[];
+  readonly #supervised: Supervised;
+  readonly #onCleared: () => void;
+  #applied!: AppliedRows;
+  #check!: IndexCheck;
+  /** The unique indexes of the catalog. They are cached, since a leader asks after each input. */
+  #recorded: readonly (readonly [table: string, index: string])[] | null = null;
+
+  constructor(supervised: Supervised, onCleared: () => void) {
+    this.#supervised = supervised;
+    this.#onCleared = onCleared;
+    const { tables } = supervised.executor.declarations;
+    this.declared = tables.flatMap((table) => [table.name, ...uniqueNames(table)]);
+  }
+
+  open(applied: AppliedRows): void {
+    this.#applied = applied;
+    this.#check = new IndexCheck(this.#supervised, applied, this.#onCleared);
+    this.#recorded = null;
+  }
+
+  readonly droppedBy = (declared: readonly string[]): readonly string[] => {
+    this.#recorded ??= this.#supervised.executor
+      .catalogOf(this.#applied)
+      .tables.flatMap((table) => uniqueNames(table).map((name) => [table.name, name] as const));
+    // A table that the code lacks keeps its indexes.
+    return this.#recorded
+      .filter(([table, index]) => declared.includes(table) && !declared.includes(index))
+      .map(([, index]) => index);
+  };
+
+  check(): IndexCheck | null {
+    const { version } = this.#supervised.executor.declarations;
+    return this.#applied.head.version === version ? this.#check : null;
+  }
+
+  noteLeader(isSelf: boolean): void {
+    this.#check.noteLeader(isSelf);
+  }
+
+  /** Follows an applied change. `before` is the earlier catalog, if the change has written one. */
+  noteChange(change: readonly unknown[], before: Catalog | null): void {
+    if (before !== null) this.#recorded = null;
+    this.check()?.noteChange(change, before);
+  }
+}
+
+function uniqueNames(table: {
+  readonly name: string;
+  readonly indexes: readonly { readonly name: string; readonly isUnique: boolean }[];
+}): string[] {
+  return table.indexes.filter(({ isUnique }) => isUnique).map((one) => nameOfIndex(table, one));
+}

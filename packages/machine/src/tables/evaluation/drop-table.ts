@@ -1,0 +1,63 @@
+/** Deletes a table that the definition no longer declares, some rows with each command. */
+import { decodeOrThrow, encode } from 'seedraft/codec';
+import { type Rejection, reject } from '../../rejection.ts';
+import { AFTER } from '../rows/keys.ts';
+import { CATALOG, layoutOf } from '../rows/layout.ts';
+import { decodeCatalog, recordOf } from '../transactions/catalog.ts';
+import { decodeStored } from '../transactions/stored-row.ts';
+import type { Transaction } from '../transactions/transaction.ts';
+
+const MAX_ROWS = 500;
+const MAX_BYTES_READ = 2 << 20;
+/** What a deletion adds to an entry besides its name, at most. */
+const DELETION_BYTES = 8;
+
+export interface DroppedRows {
+  readonly deleted: number;
+  /** At 0, the table is gone. */
+  readonly left: number;
+}
+
+/** Each command leaves a consistent table, in case a rollback declares it again. */
+export function dropRows(transaction: Transaction, table: string): DroppedRows | Rejection {
+  const { declarations, maxBytes } = transaction.setting;
+  if (declarations.tables.some(({ name }) => name === table)) {
+    const remedy = 'Remove it from state(), and deploy that to every member first';
+    return reject('INVALID_INPUT', `the leader still declares the table ${table}. ${remedy}`);
+  }
+  // An earlier command of this entry may have changed the catalog.
+  const catalog = decodeCatalog(transaction.read(CATALOG));
+  if (recordOf(catalog, table) === undefined)
+    return reject('INVALID_INPUT', `there is no table ${table}`);
+
+  const { rows, entries, count } = layoutOf(table);
+  let [deleted, bytes] = [0, 0];
+  const remove = (name: string, length: number): void => {
+    transaction.write(name, null, length);
+    bytes += DELETION_BYTES + name.length;
+  };
+  const hasRoom = (): boolean =>
+    deleted < MAX_ROWS && bytes < maxBytes / 8 && transaction.bytesRead < MAX_BYTES_READ;
+  let row = transaction.seekStored(rows, rows + AFTER);
+  while (row !== undefined && hasRoom()) {
+    const stored = transaction.read(row)!;
+    remove(row, stored.length);
+    for (const entry of decodeStored(stored).entries)
+      remove(entries + entry + row.slice(rows.length), 0);
+    deleted += 1;
+    row = transaction.seekStored(`${row}\0`, rows + AFTER);
+  }
+
+  const counted = transaction.read(count);
+  if (row !== undefined) {
+    const left = (decodeOrThrow(counted!) as number) - deleted;
+    transaction.write(count, encode(left), counted!.length);
+    return { deleted, left };
+  }
+  if (counted !== undefined) remove(count, counted.length);
+  transaction.writeCatalog({
+    ...catalog,
+    tables: catalog.tables.filter(({ name }) => name !== table),
+  });
+  return { deleted, left: 0 };
+}

@@ -1,0 +1,175 @@
+/**
+ * Notices an index whose function was edited without a new version, by computing the entries of
+ * stored rows again. The function's source would not tell: it may call other functions, and a
+ * bundler changes it. The member does not use such an index, and rebuilds it when it leads.
+ *
+ * All rows are checked once after a start or a build, and so are the first rows that each other
+ * leader writes, since that leader may run another file.
+ */
+import { AFTER } from '../rows/keys.ts';
+import type { RowView } from '../rows/layout.ts';
+import { type Catalog, isIndexBuilt } from '../transactions/catalog.ts';
+import { entryIn, nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
+import { BACKGROUND_TIME } from './draft.ts';
+import type { Task } from './executor.ts';
+import type { Supervised } from './supervised.ts';
+
+/** docs/migrations.md states these two. */
+const SAMPLED_ROWS = 2000;
+const WRITES_PER_LEADER = 10_000;
+const ROWS_PER_STEP = 500;
+/** The check ends after so many timeouts, since each blocks the member. */
+const MAX_TIMEOUTS = 3;
+const NONE: ReadonlySet<string> = new Set();
+
+interface Scan {
+  from: string;
+  rows: number;
+}
+
+export class IndexCheck {
+  /** The names of the built indexes that have other entries than this member computes. */
+  readonly edited = new Set<string>();
+  readonly #supervised: Supervised;
+  readonly #applied: RowView;
+  readonly #onCleared: () => void;
+  readonly #tables: readonly TableDeclaration[];
+  readonly #scans = new Map<TableDeclaration, Scan>();
+  readonly #written = new Set<string>();
+  /** For each edited index, the row that showed the difference. */
+  readonly #witnesses = new Map<string, string>();
+  /** The indexes that this leader has rebuilt. An impure function would be rebuilt without end. */
+  readonly #rebuilt = new Set<string>();
+  #isLeader = false;
+  #writesLeft = WRITES_PER_LEADER;
+  #timeouts = 0;
+
+  /** `onCleared` is called when an index no longer counts as edited. */
+  constructor(supervised: Supervised, applied: RowView, onCleared: () => void) {
+    this.#supervised = supervised;
+    this.#applied = applied;
+    this.#onCleared = onCleared;
+    const { tables } = supervised.executor.declarations;
+    this.#tables = tables.filter(({ indexes }) => indexes.length > 0);
+    for (const table of this.#tables) this.#beginScan(table);
+  }
+
+  get hasWork(): boolean {
+    return this.#timeouts < MAX_TIMEOUTS && this.#scans.size + this.#written.size > 0;
+  }
+
+  get isUrgent(): boolean {
+    return this.hasWork && (this.#written.size > 0 || this.#findUnsampled() !== undefined);
+  }
+
+  noteLeader(isSelf: boolean): void {
+    this.#isLeader = isSelf;
+    this.#writesLeft = isSelf ? 0 : WRITES_PER_LEADER;
+    this.#rebuilt.clear();
+  }
+
+  /** Follows an applied change. `before` is the earlier catalog, if the change has written one. */
+  noteChange(change: readonly unknown[], before: Catalog | null): void {
+    if (this.#tables.length === 0) return;
+    for (let at = 1; at < change.length && this.#writesLeft > 0; at += 2) {
+      if (this.#findTable(change[at] as string) === undefined) continue;
+      this.#writesLeft -= 1;
+      this.#written.add(change[at] as string);
+    }
+    if (before === null && this.edited.size === 0) return;
+    const catalog = this.#supervised.executor.catalogOf(this.#applied);
+    for (const table of this.#tables) {
+      for (const index of table.indexes) {
+        const name = nameOfIndex(table, index);
+        const isBuilt = isIndexBuilt(catalog, table.name, index.name);
+        // Leaders with different functions may each have built a part.
+        if (isBuilt && before !== null && !isIndexBuilt(before, table.name, index.name))
+          this.#beginScan(table);
+        if (!this.edited.has(name)) continue;
+
+        const witness = this.#witnesses.get(name)!;
+        const isOutdated = !isBuilt || change.includes(witness);
+        if (!isOutdated && before === null) continue;
+        if (isOutdated && before !== null && this.#isLeader) this.#rebuilt.add(name);
+        this.edited.delete(name);
+        this.#written.add(witness);
+        this.#beginScan(table);
+        this.#onCleared();
+      }
+    }
+  }
+
+  #beginScan(table: TableDeclaration): void {
+    this.#scans.set(table, { from: table.layout.rows, rows: 0 });
+  }
+
+  #findTable(row: string): TableDeclaration | undefined {
+    return this.#tables.find(({ layout }) => row.startsWith(layout.rows));
+  }
+
+  #findUnsampled(): TableDeclaration | undefined {
+    return this.#tables.find((table) => (this.#scans.get(table)?.rows ?? Infinity) < SAMPLED_ROWS);
+  }
+
+  step(): void {
+    const { supervisor } = this.#supervised;
+    const end = supervisor.now() + BACKGROUND_TIME;
+    const { isUrgent } = this;
+    const known = this.edited.size;
+    const isInTime = this.#supervised.inTime(() => {
+      for (let count = 0; count < ROWS_PER_STEP && this.hasWork; count += 1) {
+        this.#checkNext();
+        if (supervisor.now() >= end || isUrgent !== this.isUrgent) return;
+      }
+    });
+    this.#timeouts = isInTime ? 0 : this.#timeouts + 1;
+    if (this.edited.size > known) supervisor.onMigration?.();
+  }
+
+  /** It advances only after the check of a row, so a timeout skips none. */
+  #checkNext(): void {
+    const [written] = this.#written;
+    if (written !== undefined) {
+      this.#check(this.#findTable(written)!, written);
+      this.#written.delete(written);
+      return;
+    }
+    const table = this.#findUnsampled() ?? this.#scans.keys().next().value!;
+    const scan = this.#scans.get(table)!;
+    const row = this.#applied.seek(scan.from, table.layout.rows + AFTER, false);
+    if (row === undefined || !this.#check(table, row)) this.#scans.delete(table);
+    scan.from = `${row}\0`;
+    scan.rows += 1;
+  }
+
+  /** Returns false if the table has no index that needs a check. */
+  #check(table: TableDeclaration, row: string): boolean {
+    const { executor } = this.#supervised;
+    const catalog = executor.catalogOf(this.#applied);
+    const indexes = table.indexes.filter((index) => {
+      const name = nameOfIndex(table, index);
+      const isKnown = this.edited.has(name) || this.#rebuilt.has(name);
+      return !isKnown && isIndexBuilt(catalog, table.name, index.name);
+    });
+    if (indexes.length === 0) return false;
+
+    const id = row.slice(table.layout.rows.length);
+    const run: Task['run'] = (_, transaction) => {
+      const rows = transaction.table(table);
+      const cell = rows.cellAt(id);
+      const entries = rows.entriesOf(cell);
+      for (const index of indexes) {
+        if (entryIn(index, entries) === entryIn(index, cell.entries)) continue;
+        this.#witnesses.set(nameOfIndex(table, index), row);
+        this.edited.add(nameOfIndex(table, index));
+      }
+    };
+    // A function that throws for this row fails the commands that write it, which report that.
+    executor.run(
+      { kind: 'dry run', name: table.name, subject: id, time: 0, mode: 'read', run },
+      { view: this.#applied, maxBytes: Infinity, changedIndexes: NONE },
+      catalog,
+    );
+    return true;
+  }
+}

@@ -1,0 +1,34 @@
+/** Checks S22.unique on what a leader evaluates. */
+import { CATALOG, decodeCatalog, type RowView, type Write } from '#machine';
+import { BrokenRule, type MachineHost, msg, ref } from '#simulator';
+
+/** A voter whose announcement has reached the leader within these ms is known to be running. */
+const HEARD_WITHIN = 2500;
+
+/** `writes` are those of a task that records the leader's tables, and `rows` its applied rows. */
+export function checkUniqueIndexes(
+  host: MachineHost,
+  rows: RowView,
+  writes: readonly Write[],
+): void {
+  const written = writes.find(([name]) => name === CATALOG)?.[1];
+  if (!written) return;
+  const [before, after] = [decodeCatalog(rows.get(CATALOG)), decodeCatalog(written)];
+  if (before.version !== after.version) return;
+  const kept = listUnique(after);
+  const dropped = listUnique(before).filter((name) => !kept.includes(name));
+
+  for (const { from, machine } of host.votersHeard(HEARD_WITHIN)) {
+    const index = dropped.find((name) => machine?.tables?.declared?.includes(name));
+    if (index === undefined || machine!.version !== before.version) continue;
+    throw new BrokenRule(
+      'S22.unique',
+      msg`${host.name} removes the unique index ${index}, which ${ref.member(from)} declares`,
+    );
+  }
+}
+
+const listUnique = ({ tables }: ReturnType<typeof decodeCatalog>): string[] =>
+  tables.flatMap(({ name, indexes }) =>
+    indexes.filter(({ isUnique }) => isUnique).map((index) => `${name}.${index.name}`),
+  );

@@ -1,0 +1,29 @@
+/**
+ * Proves that the simulator deploys and rolls back changes of indexes without a false alarm, and
+ * that S22.unique notices a leader which drops a unique index.
+ */
+import { expect, test } from 'vitest';
+import { simulate } from '../tools/struck.ts';
+import added from './guests.ts';
+
+const removed = { before: added.machine, machine: added.before };
+const PASS = { verdict: 'pass', sentence: null };
+const ROLLING = {
+  name: 'rolling',
+  cluster: { voters: 3, state: 'mixed' },
+  workload: { clients: 3, rate: 15, for: '12s' },
+};
+
+test('a unique index outlasts the leaders of a deployment and a rollback', () => {
+  for (const config of [added, removed]) {
+    for (const seed of [1, 2]) {
+      const result = simulate(config, ROLLING, seed);
+      expect(result).toMatchObject({ ...PASS, faults: { rollback: expect.any(Number) } });
+    }
+  }
+});
+
+test('the same passes under the faults of the swarm', () => {
+  expect(simulate(added, 'swarm', 1)).toMatchObject(PASS);
+  expect(simulate(removed, 'swarm', 2)).toMatchObject(PASS);
+});

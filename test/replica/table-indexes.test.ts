@@ -1,0 +1,176 @@
+/**
+ * Proves that constraints outlive deployments: a unique index stays while a running voter declares
+ * it, an edited index is rebuilt, and a duplicate behind the dry run holds the switch back.
+ */
+import { defineMachine, table } from 'seedraft';
+import { describe, expect, test, vi } from 'vitest';
+import { handlers } from '../tables/alone.ts';
+import { TableCluster } from './table-cluster.ts';
+
+const define = (declare, version = 1) =>
+  defineMachine({
+    version,
+    state: () => ({ users: declare(table()) }),
+    commands: handlers({
+      set({ users }, entries) {
+        for (const [key, email] of entries) users.set(key, email);
+        return 'set';
+      },
+    }),
+    queries: handlers({ hasAda: ({ users }) => users.by.email.has('ada') }),
+  });
+const same = (email) => email;
+const toLower = (email) => email.toLowerCase();
+const uniqueBy = (keyOf, version) => define((users) => users.unique('email', keyOf), version);
+const [plain, unique, lower] = [define(same), uniqueBy(same), uniqueBy(toLower)];
+const many = (count, from) => Array.from({ length: count }, (_, n) => [from + n, `u${from + n}`]);
+
+function start(definition, entries = [[1, 'Ada']], options = {}) {
+  const cluster = new TableCluster(definition, { raft: { maxEntryBytes: 1 << 20 }, ...options });
+  expect(cluster.command('set', entries)).toBe('set');
+  cluster.settle();
+  cluster.takeSteps();
+  return cluster;
+}
+
+function set(cluster, key, email) {
+  const result = cluster.command('set', [[key, email]]);
+  return result.rejected ?? result;
+}
+const targets = (cluster) => cluster.takeSteps('TransferLeadership').map(({ target }) => target);
+const hasUnique = (cluster, id) => cluster.evaluation(id).indexes.droppedBy(['users']).length > 0;
+
+describe('a unique index', () => {
+  test.each([
+    ['lacks it', plain],
+    ['has it as an ordinary index', define((users) => users.index('email', same))],
+    ['has renamed it', define((users) => users.unique('name', (_, key) => key))],
+  ])('outlasts a leader that %s, and goes with its last voter', (_, other) => {
+    const cluster = start(unique);
+    cluster.deploy(other, 2, 3);
+    cluster.run(100);
+    cluster.lead(3);
+    expect([targets(cluster), set(cluster, 2, 'Ada')]).toEqual([[3, 1], 'DUPLICATE_KEY']);
+
+    cluster.deploy(other, 1);
+    cluster.run(1000);
+    expect([targets(cluster), set(cluster, 2, 'Ada')]).toEqual([[], 'set']);
+  });
+
+  test.each([
+    ['has stopped', []],
+    ['was never heard by the leader', [2, 3]],
+  ])('waits 3 s for a voter that %s', (_, restarted) => {
+    const cluster = start(unique);
+    cluster.deploy(plain, 2, 3);
+    cluster.run(100);
+    cluster.crash(1);
+    cluster.deploy(plain, ...restarted);
+    cluster.run(1500);
+    expect([set(cluster, 2, 'Ada'), hasUnique(cluster, 2)]).toEqual(['NOT_READY', true]);
+    cluster.run(1700);
+    expect([set(cluster, 2, 'Ada'), hasUnique(cluster, 2)]).toEqual(['set', false]);
+  });
+
+  test('does not move the leadership between members that each lack one', () => {
+    const cluster = start(define((users) => users.unique('email', same).unique('name', same)));
+    cluster.deploy(
+      define((users) => users.unique('name', same)),
+      1,
+    );
+    cluster.deploy(unique, 2, 3);
+    cluster.run(1000);
+    expect([targets(cluster), set(cluster, 2, 'Bob')]).toEqual([[], 'set']);
+  });
+});
+
+describe('an index whose function was edited', () => {
+  test('gives no wrong answer between the start and its rebuild', () => {
+    const cluster = start(unique, undefined, { members: 1 });
+    cluster.deploy(lower, 1);
+    cluster.until(() => cluster.leader() === 1);
+    expect(cluster.query(1, 'hasAda')).not.toBe(false);
+    expect(set(cluster, 2, 'ADA')).not.toBe('set');
+    cluster.run(100);
+    expect([cluster.query(1, 'hasAda'), set(cluster, 2, 'ADA')]).toEqual([true, 'DUPLICATE_KEY']);
+  });
+
+  test('is rebuilt if only the last row of a large table differs', () => {
+    const cluster = start(unique, [...many(2600, 0), [9999, 'Ada']], { members: 1 });
+    cluster.call(1, { type: 'Snapshot' });
+    cluster.deploy(lower, 1);
+    cluster.until(
+      () => cluster.leader() === 1 && cluster.evaluation(1).indexes.check()?.isUrgent === false,
+    );
+    cluster.run(500);
+    expect([cluster.query(1, 'hasAda'), set(cluster, 2, 'ADA')]).toEqual([true, 'DUPLICATE_KEY']);
+  });
+
+  test('follows the leader of a rolling deployment, and the other members do not read it', () => {
+    const cluster = start(unique, [[1, 'bob']]);
+    cluster.deploy(lower, 2);
+    cluster.run(200);
+    set(cluster, 2, 'Ada');
+    const answers = () => [1, 2].map((id) => cluster.query(id, 'hasAda'));
+    expect(answers()).toMatchObject([false, { rejected: 'TRY_AGAIN' }]);
+    const followed = cluster.follow(2, 'hasAda');
+
+    cluster.lead(2);
+    expect([answers(), followed]).toMatchObject([[{ rejected: 'TRY_AGAIN' }, true], [true]]);
+    cluster.lead(1);
+    expect(answers()).toMatchObject([false, { rejected: 'TRY_AGAIN' }]);
+  });
+
+  test('is not rebuilt without end if its function is impure', () => {
+    let calls = 0;
+    const impure = uniqueBy(() => ++calls);
+    const cluster = start(impure, many(600, 0), { members: 1 });
+    cluster.deploy(impure, 1);
+    cluster.run(1000);
+    const before = calls;
+    cluster.run(1000);
+    expect([calls, cluster.query(1, 'hasAda')]).toEqual([before, false]);
+  });
+
+  test('costs a follower nothing once it has checked the first writes of its leader', () => {
+    const keyOf = vi.fn(same);
+    const cluster = start(unique, [], { members: 2 });
+    cluster.deploy(uniqueBy(keyOf), 2);
+    cluster.run(100);
+    for (let n = 0; n < 100; n += 1)
+      cluster.command(
+        'set',
+        many(100, 0).map(([key]) => [key, `${n} ${key}`]),
+      );
+    cluster.run(200);
+    expect(keyOf).toHaveBeenCalled();
+    keyOf.mockClear();
+    expect(set(cluster, 1, 'Ada')).toBe('set');
+    cluster.run(200);
+    expect(keyOf).not.toHaveBeenCalled();
+  });
+});
+
+test.each([
+  ['a duplicate of a row that it has tried', plain, [[[2, 'Ada']]], 1],
+  ['a duplicate that only the later function sees', unique, [[[2, 'ADA']]], 1],
+  ['two new rows with one key, among many', plain, [many(1500, 2), [[0, 'u1400']]], 1],
+  ['a key that moves to another row', plain, [[[1, 'Bob']], [[2, 'Ada']]], 2],
+  [
+    'a key that moves, and is then taken again',
+    plain,
+    [[[1, 'Bob']], [[2, 'Ada']], [[1, 'Ada']]],
+    1,
+  ],
+])('behind the dry run: %s', (_, earlier, commands, version) => {
+  const cluster = start(earlier);
+  cluster.deploy(uniqueBy(toLower, 2), 2);
+  cluster.until(() => cluster.evaluation(2).dryRun()?.status === 'passed');
+  for (const entries of commands) {
+    expect(cluster.command('set', entries)).toBe('set');
+    cluster.run(100);
+  }
+  cluster.deploy(uniqueBy(toLower, 2), 3);
+  cluster.run(300);
+  expect([cluster.evaluation(2).head().version, set(cluster, -1, 'Cy')]).toEqual([version, 'set']);
+});
