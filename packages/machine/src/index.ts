@@ -36,7 +36,7 @@ export { callTask } from './tables/evaluation/calls.ts';
 export { type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
 export type { DroppedRows } from './tables/evaluation/drop-table.ts';
 export { BuiltInAnswer, Executor, type Outcome, type Task } from './tables/evaluation/executor.ts';
-export { UNSUPERVISED } from './tables/evaluation/supervised.ts';
+export { errorOf, UNSUPERVISED } from './tables/evaluation/supervised.ts';
 export { deadlineTask } from './tables/evaluation/tasks.ts';
 export { TableMachine } from './tables/machine.ts';
 export {

@@ -77,6 +77,8 @@ export { REPORT_FILE } from './runtime/fatal-error.ts';
 /** @internal */
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 /** @internal */
+export { describeCode, describeError } from './runtime/user-code.ts';
+/** @internal */
 export { Tokens } from './settings/client-roles.ts';
 /** @internal */
 export { stateLimits } from './settings/memory-limits.ts';

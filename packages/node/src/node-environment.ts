@@ -60,7 +60,11 @@ export class NodeEnvironment {
   /** Set once the member runs. */
   driver: ReplicaDriver | null = null;
   readonly turn = new Turn(
-    () => this.driver?.turn(),
+    () => {
+      // A turn that was requested from within a handler does not belong to that handler.
+      this.options.codeTracer?.leave();
+      this.driver?.turn();
+    },
     () => this.driver?.endTurn(),
   );
   readonly clock = new HostClock(() => this.turn.request());
@@ -82,7 +86,12 @@ export class NodeEnvironment {
     this.log = eventLog(options.log);
     this.problems = new Problems(this.clock, this.log);
     this.supervisor = evaluation
-      ? new TableSupervisor(settings.raft.electionTimeoutMin, this.problems, this.log)
+      ? new TableSupervisor(
+          settings.raft.electionTimeoutMin,
+          this.problems,
+          this.log,
+          options.codeTracer,
+        )
       : null;
     if (this.supervisor !== null) evaluation?.supervise(this.supervisor);
     const { directory, durability = 'default', state = 'memory' } = options;

@@ -56,6 +56,9 @@ export class Wiring {
     const { environment } = context;
     this.requests = withCallers(this.driver, environment.machine.evaluation);
     if (environment.supervisor !== null) this.#connect(environment.supervisor, environment);
+    const { codeTracer } = environment.options;
+    codeTracer?.begin();
+    if (codeTracer) environment.problems.watch('STRAY_ERROR', () => codeTracer.problems());
     environment.driver = this.driver;
     environment.onPeer = (socket) => this.peers.accept(socket);
     environment.onClient = (socket) => this.clients.accept(socket);
@@ -195,7 +198,7 @@ function replicaOptions(
     raft: leasePromise.raft,
     recovered: leasePromise.recall(recovered),
     seed,
-    machine: servedMachine(environment),
+    machine: servedMachine(environment, environment.options.codeTracer?.around),
     comparesStates: true,
     wallClock: () => Date.now(),
     skipEntries: options.skipEntries ?? [],

@@ -6,6 +6,7 @@ import type { CallerSpec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
 import { fieldsOf } from './operations.ts';
+import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
 
 export interface Caller {
@@ -83,10 +84,12 @@ export class Callers {
       return Promise.resolve(INVALID);
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, TIMEOUT, TIMED_OUT).unref();
-      void this.#find(spec, token).then((found) => {
+      const end = (found: Caller | Refusal): void => {
         clearTimeout(timer);
         resolve(found);
-      });
+      };
+      const code = { kind: 'caller', name: '', secret: token, fail: () => end(INVALID) } as const;
+      void traced(this.#supervisor(), code, () => this.#find(spec, token)).then(end);
     });
   }
 

@@ -13,7 +13,6 @@ import { type Answer, checkedBy, tryAgain } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
-import { answerToCheck } from '../validation.ts';
 import { concernsEffects, statusOfEffects } from './built-in/effects.ts';
 import { builtInStatus } from './built-in/status.ts';
 import { reading } from './built-in/tables.ts';
@@ -38,6 +37,7 @@ import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
 import { MemoryStorage } from './rows/memory-storage.ts';
 import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
 import type { Storage } from './rows/tree.ts';
+import { tracedCheck } from './traced.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
 import { IndexNotBuilt } from './transactions/table-rows.ts';
 
@@ -256,7 +256,7 @@ export class TableMachine implements StateMachine {
       changedIndexes: this.#changedIndexes(),
     };
     const outcome = this.#supervised.alone(() => {
-      const answer = answerToCheck(this.spec, query);
+      const answer = tracedCheck(this.#supervised.supervisor, this.spec, query);
       return answer === undefined ? this.executor.run(task, surroundings) : checked(answer);
     });
     const milliseconds = now() - began;

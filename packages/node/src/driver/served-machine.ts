@@ -8,6 +8,7 @@ import { getHeapStatistics } from 'node:v8';
 import { MemberStopped, SnapshotRefused, type StateMachine } from 'seedraft/replica';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
+import type { CodeTracer } from '../runtime/user-code.ts';
 import type { Settings } from '../settings/options.ts';
 
 type Defined = Required<StateMachine>;
@@ -19,10 +20,16 @@ interface Context {
   readonly log: EventLog;
 }
 
-export function servedMachine({ machine, settings, problems, log }: Context): StateMachine {
+export function servedMachine(
+  { machine, settings, problems, log }: Context,
+  around: CodeTracer['around'] = (_, run) => run(),
+): StateMachine {
   if (machine.definedMachine === undefined) return machine;
   const defined = machine as Defined;
   const growth = new GrowthWatch(defined, settings.maxStateBytes, settings.maxHeapBytes);
+  const definition = defined.definedMachine;
+  const inCommand = <T>(command: unknown, run: () => T): T =>
+    around({ kind: 'command', name: operationName(command) }, run);
 
   function snapshot(): Iterator<unknown> {
     try {
@@ -38,9 +45,16 @@ export function servedMachine({ machine, settings, problems, log }: Context): St
 
   return {
     machineInfo: defined.machineInfo,
-    definedMachine: defined.definedMachine,
+    definedMachine: {
+      ...definition,
+      validate: (command, whoLacks) =>
+        inCommand(command, () => definition.validate(command, whoLacks)),
+      apply: (command, context, validation) =>
+        inCommand(command, () => definition.apply(command, context, validation)),
+    },
     apply: (command, context) => defined.apply(command, context),
-    query: (query, context) => defined.query(query, context),
+    query: (query, context) =>
+      around({ kind: 'query', name: operationName(query) }, () => defined.query(query, context)),
     nextDeadline: () => defined.nextDeadline(),
     neverGrows: (command) => defined.neverGrows(command),
     digest: () => defined.digest(),
@@ -50,7 +64,9 @@ export function servedMachine({ machine, settings, problems, log }: Context): St
     // Called for every entry.
     onTime: (time, index) => {
       growth.hasChanged = true;
-      blame(`A timer threw at entry ${index}`, () => defined.onTime(time, index));
+      blame(`A timer threw at entry ${index}`, () =>
+        around({ kind: 'timer', name: '' }, () => defined.onTime(time, index)),
+      );
     },
     snapshot,
     restore: (chunks) => blame('The snapshot cannot be opened', () => defined.restore(chunks)),
@@ -60,6 +76,9 @@ export function servedMachine({ machine, settings, problems, log }: Context): St
 /** The error names keys of the state, and problems are shown to anyone. */
 export const UNSTORABLE =
   'The state holds a value that cannot be stored, so no snapshot or backup can be taken, and the log grows until it is full (64 MiB), which stops all writes. `npx seedraft snapshot` makes the member log which value it is: remove it by a command.';
+
+const operationName = (request: unknown): string =>
+  Array.isArray(request) && typeof request[0] === 'string' ? request[0] : '';
 
 const messageOf = (thrown: unknown): string =>
   thrown instanceof Error ? thrown.message : String(thrown);

@@ -8,15 +8,12 @@ import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import { timeLimit } from '../runtime/time-limit.ts';
+import { type CodeTracer, describeCode, describeError } from '../runtime/user-code.ts';
 
 type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
 
 /** A task that times out runs once more alone, and both must end well before an election. */
 const SHARE_OF_ELECTION_TIMEOUT = 1 / 4;
-/** The frames from here downwards are the member's. */
-const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\](evaluation|effects|callers)\b/;
-/** An error may quote a client's input of several MiB, also in lines that look like frames. */
-const MAX_LOGGED_LENGTH = 4000;
 
 type Kind = TransactionReport['kind'];
 
@@ -28,19 +25,23 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
 export class TableSupervisor implements Supervisor {
   readonly timeout: number;
   readonly now = (): number => performance.now();
+  readonly around: Supervisor['around'];
   wake!: Supervisor['wake'];
   propose!: Supervisor['propose'];
   onMigration?: NonNullable<Supervisor['onMigration']>;
   readonly #metrics = new Map<string, HandlerMetrics>();
   readonly #problems: Problems;
   readonly #log: EventLog;
+  readonly #tracer: CodeTracer | undefined;
   readonly #inTime: Supervisor['inTime'];
 
-  constructor(electionTimeout: number, problems: Problems, log: EventLog) {
+  constructor(electionTimeout: number, problems: Problems, log: EventLog, tracer?: CodeTracer) {
     this.timeout = Math.ceil(SHARE_OF_ELECTION_TIMEOUT * electionTimeout);
     this.#inTime = timeLimit(this.timeout).inTime;
     this.#problems = problems;
     this.#log = log;
+    this.#tracer = tracer;
+    this.around = tracer?.around;
   }
 
   get metrics(): readonly HandlerStatus[] {
@@ -53,7 +54,10 @@ export class TableSupervisor implements Supervisor {
       action();
       return true;
     }
-    return this.#inTime(action);
+    if (this.#inTime(action)) return true;
+    // The stop has skipped the end of `around`.
+    this.#tracer?.leave();
+    return false;
   }
 
   onTransaction({ kind, name, milliseconds, outcome, error }: TransactionReport): void {
@@ -64,18 +68,12 @@ export class TableSupervisor implements Supervisor {
     }
     if (error === undefined) return;
 
-    const end = error.frames.findIndex((frame) => MEMBER_FRAME.test(frame));
-    const frames = error.frames.slice(0, end === -1 ? undefined : end);
-    const subject = subjectOf(kind, name);
-    const message = error.message.slice(0, MAX_LOGGED_LENGTH / 4);
-    const lines = [
-      `${subject} ${CONSEQUENCES[kind] ?? 'failed, and changed nothing'}: ${message}`,
-      ...frames,
-    ];
+    const subject = describeCode(kind, name);
+    const consequence = CONSEQUENCES[kind] ?? 'failed, and changed nothing';
     this.#log({
       type: 'MachineFailed',
       handler: subject,
-      sentence: lines.join('\n').slice(0, MAX_LOGGED_LENGTH),
+      sentence: describeError(`${subject} ${consequence}`, error),
     });
     // The error may quote rows, and problems are shown to anyone.
     const problem = problemOf(kind, name);
@@ -99,22 +97,6 @@ export class TableSupervisor implements Supervisor {
       this.#metrics.set(key, metrics);
     }
     return metrics;
-  }
-}
-
-function subjectOf(kind: Kind, name: string): string {
-  switch (kind) {
-    case 'deadline':
-      return `The timer ${name}`;
-    case 'caller':
-      return 'caller.fromToken';
-    case 'catalog':
-      return 'Recording the tables and fields of this version';
-    case 'migration':
-    case 'dry run':
-      return `The ${kind} of ${name || 'the fields'}`;
-    default:
-      return `The ${kind} ${name}`.trim();
   }
 }
 

@@ -88,6 +88,7 @@ export const PROBLEMS = {
     patience: 1000,
   },
   MACHINE_STUCK: { level: 'error', meaning: 'a command, query or timer does not return' },
+  STRAY_ERROR: { level: 'warn', meaning: 'the machine has caused an error that nothing caught' },
   MACHINE_OUTDATED: { level: 'error', meaning: 'the rows have a later version than this member' },
   MIGRATION_FAILS: { level: 'error', meaning: 'rows cannot be migrated or indexed' },
   EFFECT_FAILS: { level: 'error', meaning: 'an effect of the machine keeps failing' },

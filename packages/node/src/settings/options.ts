@@ -1,9 +1,11 @@
 /** A node's options, their defaults and their validation. */
+
 import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
 import type { ReplicaOptions, StateMachine } from 'seedraft/replica';
 import type { Address } from '../net/address.ts';
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';
+import type { CodeTracer } from '../runtime/user-code.ts';
 import type { Storage } from '../storage/storage.ts';
 import { Credentials, type Security } from './credentials.ts';
 import { stateLimits } from './memory-limits.ts';
@@ -180,6 +182,8 @@ export interface NodeOptions {
    * it so. Every member needs the same list.
    */
   readonly skipEntries?: readonly string[];
+  /** @internal `serve` gives this for a definition. */
+  readonly codeTracer?: CodeTracer;
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
   readonly credentials?: Credentials;

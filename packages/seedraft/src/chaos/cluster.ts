@@ -322,10 +322,12 @@ export class ChaosCluster {
     }
     log.write(`${line}\n`);
 
-    // No client hears of a timer. Each repeats its error until the end of the run.
-    const { handler = '', msg = '', event } = record ?? {};
-    const isKnown = this.findings.some((one) => one.startsWith(`${handler} failed`));
-    if (handler.startsWith('The timer ') && !isKnown) this.#addFinding(msg.split('\n')[0]!);
+    // No client hears of a timer's error or of a stray one. Both repeat until the end of the run.
+    const { handler = '', msg = '', code, event } = record ?? {};
+    const isFailure =
+      code === undefined ? handler.startsWith('The timer ') : code === 'STRAY_ERROR';
+    const isKnown = this.findings.some((one) => one.startsWith(`${handler} `));
+    if (isFailure && handler !== '' && !isKnown) this.#addFinding(msg.split('\n')[0]!);
     if (event?.type !== 'BecameRole' || event.role !== 'leader') return;
     const { term } = event;
     this.elections.add(term);

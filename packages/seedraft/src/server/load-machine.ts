@@ -12,6 +12,7 @@ export interface LoadedMachine {
   /** The file's default export. */
   readonly exported: unknown;
   readonly create: () => StateMachine;
+  readonly form: 'tables' | 'replayed' | 'class';
 }
 
 const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
@@ -36,11 +37,12 @@ export async function loadMachine(written: string): Promise<LoadedMachine> {
   }
   const isClass = /^class\b/.test(String(source)) || source.prototype?.apply !== undefined;
   const create = (): StateMachine => (isClass ? new source() : source());
-  assertCreates(file, create);
-  return { file, exported, create };
+  const { evaluation, definedMachine } = createChecked(file, create);
+  const form = evaluation ? 'tables' : definedMachine ? 'replayed' : 'class';
+  return { file, exported, create, form };
 }
 
-function assertCreates(file: string, create: () => StateMachine): void {
+function createChecked(file: string, create: () => StateMachine): StateMachine {
   let machine: Partial<StateMachine> | undefined;
   try {
     machine = create();
@@ -58,4 +60,5 @@ function assertCreates(file: string, create: () => StateMachine): void {
   if (missing.length > 0) {
     throw new UsageError(`${file}: the state machine lacks the methods ${missing.join(', ')}.`);
   }
+  return machine as StateMachine;
 }

@@ -10,7 +10,7 @@ import { isVacant } from './generation.ts';
 import { type Refused, refused } from './refusal.ts';
 
 const OWN_FILES =
-  /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|promised-\d+|machine-[\w.-]+\.mark)$/;
+  /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|replay-hashes(\.new)?|running-handler|promised-\d+|machine-[\w.-]+\.mark)$/;
 /** Created by ext4, by network storage with snapshots, and by desktops. */
 const VOLUME_FILES =
   /^(lost\+found|\.snapshots?|\.zfs|\.Trash.*|\.fseventsd|\.Spotlight-V100|\$RECYCLE\.BIN|System Volume Information)$/;

@@ -1,6 +1,8 @@
 /** Calls the handlers of effects, in real time. */
+import type { Supervisor, UserCode } from 'seedraft/replica';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
+import { traced } from '../traced.ts';
 import { inputOfRun } from './fixed-input.ts';
 
 export interface Run {
@@ -14,9 +16,11 @@ export type Ending = { readonly result: unknown } | { readonly thrown: unknown }
 
 export class Performer {
   readonly #effects: Spec['effects'];
+  readonly #supervisor: () => Supervisor;
   readonly #running = new Set<() => void>();
 
-  constructor({ effects }: Spec) {
+  constructor({ effects }: Spec, supervisor: () => Supervisor) {
+    this.#supervisor = supervisor;
     this.#effects = effects;
   }
 
@@ -28,33 +32,40 @@ export class Performer {
       clearTimeout(timer);
       if (this.#running.delete(stop)) done(ending);
     };
+    // The signal's listeners are the user's code too.
+    const abort = (reason: unknown): void =>
+      traced(this.#supervisor(), code, () => controller.abort(reason));
     const stop = (): void => {
       clearTimeout(timer);
-      controller.abort(new Error('the member is stopping'));
+      abort(new Error('the member is stopping'));
     };
-    const onTimeout = (): void => {
-      const thrown = new DOMException(`it has not ended within ${timeout} ms`, 'TimeoutError');
+    const fail = (thrown: unknown): void => {
+      if (!this.#running.has(stop)) return;
       end({ thrown });
-      controller.abort(thrown);
+      abort(thrown);
     };
+    const code: UserCode = { kind: 'effect', name: run.name, fail };
+    const onTimeout = (): void =>
+      fail(new DOMException(`it has not ended within ${timeout} ms`, 'TimeoutError'));
     const timer = timeout && setTimeout(onTimeout, timeout);
     this.#running.add(stop);
 
     // The handler must not run in the middle of the member's turn.
     Promise.resolve()
-      .then(() => this.#call(run, controller.signal))
+      .then(() => traced(this.#supervisor(), code, () => this.#call(run, controller.signal)))
       .then(
         (result) => end({ result }),
         (thrown: unknown) => end({ thrown }),
       );
   }
 
-  #call({ name, key, input, computed }: Run, signal: AbortSignal): unknown {
+  /** It awaits the result, since a query builder begins its work only in its `then`. */
+  async #call({ name, key, input, computed }: Run, signal: AbortSignal): Promise<unknown> {
     const effect = this.#effects.get(name);
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);
     const parsed = parseInput(effect.input, input);
     if (!parsed.ok) throw new TypeError(`it was emitted with an invalid ${parsed.message}`);
-    return effect.run(inputOfRun(input, parsed.value, computed), { key, signal });
+    return await effect.run(inputOfRun(input, parsed.value, computed), { key, signal });
   }
 
   stop(): void {

@@ -47,7 +47,7 @@ export class EffectRunner {
   constructor(spec: Spec, supervisor: () => Supervisor) {
     this.#spec = spec;
     this.#supervisor = supervisor;
-    this.#performer = new Performer(spec);
+    this.#performer = new Performer(spec, supervisor);
     this.perform = (run, done) => this.#performer.perform(run, done);
   }
 

@@ -3,7 +3,6 @@
  * store or a user's machine.
  */
 import { Option } from 'commander';
-import type { StateMachine } from 'seedraft/replica';
 import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
 import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
 import {
@@ -23,6 +22,7 @@ import {
   type SettingsFile,
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
+import type { TracedMachine } from '../../server/serve/user-code/traced-machine.ts';
 import { MEMBER_FLAGS } from '../../server/serve/v8-flags.ts';
 import type { Member, Refusal } from '../../server/start-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
@@ -106,29 +106,31 @@ async function serve(command: CliCommand): Promise<number> {
   const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
   const warn = (message: string): void => logger.warn(message);
   const settings = withConvertedPaths(merged, warn);
-  const machine = await machineOf(settings);
-  const options = nodeOptions(settings, given);
-  reloadOnSignal(settings, options.credentials, logger);
-
-  const backups = await scheduleOf(settings, given, logger);
+  const machine = await machineOf(settings, logger);
+  let backups: BackupSchedule | null = null;
   try {
+    const options = { ...nodeOptions(settings, given), ...machine?.options };
+    reloadOnSignal(settings, options.credentials, logger);
+
+    backups = await scheduleOf(settings, given, logger);
     const started = await startWithConvertedCluster(
-      { ...options, machine, backups, logger, log: eventWriter(logger), signal: stop.signal },
+      { ...options, backups, logger, log: eventWriter(logger), signal: stop.signal },
       converted.get('cluster'),
       warn,
     );
     return await run(started, logger, stop);
   } finally {
     await backups?.stop();
+    await machine?.stop();
   }
 }
 
 // The next two functions import on demand, which shortens the start.
 
-async function machineOf({ machine }: ServeSettings): Promise<(() => StateMachine) | undefined> {
-  if (machine === '') return undefined;
-  const { loadMachine } = await import('../../server/load-machine.ts');
-  return (await loadMachine(machine)).create;
+async function machineOf(settings: ServeSettings, logger: Logger): Promise<TracedMachine | null> {
+  if (settings.machine === '') return null;
+  const { loadTraced } = await import('../../server/serve/user-code/traced-machine.ts');
+  return loadTraced(settings, logger);
 }
 
 async function scheduleOf(

@@ -27,6 +27,7 @@ const LEVEL_MARKS: Readonly<Record<string, string>> = {
 export function createLogger(
   name: string,
   settings: Pick<ServeSettings, 'log-level' | 'log-format'>,
+  output: { write(line: string): void } = process.stderr,
 ): Logger {
   const options = {
     name,
@@ -42,8 +43,8 @@ export function createLogger(
 
   const logger =
     settings['log-format'] === 'json'
-      ? pino(options, process.stderr)
-      : pino(options, { write: (line: string) => process.stderr.write(textLine(line)) });
+      ? pino(options, output)
+      : pino(options, { write: (line: string) => output.write(textLine(line)) });
   // Node would print warnings of libraries by itself, in lines that programs cannot read.
   process.removeAllListeners('warning').on('warning', ({ name: warning, message }) => {
     logger.warn({ warning }, message);

@@ -1,0 +1,48 @@
+/** How a member traces the user's code, and names it and its errors in the log. */
+import type { TransactionReport, UserCode } from 'seedraft/replica';
+
+/** @internal */
+export interface CodeTracer {
+  readonly around: <T>(code: UserCode, run: () => T) => T;
+  /** Declares that the member's own code runs from here on. */
+  leave(): void;
+  /** Reports that the member owns its data directory. */
+  begin(): void;
+  /** The messages about recent stray errors, by subject. */
+  problems(): ReadonlyMap<string, string>;
+}
+
+/** The frames from here downwards are the member's. */
+const MEMBER_FRAME = /[/\\]machine[/\\](dist|src)[/\\]tables[/\\](evaluation|effects|callers)\b/;
+/** An error may quote a client's input of several MiB, also in lines that look like frames. */
+const MAX_LOGGED_LENGTH = 4000;
+
+/** @internal */
+export function describeError(
+  prefix: string,
+  { message, frames }: NonNullable<TransactionReport['error']>,
+): string {
+  const end = frames.findIndex((frame) => MEMBER_FRAME.test(frame));
+  const lines = [
+    `${prefix}: ${message.slice(0, MAX_LOGGED_LENGTH / 4)}`,
+    ...frames.slice(0, end === -1 ? undefined : end),
+  ];
+  return lines.join('\n').slice(0, MAX_LOGGED_LENGTH);
+}
+
+/** @internal The subject of a sentence, such as `The command book`. */
+export function describeCode(kind: UserCode['kind'], name: string): string {
+  switch (kind) {
+    case 'deadline':
+      return `The timer ${name}`;
+    case 'caller':
+      return 'caller.fromToken';
+    case 'catalog':
+      return 'Recording the tables and fields of this version';
+    case 'migration':
+    case 'dry run':
+      return `The ${kind} of ${name || 'the fields'}`;
+    default:
+      return `The ${kind} ${name}`.trim();
+  }
+}

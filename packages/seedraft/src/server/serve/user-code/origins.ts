@@ -1,0 +1,86 @@
+/**
+ * Knows which of the user's functions has caused the code that runs now, also through promises,
+ * timers and sockets. AsyncLocalStorage cannot serve here: it does not report when a callback
+ * begins, and another thread must know that to name a callback that never ends.
+ */
+import { createHook, executionAsyncResource } from 'node:async_hooks';
+import { describeCode } from 'seedraft/node';
+import type { UserCode } from 'seedraft/replica';
+
+/** The origin of what the machine's file starts while it is loaded, such as a connection pool. */
+export const TOP_LEVEL = { kind: 'file', name: '' } as const;
+
+export type Origin = Omit<UserCode, 'kind'> & { readonly kind: UserCode['kind'] | 'file' };
+
+export const describeOrigin = ({ kind, name }: Origin): string =>
+  kind === 'file' ? "Code that the machine's file has started" : describeCode(kind, name);
+
+export interface OriginObserver {
+  /** The origin is undefined while the member's own code runs, or none. */
+  onSwitch(origin: Origin | undefined): void;
+  /** The member's own code has had the thread. */
+  onProgress(): void;
+}
+
+export class Origins {
+  observer: OriginObserver | null = null;
+  #current: Origin | undefined;
+  #lastEnded: Origin | undefined;
+  /** The origins to return to, since callbacks can be nested. */
+  readonly #outer: (Origin | undefined)[] = [];
+  readonly #byResource = new WeakMap<object, Origin>();
+  readonly #hook = createHook({
+    init: (_id, _type, _trigger, resource) => {
+      if (this.#current !== undefined) this.#byResource.set(resource, this.#current);
+    },
+    before: () => {
+      this.#outer.push(this.#current);
+      this.#switchTo(this.#byResource.get(executionAsyncResource()));
+      if (this.#current === undefined) this.observer?.onProgress();
+    },
+    after: () => {
+      this.#lastEnded = this.#current;
+      this.#switchTo(this.#outer.pop());
+    },
+  }).enable();
+
+  get current(): Origin | undefined {
+    return this.#current;
+  }
+
+  /** Node reports an exception of `queueMicrotask` only after it has left the callback. */
+  ofException(): Origin | undefined {
+    return this.#current ?? (this.#outer.length === 0 ? this.#lastEnded : undefined);
+  }
+
+  ofPromise(promise: object): Origin | undefined {
+    return this.#byResource.get(promise);
+  }
+
+  readonly around = <T>(origin: Origin, run: () => T): T => {
+    const outer = this.#current;
+    this.observer?.onProgress();
+    this.#switchTo(origin);
+    try {
+      return run();
+    } finally {
+      this.#switchTo(outer);
+    }
+  };
+
+  /** Declares that the member's own code runs from here on. */
+  readonly leave = (): void => {
+    this.#lastEnded = undefined;
+    this.#switchTo(undefined);
+  };
+
+  stop(): void {
+    this.#hook.disable();
+  }
+
+  #switchTo(origin: Origin | undefined): void {
+    if (origin === this.#current) return;
+    this.#current = origin;
+    this.observer?.onSwitch(origin);
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Reports the exceptions and rejections that escape from the user's code, and lets the member go
+ * on. All others go to the listeners that the process had before, which end it.
+ */
+import { describeError } from 'seedraft/node';
+import { errorOf } from '#machine';
+import type { Logger } from '../log.ts';
+import { LogThrottle } from '../log-throttle.ts';
+import { describeOrigin, type Origin, type Origins } from './origins.ts';
+
+/** This is longer than the five minutes for which the alert on problems waits. */
+const PROBLEM_LASTS_MS = 600_000;
+const STACKS_PER_WINDOW = 3;
+
+export class StrayErrors {
+  readonly #origins: Origins;
+  readonly #logger: Logger;
+  readonly #throttle = new LogThrottle();
+  readonly #earlierListeners = process.listeners('uncaughtException');
+  /** The latest error of each handler, by the subject of its problem. */
+  readonly #latest = new Map<string, { readonly handler: string; readonly at: number }>();
+
+  readonly #onException = (thrown: unknown): void =>
+    this.#handle(thrown, this.#origins.ofException(), 'uncaughtException');
+  readonly #onRejection = (thrown: unknown, promise: object): void =>
+    this.#handle(thrown, this.#origins.ofPromise(promise), 'unhandledRejection');
+
+  constructor(origins: Origins, logger: Logger) {
+    this.#origins = origins;
+    this.#logger = logger;
+    process.removeAllListeners('uncaughtException');
+    process.on('uncaughtException', this.#onException).on('unhandledRejection', this.#onRejection);
+  }
+
+  /** The messages leave the error out, since it may quote rows and problems are shown to anyone. */
+  problems(): ReadonlyMap<string, string> {
+    const recent = [...this.#latest].filter(
+      ([, { at }]) => performance.now() - at < PROBLEM_LASTS_MS,
+    );
+    return new Map(
+      recent.map(([subject, { handler }]) => [
+        subject,
+        `${handler} has caused an error that nothing caught, within the last 10 minutes. This member's log has the error: look for a missing await or catch, an async callback, or a timer.`,
+      ]),
+    );
+  }
+
+  stop(): void {
+    process
+      .off('uncaughtException', this.#onException)
+      .off('unhandledRejection', this.#onRejection);
+    for (const listener of this.#earlierListeners.splice(0))
+      process.on('uncaughtException', listener);
+  }
+
+  #handle(
+    thrown: unknown,
+    origin: Origin | undefined,
+    event: NodeJS.UncaughtExceptionOrigin,
+  ): void {
+    this.#origins.leave();
+    if (origin === undefined) {
+      for (const listener of this.#earlierListeners) listener(thrown as Error, event);
+      return;
+    }
+    const [handler, at] = [describeOrigin(origin), performance.now()];
+    this.#latest.set(`${origin.kind} ${origin.name}`.trim(), { handler, at });
+    // One call can reject thousands of promises, and formatting all their stacks would take
+    // seconds.
+    const withheld = this.#throttle.admit(handler, at, STACKS_PER_WINDOW);
+    if (withheld !== null) {
+      this.#logger.error(
+        { code: 'STRAY_ERROR', handler, ...(withheld > 0 && { withheld }) },
+        describeError(
+          `${handler} has caused an error that nothing caught`,
+          printable(thrown, origin),
+        ),
+      );
+    }
+    origin.fail?.(thrown);
+  }
+}
+
+function printable(thrown: unknown, { secret }: Origin): ReturnType<typeof errorOf> {
+  try {
+    const { message, frames } = errorOf(thrown);
+    const hidden = (text: string): string => (secret ? text.replaceAll(secret, '<token>') : text);
+    return { message: hidden(message), frames: frames.map(hidden) };
+  } catch {
+    // A getter of the thrown value has thrown, which would end the process inside this listener.
+    return { message: 'a value that cannot be printed', frames: [] };
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Loads the machine of `serve`, and traces the code of a definition from then on. Tracing takes
+ * over the process's listeners for errors, which is why `createNode` does without it.
+ */
+import { url as debuggerUrl } from 'node:inspector';
+import type { NodeOptions } from 'seedraft/node';
+import type { StateMachine } from 'seedraft/replica';
+import { loadMachine } from '../../load-machine.ts';
+import type { Logger } from '../log.ts';
+import type { ServeSettings } from '../settings.ts';
+import { LongRuns } from './long-runs.ts';
+import { describeOrigin, Origins, TOP_LEVEL } from './origins.ts';
+import { StrayErrors } from './stray-errors.ts';
+
+export interface TracedMachine {
+  readonly options: Pick<NodeOptions, 'codeTracer'> & { readonly machine: () => StateMachine };
+  stop(): Promise<void>;
+}
+
+export async function loadTraced(settings: ServeSettings, logger: Logger): Promise<TracedMachine> {
+  const origins = new Origins();
+  const strayErrors = new StrayErrors(origins, logger);
+  let longRuns: LongRuns | null = null;
+  const onExit = (): void => {
+    if (origins.current === undefined) return;
+    const handler = describeOrigin(origins.current);
+    logger.error(
+      { code: 'ENDED_IN_HANDLER', handler },
+      `${handler} has ended this member by process.exit. Throw an error instead.`,
+    );
+  };
+  process.on('exit', onExit);
+  const stop = async (): Promise<void> => {
+    await longRuns?.stop();
+    process.off('exit', onExit);
+    strayErrors.stop();
+    origins.stop();
+  };
+
+  try {
+    const { around, leave } = origins;
+    const { create, form } = await around(TOP_LEVEL, () => loadMachine(settings.machine));
+    // A class may call back into the member, so its errors cannot be told from the member's.
+    if (form === 'class') {
+      await stop();
+      return { options: { machine: create }, stop };
+    }
+    // Without tables the member's watchdog names the entry. A breakpoint would look like a hang.
+    if (form === 'tables' && debuggerUrl() === undefined) {
+      longRuns = new LongRuns(settings, logger);
+      await longRuns.ready;
+    }
+    const begin = (): void => {
+      origins.observer = longRuns;
+    };
+    const codeTracer = { around, leave, begin, problems: () => strayErrors.problems() };
+    return { options: { machine: create, codeTracer }, stop };
+  } catch (thrown) {
+    await stop();
+    throw thrown;
+  }
+}
