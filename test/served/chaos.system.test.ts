@@ -54,6 +54,29 @@ test('tables with chance pass, and the result says what was not run again', asyn
   ]);
 });
 
+test('slow callers strike, and the history beside them is legal', async () => {
+  const [code, output] = await chaos('tables({})', '-n 1 --faults slow --for 2s');
+  // A member that gets little CPU time answers TRY_AGAIN for a handler that it has stopped.
+  const [, finished, stopped, heldBack] =
+    /slow calls: (\d+) finished, (\d+) stopped.*, (\d+) held back/.exec(output).map(Number);
+  expect([code, stopped + heldBack > 0, finished + stopped > 0], output).toEqual([0, true, true]);
+});
+
+test('slow callers are refused without tables', async () => {
+  expect(await chaos('machine((s) => ++s.n)', '--faults slow')).toEqual([
+    64,
+    expect.stringContaining('slow needs a definition with tables'),
+  ]);
+});
+
+test('a stray error fails the run', async () => {
+  expect(
+    await chaos(
+      'tables({ add: () => void (process.argv.includes("serve") && Promise.reject(1)) })',
+    ),
+  ).toEqual([10, expect.stringContaining('The command add has caused an error')]);
+});
+
 test('members call no handler of an effect, and the result says so', async () => {
   const exported = `defineMachine({
     state: () => ({ rows: table() }),

@@ -1,6 +1,7 @@
 /** A user's machine under chaos: the workload and model of the simulator, through real clients. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { type Client, SeedraftError } from 'seedraft/client';
 import {
   type Plan,
@@ -64,13 +65,22 @@ export async function chaosMachineOf(loaded: LoadedMachine): Promise<ChaosMachin
  * The file that the members load. Drawn inputs must never reach a real handler of an effect, so no
  * run begins, and every token is refused unread.
  */
-export function fileForMembers({ file, hasOutside }: ChaosMachine, folder: string): string {
-  if (!hasOutside) return file;
+export function fileForMembers(
+  { file, hasOutside }: ChaosMachine,
+  folder: string,
+  hasSlowCallers: boolean,
+): string {
+  if (!hasOutside && !hasSlowCallers) return file;
   const target = path.resolve(folder, 'machine.mjs');
+  const slowHandlers = fileURLToPath(new URL('./slow-handlers.js', import.meta.url));
   const source = `import exported from ${JSON.stringify(path.resolve(file))};
+import { addSlowHandlers } from ${JSON.stringify(slowHandlers)};
+
+const definition = exported.machine ?? exported;
+if (${hasSlowCallers}) addSlowHandlers(definition.spec);
 
 export default () => {
-  const machine = (exported.machine ?? exported)();
+  const machine = definition();
   machine.effects.perform = () => {};
   machine.callers.of = async () => ({ code: 'UNAUTHORIZED', reason: 'chaos takes no tokens.' });
   return machine;

@@ -85,6 +85,7 @@ function statistics(result: ChaosResult, machine: ChaosMachine | undefined): str
     ...byApi(result),
     `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} had no target)` : ''}; ` +
       `${result.kills} kills, ${result.elections} elections`,
+    ...aboutSlowCalls(result),
   ];
   if (machine !== undefined) {
     const history = `history of ${sanitizeLine(machine.file)} ${checked}; ${convergence.message}`;
@@ -94,6 +95,15 @@ function statistics(result: ChaosResult, machine: ChaosMachine | undefined): str
     ...run,
     `a lock was taken ${number(result.locks.taken)} times, and lost ${number(result.locks.lost)} times`,
     `history ${checked}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.message}`,
+  ];
+}
+
+function aboutSlowCalls({ slowCalls }: ChaosResult): string[] {
+  if (slowCalls === undefined) return [];
+  const { finished, stopped, heldBack } = slowCalls;
+  const note = finished + stopped === 0 ? '; none has struck' : '';
+  return [
+    `slow calls: ${finished} finished, ${stopped} stopped at the time limit, ${heldBack} held back${note}`,
   ];
 }
 

@@ -15,6 +15,7 @@ import { type ChaosMachine, fileForMembers, MachineClients, NO_OUTSIDE } from '.
 import { Nemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
 import { type Counts, HistoryRecorder } from './recorder.ts';
+import { SlowCallers, type SlowCalls } from './slow-callers.ts';
 import { Workload } from './workload.ts';
 import { ChaosWorld } from './world.ts';
 
@@ -41,6 +42,8 @@ export interface ChaosOptions {
   readonly stores?: typeof STORES;
   /** Default: the key-value store. */
   readonly machine?: ChaosMachine | undefined;
+  /** They need a machine with tables. */
+  readonly hasSlowCallers?: boolean;
   readonly signal: AbortSignal;
   readonly onEvent: (line: string) => void;
   readonly onProgress: (progress: ChaosProgress) => void;
@@ -54,6 +57,7 @@ export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>,
   readonly faults: Readonly<Record<string, number>>;
   readonly missed: number;
   readonly locks: LockCounts;
+  readonly slowCalls?: SlowCalls;
   readonly convergence: Convergence;
   readonly story: readonly string[];
 }
@@ -67,7 +71,16 @@ const PROGRESS_MS = 250;
 const POLL_MS = 20;
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
-  const { plan, network, folder, signal, apis, machine, stores = STORES } = options;
+  const {
+    plan,
+    network,
+    folder,
+    signal,
+    apis,
+    machine,
+    stores = STORES,
+    hasSlowCallers = false,
+  } = options;
   const began = performance.now();
   const secondsSince = (from: number): number => (performance.now() - from) / 1000;
   const story: string[] = [];
@@ -78,7 +91,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   };
 
   const { data, logs } = folder;
-  const file = machine && fileForMembers(machine, folder.path);
+  const file = machine && fileForMembers(machine, folder.path, hasSlowCallers);
   const cluster = await ChaosCluster.plan({ plan, apis, machine: file, data, logs, log });
   // No paused process may remain, even if this process crashes.
   const killAll = (): void => cluster.killAll();
@@ -125,6 +138,11 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     const locking = machine === undefined ? lockers.run() : Promise.resolve();
     // It is awaited below; until then its error must not count as unhandled.
     locking.catch(() => {});
+    const slow = new SlowCallers();
+    const slowing = hasSlowCallers
+      ? slow.run(() => cluster.endpoints, stopClients.signal, stopOperator.signal)
+      : Promise.resolve();
+    slowing.catch(() => {});
     const committed = new CommittedLog();
     const following = machine && committed.follow(cluster, stopFollowing.signal);
     following?.catch(() => {});
@@ -143,7 +161,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     else {
       nemesis.heal();
       log('everything is healed');
-      await Promise.all([workload.finished(), locking]);
+      await Promise.all([workload.finished(), locking, Promise.race([slowing, aborted(signal)])]);
       convergence = await converge(cluster, operator, RECOVERY_TIMEOUT_MS, signal);
       log(convergence.message);
       if (!signal.aborted) found = await finalReads();
@@ -166,7 +184,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       acknowledged,
       readBack: found,
       convergence,
-      findings: [...cluster.findings, ...unexpected, ...lockers.findings],
+      findings: [...cluster.findings, ...unexpected, ...lockers.findings, ...slow.findings],
       answered: new Map([...byApi].map(([api, { ok }]) => [api, ok])),
       isInterrupted: signal.aborted,
     });
@@ -183,6 +201,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       faults: Object.fromEntries(nemesis.counts),
       missed: nemesis.missed,
       locks: lockers.counts,
+      ...(hasSlowCallers && { slowCalls: slow.counts }),
       convergence,
       story,
     };

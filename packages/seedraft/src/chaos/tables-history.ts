@@ -210,6 +210,10 @@ class Replay {
   #compare(request: unknown, answer: unknown, again: unknown): string | null {
     if (again === undefined) this.unrepeatable += 1;
     else this.repeated += 1;
+    // This rejection lists the operations, and the members also have the slow ones.
+    const isUnknown = (one: unknown): boolean =>
+      (one as Answer | undefined)?.[1] === 'UNKNOWN_OPERATION';
+    if (isUnknown(answer) && isUnknown(again)) return null;
     if (again === undefined || agree(decodeAnswer(again), decodeAnswer(answer))) return null;
     return `${showRequest(request)} answered ${shown(answer)}, and a second run on the rows of the log gives ${shown(again)}`;
   }

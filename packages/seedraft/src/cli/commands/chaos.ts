@@ -20,6 +20,7 @@ import { type ChaosMachine, chaosMachineOf } from '../../chaos/machine.ts';
 import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '../../chaos/report.ts';
 import { type ChaosResult, runChaos } from '../../chaos/run.ts';
 import { chaosPlan, flagScenario, refusalsOf } from '../../chaos/scenario.ts';
+import { SLOW_CLASS, SLOW_SUMMARY } from '../../chaos/slow-callers.ts';
 import type { LoadedMachine } from '../../server/load-machine.ts';
 import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
@@ -60,7 +61,10 @@ const MAX_CLIENTS = 256;
 const MAX_RATE = 10_000;
 
 export function addChaos(program: CliCommand): void {
-  const classes = columns(CHAOS_CLASS_NAMES.map((name) => [name, CHAOS_CLASSES[name].summary]));
+  const classes = columns([
+    ...CHAOS_CLASS_NAMES.map((name) => [name, CHAOS_CLASSES[name].summary] as const),
+    [SLOW_CLASS, SLOW_SUMMARY],
+  ]);
   program
     .command('chaos')
     .description(
@@ -105,6 +109,7 @@ export function addChaos(program: CliCommand): void {
 interface ChaosInput {
   readonly plan: Plan;
   readonly network: Partial<NetworkKnobs>;
+  readonly hasSlowCallers?: boolean;
 }
 
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
@@ -113,7 +118,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
   const loaded = await givenMachine(flags);
   const inputs =
     names.length === 0
-      ? [randomRun(seed, flags)]
+      ? [randomRun(seed, flags, loaded?.form === 'tables')]
       : scenarioRuns(names, seed, flags, loaded !== null);
   const apis = parseApis(flags.api, inputs);
   if (loaded !== null) assertFits(loaded, inputs, apis);
@@ -139,7 +144,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
 }
 
 async function execute(
-  { plan, network }: ChaosInput,
+  { plan, network, hasSlowCallers = false }: ChaosInput,
   {
     apis,
     machine,
@@ -159,6 +164,7 @@ async function execute(
       network,
       apis,
       machine,
+      hasSlowCallers,
       folder,
       signal,
       onEvent: (line) => isQuiet || status.print(pc.dim(sanitizeLine(line))),
@@ -180,7 +186,7 @@ async function execute(
 
 // --- the plan
 
-function randomRun(seed: string, flags: ChaosFlags): ChaosInput {
+function randomRun(seed: string, flags: ChaosFlags, hasTables: boolean): ChaosInput {
   const milliseconds = parseTime('--for', flags.for ?? DEFAULTS.for);
   const every = parseTime('--every', flags.every ?? DEFAULTS.every);
   const scenario = flagScenario({
@@ -191,8 +197,10 @@ function randomRun(seed: string, flags: ChaosFlags): ChaosInput {
     state: parseState(flags.state),
   });
   const plan = chaosPlan(scenario, seed);
-  const faults = drawSchedule(seed, parseClasses(flags.faults), plan.duration, every * 1000);
-  return { plan: { ...plan, faults }, network: {} };
+  const classes = parseClasses(flags.faults, hasTables);
+  const scheduled = classes.filter((name) => name !== SLOW_CLASS);
+  const faults = drawSchedule(seed, scheduled, plan.duration, every * 1000);
+  return { plan: { ...plan, faults }, network: {}, hasSlowCallers: classes.includes(SLOW_CLASS) };
 }
 
 function parseState(text = 'memory'): 'memory' | 'disk' {
@@ -223,10 +231,18 @@ function assertFits(
   }
 }
 
-function parseClasses(text: string | undefined): readonly ChaosClassName[] {
-  if (text === undefined) return CHAOS_CLASS_NAMES;
+function parseClasses(
+  text: string | undefined,
+  hasTables: boolean,
+): readonly (ChaosClassName | typeof SLOW_CLASS)[] {
+  const all = [...CHAOS_CLASS_NAMES, SLOW_CLASS] as const;
+  if (text === undefined) return hasTables ? all : CHAOS_CLASS_NAMES;
   if (text === 'none') return [];
-  return parseNames('--faults', 'class', text, CHAOS_CLASS_NAMES);
+  const classes = parseNames('--faults', 'class', text, all);
+  if (hasTables || !classes.includes(SLOW_CLASS)) return classes;
+  throw new UsageError(
+    '--faults: slow needs a definition with tables; give one with --machine, or leave slow out.',
+  );
 }
 
 /** Parses a comma-separated list of names. Throws UsageError for an unknown name. */
