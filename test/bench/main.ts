@@ -17,8 +17,8 @@ import { percentile } from './rounds.ts';
 import { benchServers } from './servers.ts';
 import { type ByKind, benchSimulator, type Speed } from './simulator.ts';
 import { benchStore } from './store.ts';
+import { benchTables } from './tables/calls.ts';
 import { benchLive } from './tables/live.ts';
-import { benchTransfers } from './tables/transfers.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -46,7 +46,7 @@ const method = ['campaigns', 'services', 'failover'].includes(positionals.join()
 say(`Node ${process.version}, ${cpus()[0]?.model ?? 'unknown CPU'}${method}`);
 if (positionals.includes('campaigns')) report.campaigns = await benchCampaigns(values, say);
 if (positionals.includes('services')) report.services = await reportServices(values, say);
-if (positionals.includes('tables')) report.tables = await benchTransfers(rounds, say);
+if (positionals.includes('tables')) report.tables = await benchTables(rounds, values, say);
 if (positionals.includes('live')) report.live = await benchLive(rounds, say);
 if (positionals.includes('failover')) {
   say(`\nsimulated ms until writes resume, election timeout 1 s, ${values.trials} trials each`);

@@ -21,7 +21,7 @@ const PARTS = [...SUBJECTS, 'bugs', 'growth'];
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en');
 
-function folderOf(build: string): string {
+export function folderOf(build: string): string {
   if (existsSync(path.join(build, 'package.json'))) return path.resolve(build);
   const script = path.join(ROOT, 'test/tools/released.mjs');
   return execFileSync(process.execPath, [script, build], { encoding: 'utf8' }).trim();

@@ -11,10 +11,21 @@ import { statusAt } from '../../tools/members/process.ts';
 import { MeasuredProcess } from '../node/processes.ts';
 import bank from './bank.ts';
 
-export const BIN = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
+const BIN_IN_BUILD = 'packages/seedraft/bin/seedraft.js';
+export const BIN = path.join(ROOT, BIN_IN_BUILD);
 export const MACHINE = fileURLToPath(new URL('bank.js', import.meta.url));
 export const CALLERS = 64;
 const ROWS_PER_COMMAND = 250;
+
+interface BankOptions {
+  readonly size?: number;
+  readonly timeouts?: object;
+  readonly flags?: readonly string[];
+  /** The folder of another build of seedraft. */
+  readonly build?: string;
+  /** The file of another definition. */
+  readonly machine?: string;
+}
 
 export class BankMember {
   readonly peer: string;
@@ -24,6 +35,7 @@ export class BankMember {
   readonly #http: string;
   readonly #nodeFlags: readonly string[];
   readonly #serveFlags: readonly string[];
+  readonly #command: readonly string[];
   readonly #pauses: string;
   #takenPauses = 0;
   #earlierCpuSeconds = 0;
@@ -33,6 +45,7 @@ export class BankMember {
     port: number,
     nodeFlags: readonly string[] = [],
     serveFlags: readonly string[] = [],
+    { build = ROOT, machine = MACHINE }: BankOptions = {},
   ) {
     [this.peer, this.client, this.#http] = [0, 1, 2].map((n) => `127.0.0.1:${port + n}`) as [
       string,
@@ -42,6 +55,7 @@ export class BankMember {
     this.folder = folder;
     this.#nodeFlags = nodeFlags;
     this.#serveFlags = serveFlags;
+    this.#command = [path.join(build, BIN_IN_BUILD), 'serve', '--machine', machine];
     this.#pauses = path.join(folder, 'pauses');
   }
 
@@ -59,7 +73,7 @@ export class BankMember {
       '--http-listen',
       this.#http,
     ];
-    const serve = [BIN, 'serve', '--machine', MACHINE, '--data', this.data, ...listening, ...flags];
+    const serve = [...this.#command, '--data', this.data, ...listening, ...flags];
     const args = [
       ...variables,
       process.execPath,
@@ -106,22 +120,33 @@ export class BankMember {
   }
 }
 
-export async function startBank(
+export async function startBankMembers(
   folder: string,
-  nodeFlags: readonly string[] = [],
-  { size = 3, timeouts = {}, flags = [] as readonly string[] } = {},
-) {
+  nodeFlags: readonly string[],
+  options: BankOptions,
+): Promise<BankMember[]> {
+  const { size = 3, flags } = options;
   const port = await freePorts(3 * size);
   const members = Array.from(
     { length: size },
-    (_, n) => new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags, flags),
+    (_, n) =>
+      new BankMember(path.join(folder, `n${n + 1}`), port + 3 * n, nodeFlags, flags, options),
   );
   const list = members.map(({ peer, client }, n) => `${n + 1}=${peer}/${client}`).join();
   for (const [n, member] of members.entries()) {
     member.start(['--bootstrap', '--cluster', 'bank', '--id', `${n + 1}`, '--members', list]);
   }
   await Promise.all(members.map((member) => member.until(({ leader }) => leader !== 0)));
-  return { members, client: await connectTo(members, timeouts) };
+  return members;
+}
+
+export async function startBank(
+  folder: string,
+  nodeFlags: readonly string[] = [],
+  options: BankOptions = {},
+) {
+  const members = await startBankMembers(folder, nodeFlags, options);
+  return { members, client: await connectTo(members, options.timeouts) };
 }
 
 export const connectTo = (members: readonly BankMember[], timeouts = {}) =>

@@ -86,10 +86,12 @@ export async function startPostgres(folder: string, accounts: number) {
   const both =
     'UPDATE accounts SET balance = balance + CASE id WHEN $1 THEN -1 ELSE 1 END WHERE id IN ($1, $2)';
   const statement: Transfer = (caller, { from, to }) => prepared(caller, 'both', both, from, to);
+  const balance = (caller: number, id: number) =>
+    prepared(caller, 'balance', 'SELECT balance FROM accounts WHERE id = $1', id);
 
   async function stop(): Promise<void> {
     await Promise.all(connections.map((one) => one.end()));
     stopServers();
   }
-  return { version, transaction, statement, stop };
+  return { version, transaction, statement, balance, stop };
 }
