@@ -8,6 +8,7 @@ export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { type Fate, Inode as FileBytes } from './disk/inode.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine, LimitReached } from './engine/engine.ts';
+export type { HandlerFault } from './engine/fault.ts';
 export { Injector } from './engine/injector.ts';
 export { NO_SUCCESS, type OperationOutcomes, OutcomeSums } from './engine/outcomes.ts';
 export { Process } from './engine/process.ts';
@@ -36,6 +37,7 @@ export { isNamed } from './faults/target.ts';
 export type {
   Application,
   Backlog,
+  HandlerTime,
   HostedMachine,
   InternalCommand,
   LiveClient,

@@ -24,6 +24,19 @@ describe('a forwarded command', () => {
     expect(subject.ask(forwarded(7, 1)).messages).toEqual([]);
   });
 
+  it('is appended once, in any order, if the driver has queued it', () => {
+    const subject = new Subject();
+    subject.elect(2);
+    const isAppended = ([id, more]) => {
+      const before = subject.raft.log.lastIndex;
+      subject.ask({ ...forwarded(id, 1), ...more });
+      return subject.raft.log.lastIndex > before;
+    };
+    const first = [[5], [9, { queued: [5, 7, 7, 9, 10] }], [7, { from: 3 }], [10], [7]];
+    expect(first.map(isAppended)).toEqual(Array(5).fill(true));
+    expect([[5], [7], [8], [9], [10, { queued: [10] }]].filter(isAppended)).toEqual([]);
+  });
+
   it('is rejected by a former leader that never saw it', () => {
     const outcome = { outcome: 'rejected', code: 'NOT_LEADER', leader: 3 };
     expect(deposed().ask(forwarded(8, 1)).messages).toMatchObject([{ id: 8, outcome }]);

@@ -1,4 +1,5 @@
 /** Proves that code which is stopped while it prints leaves stdout and stderr working. */
+import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
 import { runProgram } from '../tools/command.ts';
@@ -67,4 +68,18 @@ test('a dropped write calls back, a buffer may be reused, and an exit prints wha
       process.exit(3);
     });`);
   expect(result).toMatchObject({ code: 3, stdout: 'abc' });
+});
+
+test('while a debugger can attach, there is no limit and output is not deferred', async () => {
+  const { stdout } = await run(`
+    import inspector from 'node:inspector';
+    const limit = timeLimit(1), { write } = process.stdout;
+    inspector.open(0, '127.0.0.1');
+    console.log(limit.timeout, limit.inTime(() => {
+      for (const end = limit.cpuTime() + 100; limit.cpuTime() < end; );
+      console.log(write === process.stdout.write);
+    }));
+    inspector.close();
+    console.log(limit.timeout, limit.inTime(() => { for (;;); }));`);
+  expect(stripVTControlCharacters(stdout)).toBe('true\nInfinity true\n1 false\n');
 });

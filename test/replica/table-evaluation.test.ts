@@ -183,14 +183,6 @@ describe('further proposals wait', () => {
     expect(runs.map((at) => at - date)).toEqual([0, 0, 1, 1]);
   });
 
-  test('for a heartbeat interval after a handler has met its time limit', () => {
-    const { cluster, runs } = start();
-    vi.spyOn(cluster.member(1).supervisor, 'inTime').mockReturnValueOnce(false);
-    const { date } = cluster;
-    expect(cluster.command('add')).toBe(1);
-    expect(runs).toEqual([date + CONFIG.heartbeatInterval]);
-  });
-
   test('while 16 MiB of entries are not applied', () => {
     const raft = { maxEntryBytes: 1 << 21, maxUncommittedBytes: 1 << 26, maxLogBytes: 1 << 27 };
     const { cluster, runs } = start({ members: 1, raft });

@@ -21,6 +21,10 @@ export function resultOf(answer) {
 export class Alone {
   date = START;
   maxBytes = 4 << 20;
+  /** The supervisor's clocks, in ms. */
+  clock = 0;
+  cpuTime = 0;
+  budget = Infinity;
   isFull = false;
   maxStateBytes = Infinity;
   pending = [];
@@ -43,7 +47,8 @@ export class Alone {
     this.machine.evaluation.supervise({
       timeout: 100,
       inTime: (action) => this.inTime(action),
-      now: () => 0,
+      now: () => this.clock,
+      cpuTime: () => this.cpuTime,
       onTransaction: (report) => this.reports.push(report),
       wake() {},
       propose: (command, done) => this.proposed.push({ command, done }),
@@ -86,9 +91,9 @@ export class Alone {
     const requests = proposals.map((calls) =>
       calls.map((call) => (Array.isArray(call) ? encodeRequest(...call) : call)),
     );
-    const { date, maxBytes, isFull, isRestored } = this;
+    const { date, maxBytes, isFull, isRestored, budget } = this;
     const freeBytes = this.maxStateBytes - this.machine.size();
-    const context = { date, maxBytes, isFull, freeBytes, isRestored };
+    const context = { date, maxBytes, isFull, freeBytes, isRestored, budget };
     const { entries } = this.machine.evaluation.evaluate(requests, context);
     this.pending.push(...entries);
     return entries.map(({ results }) => results.map(resultOf));

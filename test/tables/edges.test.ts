@@ -108,22 +108,6 @@ test('the tools for backups notice a dropped field, and an invariant that a fiel
   ]);
 });
 
-test('a live query that meets the time limit of its turn runs again alone', () => {
-  const alone = started();
-  const results = [];
-  const call = encodeRequest('count', undefined);
-  alone.machine.watch({ call, after: 0 }, (_, answer) => results.push(resultOf(answer)));
-  vi.spyOn(alone.machine.executor, 'run').mockImplementationOnce(() => {
-    throw new Error('interrupted');
-  });
-  vi.spyOn(alone, 'inTime').mockImplementationOnce((action) => {
-    expect(action).toThrow('interrupted');
-    return false;
-  });
-  alone.machine.evaluation.live.run(1);
-  expect([results, alone.inTime.mock.calls.length]).toEqual([[2], 2]);
-});
-
 test('a call that is aborted does not wait for the delay of its next attempt', async () => {
   const send = vi.fn().mockResolvedValueOnce(tryAgain(3_600_000)).mockRejectedValue('aborted');
   await expect(sendUntilRun(send, { signal: AbortSignal.abort() }, Infinity)).rejects.toBe(

@@ -19,7 +19,7 @@ function follower() {
     put: ({ type }) => inputs.push(type),
   };
   const live = { size: 1, readsTime: false, isDue: () => false, run: () => 10 };
-  const conditions = { hasRows: () => true, canServe: () => true, isDateOld: () => true };
+  const conditions = { mayRun: () => true, canServe: () => true, isDateOld: () => true };
   return { member, live, conditions, inputs, schedule: new LiveSchedule(member, live, conditions) };
 }
 
@@ -57,9 +57,10 @@ test('live queries leave half of the time to others, and wait for the rows', () 
   const { member, live, conditions, schedule } = follower();
   member.isLeader = true;
   live.isDue = () => true;
-  schedule.runDue(50);
+  member.now = 50;
+  schedule.run(20);
   expect(schedule.dueAt).toBe(70);
-  conditions.hasRows = () => false;
+  conditions.mayRun = () => false;
   expect(schedule.dueAt).toBe(Infinity);
 });
 

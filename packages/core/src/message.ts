@@ -202,6 +202,11 @@ export interface ForwardProposal extends Rpc {
   readonly hops: number;
   /** Never sent: the receiving driver sets it to have the proposal rejected. */
   readonly refusal?: RefusalCode;
+  /**
+   * @internal Never sent: the ids of the sender's proposals that the receiving driver has queued,
+   * in the order of their arrival. Each is then accepted once, in any order.
+   */
+  readonly queued?: readonly number[];
 }
 export interface ForwardProposalReply extends Rpc {
   readonly type: 'ForwardProposalReply';

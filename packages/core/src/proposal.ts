@@ -121,18 +121,27 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
  * since its last boot. Otherwise it does not answer, and the sender reports the result as unknown.
  */
 export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): void {
-  if (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc)) return;
+  if (rpc.term !== raft.ledTerm || !isFirstCopy(raft, rpc)) return;
   if (rpc.hops > raft.config.maxForwardHops) reject(raft, rpc.id, rpc.from, 'TOO_MANY_HOPS');
   else if (raft.role !== 'leader') reject(raft, rpc.id, rpc.from, 'NOT_LEADER');
   else if (rpc.refusal !== undefined) reject(raft, rpc.id, rpc.from, rpc.refusal);
   else proposeHere(raft, rpc.id, rpc.from, rpc.data, rpc.checksum);
 }
 
+function isFirstCopy(raft: RaftState, rpc: ForwardProposal): boolean {
+  const { from, queued = [] } = rpc;
+  for (const id of queued)
+    if (isFirstSeen(raft, { from, id })) raft.forwardQueued.push({ from, id });
+  const at = raft.forwardQueued.findIndex((one) => one.from === from && one.id === rpc.id);
+  if (at !== -1) raft.forwardQueued.splice(at, 1);
+  return at !== -1 || isFirstSeen(raft, rpc);
+}
+
 /**
  * A repeated or reordered request gets no answer: the result of the first copy counts, and the
  * sender reports a lost one as unknown.
  */
-function isFirstSeen(raft: RaftState, rpc: ForwardProposal): boolean {
+function isFirstSeen(raft: RaftState, rpc: Pick<ForwardProposal, 'from' | 'id'>): boolean {
   const boot = Math.floor(rpc.id / REQUESTS_PER_BOOT);
   const at = raft.forwardSeen.findIndex((seen) => seen.from === rpc.from && seen.boot === boot);
   const seen = { from: rpc.from, boot, highest: rpc.id };

@@ -220,6 +220,8 @@ export class RaftState {
   /** The last term that this member led since its boot, or 0. */
   ledTerm: Term = 0;
   forwardSeen: ForwardSeen[] = [];
+  /** The proposals that count as seen, but still wait in the driver. */
+  forwardQueued: { readonly from: MemberId; readonly id: number }[] = [];
   forwardedReads: ForwardedRead[] = [];
   forwardedProposals: ForwardedProposal[] = [];
   /** The term in which the open forwarded requests were sent. */

@@ -30,7 +30,7 @@ export { needsTables, type Operation, publicNames, type Spec, specOf } from './s
 export type { EffectRow } from './tables/built-in/effects.ts';
 export { type Caller, callerOf } from './tables/callers.ts';
 export type { Ending, Run } from './tables/effects/performer.ts';
-export { answerOf, EntryFull } from './tables/evaluation/answers.ts';
+export { answerOf, Postponed } from './tables/evaluation/answers.ts';
 export type { ListedEffect } from './tables/evaluation/bookkeeping.ts';
 export { callTask } from './tables/evaluation/calls.ts';
 export { type EntryWithSteps, STAYS_DUE } from './tables/evaluation/draft.ts';
@@ -64,6 +64,7 @@ export { readChange, TableReader } from './tables/tools/read-rows.ts';
 export { describeRows, type ReadRow, rowsReadLast } from './tables/tools/rows-read-last.ts';
 export { tryMigration } from './tables/tools/try-migration.ts';
 export { decodeCatalog } from './tables/transactions/catalog.ts';
+export { TIME_IS_OVER } from './tables/transactions/limits.ts';
 export type { Range } from './tables/transactions/range.ts';
 export { decodeStored } from './tables/transactions/stored-row.ts';
 export { IndexNotBuilt } from './tables/transactions/table-rows.ts';

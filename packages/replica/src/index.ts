@@ -54,12 +54,15 @@ export {
   HAS_NO_TABLES,
   HAS_TABLES,
   type LiveQueries,
+  type QueryResult,
   type Refusal,
   type Sender,
   type Supervisor,
   type TransactionKind,
   type TransactionReport,
+  timeLimitsOf,
   type UserCode,
+  type WaitingQuery,
 } from './contract/evaluation.ts';
 /** @internal */
 export { EVALUATION_LEVEL, HIGHEST_LEVEL, VALIDATION_LEVEL } from './contract/levels.ts';

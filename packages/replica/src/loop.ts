@@ -10,7 +10,6 @@ import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } fro
 import type { Applier } from './applier.ts';
 import type { Components } from './components.ts';
 import { stoppedBefore, writeFailed } from './contract/stopped.ts';
-import type { Output } from './evaluation/evaluator.ts';
 import type { Input, Member } from './member.ts';
 import type { StateOnDisk } from './rows/state-on-disk.ts';
 
@@ -18,10 +17,6 @@ export class Loop {
   readonly #components: Components;
   readonly #member: Member;
   readonly #applier: Applier;
-  readonly #output: Output = {
-    step: (message) => this.#step(message),
-    reply: (reply) => this.#onReply(reply),
-  };
   #isBusy = false;
   /** The error that ended the loop, which then stays busy for ever. */
   #fatalError: unknown = null;
@@ -30,6 +25,10 @@ export class Loop {
     this.#components = components;
     this.#member = components.member;
     this.#applier = applier;
+    components.tables?.connect(
+      { step: (message) => this.#step(message), reply: (reply) => this.#onReply(reply) },
+      components.clients.tableReads!,
+    );
   }
 
   /** Handles an input and all that follow from it, or queues it if the loop is running. */
@@ -44,11 +43,12 @@ export class Loop {
     this.#isBusy = true;
     try {
       this.#handle(input);
-      if (inbox.length > 0) {
+      do {
         for (let i = 0; i < inbox.length; i += 1) this.#handle(inbox[i]!);
         // Faster than setting the length, which calls into V8's runtime on this hot path.
         while (inbox.length > 0) inbox.pop();
-      }
+        this.#components.tables?.runUserCode();
+      } while (inbox.length > 0);
       if (state.disk !== null) this.#saveAndPrefetch(state.disk);
     } catch (thrown) {
       this.#fatalError = thrown;
@@ -70,7 +70,7 @@ export class Loop {
       (input.type === 'Propose' || input.type === 'Receive') &&
       tables.takes(input);
     if (!isTaken) this.#dispatch(input);
-    tables?.afterInput(this.#output);
+    tables?.afterInput();
   }
 
   #dispatch(input: Input): void {

@@ -169,10 +169,10 @@ export class Replica {
     this.#loop.enter({ type: 'Receive', at, rpc: message });
   }
 
-  /** @internal The proposals that `receive` passes on from other members are evaluated at once. */
+  /** @internal The commands and queries that the messages of `receive` release run together. */
   receiveTogether(receive: () => void): void {
     const { tables, member } = this.#components;
-    if (tables === null || !member.isLeader) receive();
+    if (tables === null) receive();
     else {
       tables.gather(receive);
       this.#loop.run(member.now, () => {});

@@ -24,6 +24,14 @@ export type FaultGroup =
   | 'clients'
   | 'own';
 
+/** See faults/slow-handlers.ts. */
+export interface HandlerFault {
+  readonly kind: 'duration' | 'pause' | 'deadline' | 'stop';
+  /** The share of the tasks that it strikes, in ppm. */
+  readonly share: number;
+  onStruck(member: string): void;
+}
+
 /** The endpoint that stands for all clients in partitions. */
 export const CLIENTS = 0;
 
@@ -94,6 +102,8 @@ export interface FaultWorld extends WorldView {
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void;
   /** Starts a user-defined fault at this member. Absent if the system has none. */
   strike?(id: MemberId, fault: string): () => void;
+  /** @internal Makes the handlers of a member slow. Absent unless the system is a Raft cluster. */
+  slowHandlers?(id: MemberId, fault: HandlerFault): () => void;
   /** True while a write of this member is in progress. */
   isPersisting(id: MemberId): boolean;
   /** Changes the rate of client operations, in ppm of the planned one; 0 pauses all clients. */

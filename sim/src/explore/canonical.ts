@@ -76,6 +76,7 @@ const UNUSED: ReadonlySet<string> = new Set([
   'transfer',
   'pendingReads',
   'forwardSeen',
+  'forwardQueued',
   'forwardedReads',
   'forwardedProposals',
 ]);

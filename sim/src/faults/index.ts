@@ -45,6 +45,7 @@ import { replace } from './replace.ts';
 import { shortRead } from './short-read.ts';
 import { slow } from './slow.ts';
 import { slowAnswers } from './slow-answers.ts';
+import { slowHandlers } from './slow-handlers.ts';
 import { snapshot } from './snapshot.ts';
 import { staleRead } from './stale-read.ts';
 import { stranded } from './stranded.ts';
@@ -108,7 +109,7 @@ export const FAULTS: readonly Fault[] = [
 ];
 
 /** The faults that a seed can choose for some system. */
-export const DRAWN_FAULTS: readonly Fault[] = [...FAULTS, ...PROGRAM_FAULTS];
+export const DRAWN_FAULTS: readonly Fault[] = [...FAULTS, slowHandlers, ...PROGRAM_FAULTS];
 
 /** The faults that scenario files can name. `own` can occur only if a protocol declares it. */
 export const NAMED_FAULTS: readonly Fault[] = [...DRAWN_FAULTS, own];

@@ -4,11 +4,26 @@
  */
 import type { Operation } from 'seedraft/check';
 import type { About } from 'seedraft/replica';
+import type { HandlerFault } from '../engine/fault.ts';
+import type { Stream } from '../time/random.ts';
+
+/** The time that the handlers of a member take, in ms. */
+export interface HandlerTime {
+  readonly electionTimeout: number;
+  readonly faults: ReadonlySet<HandlerFault>;
+  readonly random: Stream;
+  /** True time, which `spend` advances within an input. */
+  now(): number;
+  /** Keeps the member from its further inputs for so long. */
+  spend(milliseconds: number): void;
+}
 
 /** What a member gives its machine, from its boot to its crash. */
 export interface MachineHost {
   readonly name: string;
   readonly isUp: boolean;
+  /** Without a cluster, handlers take no time. */
+  readonly time?: HandlerTime;
   /** Runs `action` as an input of the member, after these ms of its clock. */
   after(milliseconds: number, action: () => void): void;
   /** Requests a command without a session. `done` gets its answer, or undefined for none. */
@@ -70,6 +85,6 @@ export interface Application {
   effects(): Backlog;
   /** The live queries whose clients lack the result that they have now. */
   liveQueries(): Backlog;
-  /** The cases that S30 to S32 have checked. */
+  /** The cases that S30 to S33 have checked. */
   checks(): Record<string, number>;
 }

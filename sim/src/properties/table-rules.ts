@@ -1,5 +1,5 @@
 /**
- * S30 to S32, which only a definition with tables can break. They need its rows, so
+ * S30 to S33, which only a definition with tables can break. They need its rows, so
  * packages/seedraft/src/testbed/machine/tables checks them; violations/checks.ts lists their
  * checks. Their planted bugs are in test/mutants/planted/applications.ts.
  */
@@ -26,6 +26,14 @@ export const TABLE_RULES: readonly RuleDefinition[] = [
     name: 'Live queries are true and current',
     definition: "A live query gives its caller's results, in order, and in the end the latest.",
     antecedent: 'results that clients took',
+    catches: [],
+  },
+  {
+    id: 'S33',
+    name: 'A slow handler harms only its own call',
+    definition:
+      'Handlers leave a member time for Raft, and only one that has used up its time fails for that.',
+    antecedent: 'handlers that took time',
     catches: [],
   },
 ];

@@ -2,6 +2,7 @@
 import { isVoterIn, type MemberId } from 'seedraft/core';
 import type { About } from 'seedraft/replica';
 import type { MachineHost } from '../machine/application.ts';
+import { MemberHandlerTime } from './handler-time.ts';
 import type { MemberWorld, SimMember } from './member.ts';
 
 interface Timer {
@@ -12,6 +13,7 @@ interface Timer {
 
 export class MemberHost implements MachineHost {
   readonly name: string;
+  readonly time: MemberHandlerTime;
   readonly #member: SimMember;
   readonly #world: MemberWorld;
   readonly #epoch: number;
@@ -22,6 +24,7 @@ export class MemberHost implements MachineHost {
 
   constructor(member: SimMember, world: MemberWorld) {
     this.name = member.name;
+    this.time = new MemberHandlerTime(member, world);
     this.#member = member;
     this.#world = world;
     this.#epoch = member.epoch;
@@ -37,6 +40,7 @@ export class MemberHost implements MachineHost {
 
   runDue(at: number): void {
     while (this.deadline <= at) this.#timers.shift()!.action();
+    this.time.onTick();
   }
 
   after(milliseconds: number, action: () => void): void {

@@ -33,6 +33,7 @@ import {
 } from 'seedraft/replica';
 import { MemberConnections, type Submission } from '../clients/connection.ts';
 import type { Disk, DiskHost } from '../disk/disk.ts';
+import type { HandlerFault } from '../engine/fault.ts';
 import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
@@ -98,6 +99,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   /** True if it runs under an old id with an empty disk. */
   hasAmnesia = false;
   readonly diskFaultState = new DiskFaults();
+  readonly handlerFaults = new Set<HandlerFault>();
   metDamage = false;
   /** After a rollback of the disk: the last index that the member had acknowledged. */
   forgotten = 0;

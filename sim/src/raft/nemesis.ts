@@ -7,7 +7,7 @@
 import type { MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest, MemberMessage } from 'seedraft/replica';
 import type { Clients } from '../clients/clients.ts';
-import type { Fault } from '../engine/fault.ts';
+import type { Fault, HandlerFault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
@@ -216,6 +216,12 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     return true;
   }
 
+  slowHandlers(id: MemberId, fault: HandlerFault): () => void {
+    const { handlerFaults } = this.#world.member(id);
+    handlerFaults.add(fault);
+    return () => void handlerFaults.delete(fault);
+  }
+
   *messagesUnderWay(): Generator<MemberMessage> {
     for (const { message } of this.#world.network.inTransit()) yield message as MemberMessage;
     for (const member of this.#world.members) {
@@ -230,6 +236,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     for (const id of core) {
       const member = this.#world.member(id);
       member.slowness = 0;
+      member.handlerFaults.clear();
       member.turn = Math.min(member.turn, latency);
       member.busyUntil = this.now;
       member.time.settle(this.now, drift);

@@ -1,11 +1,14 @@
 /** What a plan needs for a definition with tables. What its scenario gives stays. */
-import type { Plan } from '../plan/plan.ts';
+import { slowHandlers } from '../faults/slow-handlers.ts';
+import type { FaultPlan, Plan } from '../plan/plan.ts';
 import { isSoloSeed } from '../plan/solo-seeds.ts';
 import { Randomness } from '../time/random.ts';
 import type { Scenario } from './schema.ts';
 
 /** That of a real member. An entry holds rows, so a smaller one would reject correct commands. */
 const ENTRY_BYTES = 4 << 20;
+/** The share of the seeds that have one kind of slow handlers, in ppm. */
+const SHARE_OF_EACH_KIND = 300_000;
 
 /**
  * All members have the feature level of tables, and every step is checked. If the seed chooses the
@@ -20,8 +23,24 @@ export function forTables({ checks: _, ...plan }: Plan, { cluster, swarm }: Scen
   const state = isDrawn ? draw.pick('state', ['memory', 'disk', 'mixed'] as const) : 'memory';
   return {
     ...plan,
+    faults: swarm.includes('process') ? [...plan.faults, ...drawSlowHandlers(plan)] : plan.faults,
     raft: { ...plan.raft, maxEntryBytes: cluster.raft?.maxEntryBytes ?? ENTRY_BYTES },
     ...(plan.mixed && { mixed: plan.mixed.map(({ level: _level, ...settings }) => settings) }),
     ...(state !== 'memory' && { state }),
   };
+}
+
+function drawSlowHandlers({ root, faults, duration }: Plan): FaultPlan[] {
+  const firstId = faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
+  return slowHandlers.variants!.flatMap((kind, at) => {
+    const draw = new Randomness(root).draw('plan.slow-handlers', at);
+    if (!draw.chance('is on', SHARE_OF_EACH_KIND)) return [];
+    return {
+      id: firstId + at,
+      at: draw.between('at', 0, Math.floor(duration / 2)),
+      duration: draw.between('for', ...slowHandlers.window!),
+      fault: slowHandlers.name,
+      parameters: slowHandlers.draw(draw, kind),
+    };
+  });
 }

@@ -1,5 +1,5 @@
 /**
- * The checks that have a sub-id. S22, S23, S25 and S30 to S32 each cover several subjects, so every
+ * The checks that have a sub-id. S22, S23, S25 and S30 to S33 each cover several subjects, so every
  * one of their violations names its check. In other rules, only checks of efficiency have a sub-id.
  *
  * A check of efficiency compares the product with a setting of the run, or with one of the bounds
@@ -189,6 +189,8 @@ const DEFINITIONS = {
     'A member sends every live query its latest result, and within the bound that reaches the client of a healed core.',
   ),
   'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
+  'S33.budget': safety('Handlers never keep a member from its timers for an election timeout.'),
+  'S33.blame': safety('A handler that was only delayed does not fail for its time.'),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;

@@ -4,6 +4,7 @@
  */
 import type { ProgramMutant } from '../mutant.ts';
 import { APPLICATIONS } from './applications.ts';
+import { HANDLERS } from './handlers.ts';
 import { TABLES } from './tables.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
@@ -471,4 +472,5 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   ...TABLES,
   ...APPLICATIONS,
+  ...HANDLERS,
 ];

@@ -26,9 +26,9 @@ export const promises: readonly Mutant[] = [
     id: 'FALSE-REJECTION',
     title: 'a former leader reports a command that it had appended as rejected',
     file: 'packages/core/src/proposal.ts',
-    find: '  if (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc)) return;',
+    find: '  if (rpc.term !== raft.ledTerm || !isFirstCopy(raft, rpc)) return;',
     replace:
-      "  if (raft.role === 'leader' && (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc))) return;",
+      "  if (raft.role === 'leader' && (rpc.term !== raft.ledTerm || !isFirstCopy(raft, rpc))) return;",
     expectedRule: 'S23',
     scenarios: ['regressions/late-copies-of-forwarded-commands'],
     source:

@@ -6,6 +6,7 @@ import { classesOf, Randomness } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { NAMED_FAULTS } from '../../../sim/src/faults/index.ts';
 import { PROGRAM_FAULTS } from '../../../sim/src/faults/programs/index.ts';
+import { slowHandlers } from '../../../sim/src/faults/slow-handlers.ts';
 import { FAULT_PROOFS, REFUSED } from './faults.ts';
 import { KINDS, play, SYSTEMS } from './kinds.ts';
 import { watch } from './seen.ts';
@@ -13,7 +14,9 @@ import { watch } from './seen.ts';
 /** Where a fault lands depends on the seed: a flipped bit may hit a byte that nothing reads. */
 const SEEDS = 40;
 
-const CLASSES = NAMED_FAULTS.filter((one) => !PROGRAM_FAULTS.includes(one)).flatMap(classesOf);
+/** Their proofs need programs (programs/proofs) or tables (machine/slow-handlers.sim.test.ts). */
+const OTHERS = [...PROGRAM_FAULTS, slowHandlers];
+const CLASSES = NAMED_FAULTS.filter((one) => !OTHERS.includes(one)).flatMap(classesOf);
 
 function scenarioOf({ with: given = {}, before = [] }, ...faults) {
   return {
@@ -82,7 +85,7 @@ describe.each(KINDS)('in a run of a %s', (kind) => {
     expect(proof.effect(controlOf(kind, scenarioOf(proof), seed)), 'without the fault').toBe(false);
   });
 
-  test.each(PROGRAM_FAULTS.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
+  test.each(OTHERS.map((fault) => [fault.name, fault]))('%s is refused', (name, fault) => {
     const drawn = fault.draw(new Randomness([1, 2, 3, 4]).draw('proof', 0));
     const given = name === 'wall-clock-step' ? { by: '1s' } : { target: drawn.target };
     expectRefusal(kind, scenarioOf({}, { [name]: given }), name);

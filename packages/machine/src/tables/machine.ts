@@ -9,7 +9,7 @@ import {
   type Supervisor,
   type TableStatus,
 } from 'seedraft/replica';
-import { type Answer, checkedBy, tryAgain } from '../protocol.ts';
+import type { Answer } from '../protocol.ts';
 import { SnapshotError } from '../snapshot.ts';
 import { infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext } from '../types.ts';
@@ -18,28 +18,27 @@ import { builtInStatus } from './built-in/status.ts';
 import { reading } from './built-in/tables.ts';
 import { Callers } from './callers.ts';
 import { EffectRunner } from './effects/runner.ts';
-import { answerOf, describeThrown } from './evaluation/answers.ts';
-import { callTask } from './evaluation/calls.ts';
+import { describeThrown } from './evaluation/answers.ts';
 import { DeployedIndexes } from './evaluation/deployed-indexes.ts';
 import { capacityOf } from './evaluation/draft.ts';
 import { DryRun } from './evaluation/dry-run.ts';
-import { Executor, NO_CHANGE, type Outcome } from './evaluation/executor.ts';
+import { Executor } from './evaluation/executor.ts';
 import { finishedAtOnce } from './evaluation/finished-at-once.ts';
 import { Leader } from './evaluation/leader.ts';
+import type { QueriedRows } from './evaluation/query-run.ts';
 import { Supervised } from './evaluation/supervised.ts';
 import { catalogTask } from './evaluation/tasks.ts';
 import { LiveQueries, type Notify } from './live/live-queries.ts';
 import { watchLive } from './live/watch.ts';
-import { fieldsOf, isCall, senderOf } from './operations.ts';
+import { senderOf } from './operations.ts';
+import { Queries } from './queries.ts';
 import { AppliedRows } from './rows/applied-rows.ts';
 import { AFTER, encodeKey } from './rows/keys.ts';
 import { CATALOG, END, layoutOf, TOTALS } from './rows/layout.ts';
 import { MemoryStorage } from './rows/memory-storage.ts';
 import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapshot.ts';
 import type { Storage } from './rows/tree.ts';
-import { tracedCheck } from './traced.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
-import { IndexNotBuilt } from './transactions/table-rows.ts';
 
 /** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
 const HEAP_PER_ROW = 260;
@@ -59,6 +58,7 @@ export class TableMachine implements StateMachine {
   readonly callers: Callers;
   readonly disk: MachineOnDisk;
   readonly #live: LiveQueries;
+  readonly #queries: Queries;
   readonly #supervised: Supervised;
   readonly #indexes: DeployedIndexes;
   #storage!: Storage;
@@ -66,8 +66,6 @@ export class TableMachine implements StateMachine {
   #leader!: Leader;
   /** Present while the rows have an earlier version than this code. */
   #dryRun: DryRun | null = null;
-  /** After a query that timed out, others wait until the supervisor's clock shows this. */
-  #queriesAt = -Infinity;
 
   /** @internal `initial` is what `state()` has returned. */
   constructor(spec: Spec, initial: object) {
@@ -77,11 +75,8 @@ export class TableMachine implements StateMachine {
     const supervisor = (): Supervisor => this.#supervised.supervisor;
     this.effects = new EffectRunner(spec, supervisor);
     this.callers = new Callers(spec.caller, supervisor);
-    this.#live = new LiveQueries(this.#supervised, () => ({
-      view: this.#applied,
-      date: this.#applied.head.date,
-      changedIndexes: this.#changedIndexes(),
-    }));
+    this.#live = new LiveQueries(this.#supervised, () => this.#queriedRows());
+    this.#queries = new Queries(this.#supervised, this.#live);
     // A live query that waits for an index runs again when the catalog is written.
     this.#indexes = new DeployedIndexes(this.#supervised, () => this.#live.noteWrite(CATALOG));
     this.#open(new MemoryStorage());
@@ -141,6 +136,9 @@ export class TableMachine implements StateMachine {
       write: (change, index) => this.#write(change as readonly unknown[], index),
       evaluate: (proposals, context) =>
         this.#leader.evaluate(proposals, context, this.#changedIndexes()),
+      usageOf: (commands) => this.#leader.usageOf(commands),
+      query: (waiting, budget) => this.#queries.answer(waiting, this.#queriedRows(), budget),
+      now: () => this.#supervised.supervisor.now(),
       settle: () => this.#leader.settle(),
       discard: (kept) => this.#leader.discard(kept),
       resign: () => this.#leader.resign(),
@@ -230,43 +228,19 @@ export class TableMachine implements StateMachine {
     );
   }
 
-  query(query: unknown, context: HandlerContext): Answer {
-    const { now, timeout } = this.#supervised.supervisor;
-    const began = now();
-    if (began < this.#queriesAt)
-      return tryAgain(Math.ceil(this.#queriesAt - began), 'the member is busy');
+  /** A member answers its queries together, through `evaluation.query`. */
+  query(query: unknown, _context: HandlerContext): Answer {
+    return this.evaluation.query([{ query, isOverdue: true }], Infinity)[0]!.answer as Answer;
+  }
 
-    // A live query that would be refused gets no first result.
-    const isLive = isCall(query) && fieldsOf(query).after !== undefined;
-    const refusal = isLive ? this.#live.refusalOf(query.call) : null;
-    if (refusal !== null) return refusal;
-
+  #queriedRows(): QueriedRows {
     const applied = this.#applied;
-    const dated = {
-      get time(): number {
-        // The member brings the time up to date only for the queries that read it.
-        void context.time;
-        return applied.head.date;
-      },
-    };
-    const task = callTask(this.spec, 'query', query, dated);
-    const surroundings = {
+    return {
       view: applied,
+      date: applied.head.date,
       maxBytes: Infinity,
       changedIndexes: this.#changedIndexes(),
     };
-    const outcome = this.#supervised.alone(() => {
-      const answer = tracedCheck(this.#supervised.supervisor, this.spec, query);
-      return answer === undefined ? this.executor.run(task, surroundings) : checked(answer);
-    });
-    const milliseconds = now() - began;
-    // Several endless queries in a row would keep the member from everything else.
-    if (outcome.failure !== null && milliseconds >= timeout / 2)
-      this.#queriesAt = began + 2 * milliseconds;
-    const hasRun =
-      checkedBy(query) === undefined && !(outcome.failure?.thrown instanceof IndexNotBuilt);
-    if (hasRun) this.#supervised.report(task, outcome, milliseconds);
-    return answerOf(outcome);
   }
 
   watch(query: unknown, notify: Notify): (() => void) | null {
@@ -332,11 +306,3 @@ function stopping(restore: () => void): void {
     throw new MemberStopped('IDENTITY_MISMATCH', `${thrown.message}. The data is unchanged.`);
   }
 }
-
-const checked = (answer: Answer): Outcome => ({
-  returned: undefined,
-  answer,
-  failure: null,
-  rowsRead: 0,
-  ...NO_CHANGE,
-});

@@ -3,17 +3,19 @@
  * the problems for its failures, and the counts for the metrics. `wake` and `propose` are set once
  * there is a driver, without which no live query or effect can call them.
  */
-import type { Supervisor, TransactionKind, TransactionReport } from 'seedraft/replica';
+import {
+  type Supervisor,
+  type TransactionKind,
+  type TransactionReport,
+  timeLimitsOf,
+} from 'seedraft/replica';
 import type { HandlerStatus } from 'seedraft/wire';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
-import { timeLimit } from '../runtime/time-limit.ts';
+import { type TimeLimit, timeLimit } from '../runtime/time-limit.ts';
 import { type CodeTracer, describeCode, describeError } from '../runtime/user-code.ts';
 
 type HandlerMetrics = { -readonly [Key in keyof HandlerStatus]: HandlerStatus[Key] };
-
-/** A task that times out runs once more alone, and both must end well before an election. */
-const SHARE_OF_ELECTION_TIMEOUT = 1 / 4;
 
 type Kind = TransactionReport['kind'];
 
@@ -23,8 +25,8 @@ const CONSEQUENCES: Partial<Record<Kind, string>> = {
 };
 
 export class TableSupervisor implements Supervisor {
-  readonly timeout: number;
-  readonly now = (): number => performance.now();
+  readonly now = (): number => this.#limit.now();
+  readonly cpuTime = (): number => this.#limit.cpuTime();
   readonly around: Supervisor['around'];
   wake!: Supervisor['wake'];
   propose!: Supervisor['propose'];
@@ -33,15 +35,19 @@ export class TableSupervisor implements Supervisor {
   readonly #problems: Problems;
   readonly #log: EventLog;
   readonly #tracer: CodeTracer | undefined;
-  readonly #inTime: Supervisor['inTime'];
+  readonly #limit: TimeLimit;
 
   constructor(electionTimeout: number, problems: Problems, log: EventLog, tracer?: CodeTracer) {
-    this.timeout = Math.ceil(SHARE_OF_ELECTION_TIMEOUT * electionTimeout);
-    this.#inTime = timeLimit(this.timeout).inTime;
+    const { timeout, hardStop } = timeLimitsOf(electionTimeout);
+    this.#limit = timeLimit(timeout, hardStop);
     this.#problems = problems;
     this.#log = log;
     this.#tracer = tracer;
     this.around = tracer?.around;
+  }
+
+  get timeout(): number {
+    return this.#limit.timeout;
   }
 
   get metrics(): readonly HandlerStatus[] {
@@ -49,12 +55,7 @@ export class TableSupervisor implements Supervisor {
   }
 
   inTime(action: () => void): boolean {
-    // The timeout is in real time, which must not enter a simulated run.
-    if (process.env.SEEDRAFT_SIMULATION !== undefined) {
-      action();
-      return true;
-    }
-    if (this.#inTime(action)) return true;
+    if (this.#limit.inTime(action)) return true;
     // The stop has skipped the end of `around`.
     this.#tracer?.leave();
     return false;

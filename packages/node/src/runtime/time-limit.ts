@@ -1,18 +1,49 @@
 /** A time limit for the user's synchronous code, in members and in commands. */
+import { createRequire } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import type { Supervisor } from 'seedraft/replica';
 import { deferOutput } from './deferred-output.ts';
 
-/** An action can be stopped in any function that it calls, and then skips its `finally` blocks. */
-export function timeLimit(timeout: number): Pick<Supervisor, 'timeout' | 'inTime'> {
+export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;
+
+/** Node can be built without an inspector, and loading the module then throws. */
+const inspector = process.features.inspector
+  ? (createRequire(import.meta.url)('node:inspector') as { url(): string | undefined })
+  : null;
+
+/** Before Node 22.19, the time of the other threads cannot be told apart. */
+function cpuTime(): number {
+  const { threadCpuUsage = process.cpuUsage } = process as {
+    threadCpuUsage?: () => NodeJS.CpuUsage;
+  };
+  const { user, system } = threadCpuUsage();
+  return (user + system) / 1000;
+}
+
+/**
+ * After `hardStop` ms an action is stopped in any function that it calls, and then skips its
+ * `finally` blocks. There is no limit while a debugger can attach, which may begin at any time.
+ */
+export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
+  // Real time must not enter a simulated run.
+  const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
+  const isOff = (): boolean => isSimulated || inspector?.url() !== undefined;
   const [script, context] = [new Script('action()'), createContext({ action: null })];
   return {
-    timeout,
+    get timeout() {
+      return isOff() ? Infinity : timeout;
+    },
+    now: () => performance.now(),
+    cpuTime,
     inTime(action) {
+      if (isOff()) {
+        action();
+        return true;
+      }
       context.action = action;
       const flush = deferOutput();
       try {
-        script.runInContext(context, { timeout, displayErrors: false });
+        script.runInContext(context, { timeout: hardStop, displayErrors: false });
         return true;
       } catch (thrown) {
         if ((thrown as NodeJS.ErrnoException | null)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT')

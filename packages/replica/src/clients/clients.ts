@@ -41,6 +41,7 @@ import { Proposals } from './proposals.ts';
 import { QueryTime } from './query-time.ts';
 import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
 import type { StateLimits } from './state-limits.ts';
+import { TableReads } from './table-reads.ts';
 import type { Timestamps } from './timestamps.ts';
 
 export interface ClientLimits {
@@ -74,6 +75,7 @@ const DISK_FULL =
   'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
 
 export class Clients {
+  readonly tableReads: TableReads | null;
   readonly #member: Member;
   readonly #snapshots: Snapshots;
   readonly #limits: ClientLimits;
@@ -82,7 +84,6 @@ export class Clients {
   readonly #stateLimits: StateLimits;
   readonly #jump: IndexJump;
   readonly #peers: KnownPeers;
-  readonly #tables: Tables | null;
   readonly #queryTime: QueryTime;
   readonly #window: CommandWindow | null;
   readonly #proposals = new Proposals();
@@ -120,7 +121,13 @@ export class Clients {
     this.#stateLimits = stateLimits;
     this.#jump = jump;
     this.#peers = peers;
-    this.#tables = tables;
+    this.tableReads =
+      tables &&
+      new TableReads(member, tables, this.#reads, {
+        defers: (read) => !jump.isPending && this.#queryTime.defers(read),
+        capture: (read) => this.#serveDue(read),
+        answer: (requestId, reply) => this.#answer(requestId, reply),
+      });
     this.#queryTime = new QueryTime(member, tables);
     const { maxHeapBytes = Infinity } = limits;
     this.#window =
@@ -185,19 +192,24 @@ export class Clients {
   serveReads(): void {
     const { state } = this.#member;
     if (state.disk !== null) this.serveHeld();
-    if (this.#held !== null || state.isHeld) return;
+    if (this.#held !== null || state.isHeld || this.tableReads !== null) return;
 
     for (let read = this.#reads.next(state.index); read; read = this.#reads.next(state.index)) {
-      if (read.query === WHOLE_STATE && state.disk !== null && state.isComplete) {
-        this.#captures.push(read);
-        state.disk.hurry();
-        continue;
-      }
-      const reply = this.#serve(read);
-      this.#held = reply === null ? read : null;
-      if (reply === null) return;
-      if (reply !== LATER) this.#answer(read.requestId, reply);
+      this.#serveDue(read);
+      if (this.#held !== null) return;
     }
+  }
+
+  #serveDue(read: OpenRead): void {
+    const { state } = this.#member;
+    if (read.query === WHOLE_STATE && state.disk !== null && state.isComplete) {
+      this.#captures.push(read);
+      state.disk.hurry();
+      return;
+    }
+    const reply = this.#serve(read);
+    this.#held = reply === null ? read : null;
+    if (reply !== null && reply !== LATER) this.#answer(read.requestId, reply);
   }
 
   /** Answers the held read if its rows are loaded. */
@@ -404,7 +416,7 @@ export class Clients {
     if (mode === 'stale') {
       if (!this.#snapshots.hasLoaded) return this.#refusal('NOT_READY');
       const read = { requestId, mode, query, readIndex: 0 };
-      if (this.#member.state.disk === null) return this.#serve(read);
+      if (this.#member.state.disk === null && this.tableReads === null) return this.#serve(read);
       this.#reads.wait(read);
       this.serveReads();
       return null;
@@ -422,9 +434,6 @@ export class Clients {
     const isWhole = query === WHOLE_STATE;
     // There is no state that could be restored.
     if (isWhole && !state.isComplete) return this.#refusal('NOT_READY');
-    const reason = isWhole ? null : (this.#tables?.whyNoQueries ?? null);
-    if (reason !== null)
-      return { type: 'Refused', code: 'NOT_READY', leader: this.#member.raft.leader, reason };
     if (!isWhole && state.disk !== null) {
       const waits = this.#catchQueryError(() => (state.calls.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;

@@ -18,6 +18,8 @@ export interface OpenRead {
   readIndex: Index;
   /** True once it has waited for an entry that brings cluster time up to date. */
   hasTicked?: true;
+  /** With tables: since when it waits only for its turn, on the local clock. */
+  dueSince?: number;
 }
 
 const NONE: readonly OpenRead[] = [];
@@ -26,7 +28,7 @@ export class Reads {
   /** Reads that wait for the core, by their id in the core. */
   readonly #asked = new Map<number, OpenRead>();
   /** Reads that have their index, in ascending order; the earlier read first among equals. */
-  readonly #waiting: OpenRead[] = [];
+  #waiting: OpenRead[] = [];
 
   ask(id: number, requestId: number, mode: ReadMode, query: unknown): void {
     this.#asked.set(id, { requestId, mode, query, readIndex: 0 });
@@ -55,9 +57,25 @@ export class Reads {
     return at === waiting.length ? NONE : waiting.splice(at);
   }
 
+  hasDue(applied: Index): boolean {
+    return this.#waiting.length > 0 && this.#waiting[0]!.readIndex <= applied;
+  }
+
   /** Removes and returns the next read that can be answered at `applied`, if any. */
   next(applied: Index): OpenRead | undefined {
     const first = this.#waiting[0];
     return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;
+  }
+
+  /** Removes and returns all reads that can be answered at `applied`. */
+  takeDue(applied: Index): OpenRead[] {
+    const later = [...this.beyond(applied)];
+    const due = this.#waiting;
+    this.#waiting = later;
+    return due;
+  }
+
+  putBack(due: OpenRead[]): void {
+    this.#waiting = due.sort((one, other) => one.readIndex - other.readIndex).concat(this.#waiting);
   }
 }

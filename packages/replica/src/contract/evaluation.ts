@@ -19,7 +19,9 @@ export interface Evaluation {
   evaluate(
     proposals: readonly (readonly unknown[])[],
     context: EvaluationContext,
-  ): { readonly entries: readonly EvaluatedEntry[]; readonly hasTimedOut: boolean };
+  ): { readonly entries: readonly EvaluatedEntry[] };
+  /** The ms that the callers of these commands have lately had, or 0 if that is little. */
+  usageOf(commands: readonly unknown[]): number;
   /** Forgets the oldest evaluation, whose change was applied. */
   settle(): void;
   /** Forgets all evaluations but the oldest `kept`. */
@@ -28,6 +30,11 @@ export interface Evaluation {
   resign(): void;
   /** The date from which a proposal without commands has something to do. */
   dueAt(): number;
+
+  /** Runs queries until `budget` ms are over. One that has to wait on gets null. */
+  query(waiting: readonly WaitingQuery[], budget: number): readonly (QueryResult | null)[];
+  /** Reads the clock of the supervisor. */
+  now(): number;
 
   /** Null unless the rows have an earlier version than this machine. */
   dryRun(): DryRun | null;
@@ -49,6 +56,19 @@ export interface Evaluation {
 }
 
 /** @internal */
+export interface WaitingQuery {
+  readonly query: unknown;
+  /** An overdue query does not wait on: its client is told to retry. */
+  readonly isOverdue: boolean;
+}
+
+/** @internal */
+export interface QueryResult {
+  readonly answer: unknown;
+  readonly readsTime: boolean;
+}
+
+/** @internal */
 export type Sender = 'client' | 'admin' | 'member';
 
 /** @internal */
@@ -65,7 +85,7 @@ export interface LiveQueries {
   /** `index` is the last applied one. */
   isDue(index: Index): boolean;
   /** Runs some of those that are due, and returns the ms that this took. */
-  run(index: Index): number;
+  run(index: Index, budget?: number): number;
 }
 
 /** @internal */
@@ -118,6 +138,10 @@ export interface EvaluationContext {
   readonly freeBytes?: number;
   /** Whether nothing has changed the state since a restore or a forced configuration. */
   readonly isRestored?: boolean;
+  /** No further proposal begins after these ms. */
+  readonly budget?: number;
+  /** For each proposal, whether its client is only to be told to retry. */
+  readonly overdue?: readonly boolean[];
 }
 
 /** @internal */
@@ -139,7 +163,7 @@ export interface DryRun {
   readonly rows: number;
   /** After it has passed, it still tries the rows that change. */
   readonly hasWork: boolean;
-  step(maxBytes: number): void;
+  step(maxBytes: number, budget?: number): void;
 }
 
 /** @internal Indexes are named like `users.email`. */
@@ -160,7 +184,7 @@ interface IndexCheck {
   readonly hasWork: boolean;
   /** Whether commands should wait for its next step. */
   readonly isUrgent: boolean;
-  step(): void;
+  step(budget?: number): void;
 }
 
 /** The rows of one table of a definition. */
@@ -209,14 +233,25 @@ export interface UserCode extends Pick<TransactionReport, 'kind' | 'name'> {
   fail?(thrown: unknown): void;
 }
 
+/**
+ * @internal In ms: the time limit of a task, and the hard stop for one that does not use the state.
+ * That must come well before an election.
+ */
+export function timeLimitsOf(electionTimeout: number): { timeout: number; hardStop: number } {
+  const timeout = Math.ceil(electionTimeout / 4);
+  return { timeout, hardStop: 2 * timeout };
+}
+
 /** @internal What a real member adds to the machine: real time. */
 export interface Supervisor {
-  /** In ms. */
+  /** The time limit of one task, in ms. */
   readonly timeout: number;
-  /** Returns false if `action` was ended at the timeout, which may happen anywhere in it. */
+  /** Returns false if `action` was ended by a hard stop, which may happen anywhere in it. */
   inTime(action: () => void): boolean;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
+  /** The CPU time that was used so far, in ms. */
+  readonly cpuTime: () => number;
   /** Surrounds the user's code, so that a stray error or a hang can be traced to it. */
   readonly around?: (<T>(code: UserCode, run: () => T) => T) | undefined;
   /** A transaction may be evaluated more than once, and is reported each time. */

@@ -142,18 +142,18 @@ export class Deployment {
     return dryRun?.hasWork || dryRun?.status === 'failed' ? this.#dryRunAt : Infinity;
   }
 
-  continueDryRun(): void {
+  continueDryRun(budget: number): void {
     const { now, config } = this.#member;
     const check = this.#machine.indexes.check();
     if (check !== null) {
       this.#checkedAt = now;
-      check.step();
+      check.step(budget);
       return;
     }
     if (this.#machine.dryRun()!.status === 'failed') this.#machine.restartDryRun();
     const dryRun = this.#machine.dryRun()!;
     const before = dryRun.status;
-    dryRun.step(config.maxEntryBytes);
+    dryRun.step(config.maxEntryBytes, budget);
     this.#dryRunAt = now + (dryRun.status === 'failed' ? DRY_RUN_RETRY : 1);
     if (dryRun.status !== before) this.#announcements.send();
   }

@@ -8,11 +8,18 @@
  * everything here that predicts the state only saves work.
  */
 import { crc32c } from 'seedraft/codec';
-import type { Entry, Index, Proposal, Propose, Receive, Reply } from 'seedraft/core';
+import type {
+  Entry,
+  ForwardProposal,
+  Index,
+  Proposal,
+  Propose,
+  Receive,
+  Reply,
+} from 'seedraft/core';
 import {
   BATCH,
   COMMAND,
-  decodeProposal,
   type Envelope,
   encodeEvaluated,
   restamp,
@@ -20,6 +27,8 @@ import {
 } from '../contract/envelope.ts';
 import type { EvaluatedEntry, Evaluation } from '../contract/evaluation.ts';
 import type { Member } from '../member.ts';
+import type { Budget } from './budget.ts';
+import { commandsOf, groupsOf, ProposalQueue, type Queued } from './proposal-queue.ts';
 
 /** An evaluated entry that is not applied. */
 interface Pending {
@@ -48,131 +57,129 @@ export interface Conditions {
 const MAX_PENDING_BYTES = 16 << 20;
 
 export class Evaluator {
-  /** While further messages of the same turn follow, proposals wait for them. */
-  isGathering = false;
   readonly #member: Member;
   readonly #machine: Evaluation;
   readonly #conditions: Conditions;
-  readonly #waiting: (Propose | Receive)[] = [];
+  readonly #budget: Budget;
+  readonly #queue = new ProposalQueue();
   readonly #pending: Pending[] = [];
   readonly #pendingRequests = new Set<string>();
   #pendingBytes = 0;
   /** The term in which the machine has evaluated, or 0. */
   #term = 0;
-  /**
-   * After much work, proposals wait for some ms. The clock was last read before that work, so
-   * `until` is set by the next input.
-   */
-  #pause: { readonly milliseconds: number; until?: number } | null = null;
+  /** After much work, proposals wait until this time of the local clock. */
+  #notBefore = 0;
 
-  constructor(member: Member, machine: Evaluation, conditions: Conditions) {
+  constructor(member: Member, machine: Evaluation, budget: Budget, conditions: Conditions) {
+    this.#budget = budget;
     this.#member = member;
     this.#machine = machine;
     this.#conditions = conditions;
   }
 
-  /** Takes over an input of the loop if it is a proposal for this leader. `drain` must follow. */
+  /** Takes over an input of the loop if it is a proposal for this leader. */
   takes(input: Propose | Receive): boolean {
     const isProposal = input.type === 'Propose' || input.rpc.type === 'ForwardProposal';
     if (!isProposal || !this.#member.isLeader) return false;
-    this.#waiting.push(input);
+    this.#queue.add(input);
     return true;
   }
 
-  /** When `drain` has something to do without another input, on the local clock. */
+  /** When there is something to do without another input, on the local clock. */
   get dueAt(): number {
-    const first = this.#waiting[0];
-    if (first === undefined) return Infinity;
+    const { oldest } = this.#queue;
+    if (oldest === undefined || this.#budget.isSpent) return Infinity;
     const { now, config } = this.#member;
-    return this.#pause === null ? first.at + config.electionTimeoutMin : (this.#pause.until ?? now);
+    if (this.#date() === null) return oldest.at + config.electionTimeoutMin;
+    return Math.max(now, this.#notBefore);
   }
 
-  /** Passes on the proposals that can be evaluated, forwarded or refused now. */
-  drain(output: Output): void {
+  get isDue(): boolean {
+    return (
+      this.#queue.oldest !== undefined &&
+      this.#member.now >= this.#notBefore &&
+      this.#date() !== null
+    );
+  }
+
+  #date(): number | null {
+    return this.#pendingBytes < MAX_PENDING_BYTES ? this.#conditions.date() : null;
+  }
+
+  /** Forwards or refuses the proposals that this member cannot evaluate. */
+  afterInput(output: Output): void {
     const member = this.#member;
     if (this.#term !== 0 && (!member.isLeader || member.raft.currentTerm !== this.#term)) {
       this.#term = 0;
       this.#discard(0);
       this.#machine.resign();
     }
-    if (this.#pause !== null) {
-      this.#pause.until ??= member.now + this.#pause.milliseconds;
-      if (member.now >= this.#pause.until) this.#pause = null;
-    }
-
-    for (let input = this.#waiting[0]; input !== undefined; input = this.#waiting[0]) {
-      if (!member.isLeader) {
-        this.#waiting.shift();
-        output.step(this.#renewed(input));
-        continue;
-      }
-      if (this.#pause !== null || this.isGathering) return;
-      const date = this.#pendingBytes < MAX_PENDING_BYTES ? this.#conditions.date() : null;
-      if (date === null && member.now < input.at + member.config.electionTimeoutMin) return;
-      if (date === null) this.#refuse(this.#waiting.shift()!, output);
-      else if (input.type === 'Propose') this.#append(input, date, output);
-      else this.#appendForwarded(date, output);
+    const { oldest } = this.#queue;
+    if (oldest === undefined) return;
+    const { now: at, config } = member;
+    const expiredAt = at - config.electionTimeoutMin;
+    if (!member.isLeader) {
+      for (const { proposal, rpc } of this.#queue.takeUntil(Infinity))
+        output.step(
+          rpc ? { type: 'Receive', at, rpc } : { type: 'Propose', at, proposals: [proposal] },
+        );
+    } else if (oldest.at <= expiredAt && this.#date() === null) {
+      for (const { proposal, rpc } of this.#queue.takeUntil(expiredAt))
+        this.#refuse(proposal, rpc, output);
     }
   }
 
-  #renewed(input: Propose | Receive): Propose | Receive {
-    const at = this.#member.now;
-    return input.type === 'Propose'
-      ? { type: 'Propose', at, proposals: input.proposals }
-      : { type: 'Receive', at, rpc: input.rpc };
-  }
-
-  #refuse(input: Propose | Receive, output: Output): void {
+  #refuse({ id }: Proposal, rpc: ForwardProposal | null, output: Output): void {
     const { id: leader, now: at } = this.#member;
-    if (input.type === 'Receive') {
-      output.step({
-        type: 'Receive',
-        at,
-        rpc: Object.assign({}, input.rpc, { refusal: 'NOT_READY' } as const),
-      });
-      return;
-    }
-    const result = { outcome: 'rejected', code: 'NOT_READY', leader } as const;
-    for (const { id } of input.proposals) output.reply({ type: 'ProposalReply', id, result });
+    const code = 'NOT_READY';
+    if (rpc === null)
+      output.reply({ type: 'ProposalReply', id, result: { outcome: 'rejected', code, leader } });
+    else
+      output.step({ type: 'Receive', at, rpc: Object.assign({}, rpc, { refusal: code } as const) });
   }
 
-  #append({ at, proposals: given }: Propose, date: number, output: Output): void {
-    const known = this.#pending.length;
-    const proposals = this.#evaluate(given, date);
-    const rest = given.slice(proposals.length);
-    if (rest.length > 0) this.#waiting[0] = { type: 'Propose', at, proposals: rest };
-    else this.#waiting.shift();
-    if (proposals.length === 0) return;
+  /** Evaluates and appends proposals, until the budget is spent. */
+  run(output: Output): void {
+    const { now, config } = this.#member;
+    const ordered = this.#queue.inOrder(this.#machine.usageOf, now - config.electionTimeoutMin);
+    for (const group of groupsOf(ordered)) {
+      const date = this.#date();
+      if (date === null) return;
+      const known = this.#pending.length;
+      const proposals = this.#evaluate(group, date);
+      const added = this.#pending.slice(known);
+      if (group[0]!.rpc === null) this.#append(group, proposals, output);
+      else this.#appendForwarded(group, proposals, output);
+      this.#discardRefused(added);
 
-    const added = this.#pending.slice(known);
+      if (this.#budget.left <= 0) return;
+      if (proposals.length < group.length) {
+        this.#notBefore = now + 1;
+        return;
+      }
+    }
+  }
+
+  #append(group: readonly Queued[], proposals: readonly Proposal[], output: Output): void {
+    for (const queued of group.slice(0, proposals.length)) this.#queue.remove(queued);
     output.step({ type: 'Propose', at: this.#member.now, proposals });
-    this.#discardRefused(added);
   }
 
-  /** Each is a step of the core, but they are evaluated together, under one timeout. */
-  #appendForwarded(date: number, output: Output): void {
+  /** Each is a step of the core, but they were evaluated together. */
+  #appendForwarded(group: readonly Queued[], proposals: readonly Proposal[], output: Output): void {
     const { now: at, raft } = this.#member;
-    const given: Proposal[] = [];
-    for (const input of this.#waiting) {
-      if (input.type === 'Propose') break;
-      given.push(input.rpc as Proposal);
-    }
-    const known = this.#pending.length;
-    const proposals = this.#evaluate(given, date);
-    const added = this.#pending.slice(known);
-
     let isAccepted = true;
-    for (const [n, input] of (this.#waiting.splice(0, proposals.length) as Receive[]).entries()) {
+    for (const [n, { data, checksum }] of proposals.entries()) {
+      const rpc = this.#queue.announcing(group[n]!.rpc!);
+      this.#queue.remove(group[n]!);
       if (!isAccepted) {
-        this.#refuse(input, output);
+        this.#refuse(rpc, rpc, output);
         continue;
       }
-      const { data, checksum } = proposals[n]!;
       const index = raft.log.lastIndex + 1;
-      output.step({ type: 'Receive', at, rpc: Object.assign({}, input.rpc, { data, checksum }) });
+      output.step({ type: 'Receive', at, rpc: Object.assign({}, rpc, { data, checksum }) });
       isAccepted = raft.log.entryAt(index)?.data === data;
     }
-    this.#discardRefused(added);
   }
 
   /** What follows an entry that the core has refused was evaluated on a state that never comes. */
@@ -186,21 +193,26 @@ export class Evaluator {
   /**
    * Returns the first of the proposals, as they are to be appended: all, unless that takes long.
    */
-  #evaluate(proposals: readonly Proposal[], date: number): Proposal[] {
+  #evaluate(group: readonly Queued[], date: number): Proposal[] {
     const { raft, state, now } = this.#member;
     const time = Math.max(state.time.now, state.time.stamp(now));
     const requests = new Set<string>();
-    const decoded = proposals.map((proposal) => {
-      const envelope = decodeProposal(proposal);
-      return {
-        proposal,
-        envelope,
-        commands: envelope && this.#commandsToRun(envelope, time, requests),
-      };
-    });
+    const decoded = group.map(({ proposal, envelope, isOverdue }) => ({
+      proposal,
+      envelope,
+      isOverdue,
+      commands: envelope && this.#commandsToRun(envelope, time, requests),
+    }));
 
-    const toRun = decoded.flatMap(({ commands }) => (commands ? [commands] : []));
-    const entries = toRun.length === 0 ? [] : this.#run(toRun, date);
+    const toRun = decoded.filter(({ commands }) => commands !== null);
+    const entries =
+      toRun.length === 0
+        ? []
+        : this.#run(
+            toRun.map(({ commands }) => commands!),
+            toRun.map(({ isOverdue }) => isOverdue),
+            date,
+          );
     const evaluated: Proposal[] = [];
     let next = 0;
     for (const { proposal, envelope, commands } of decoded) {
@@ -211,11 +223,14 @@ export class Evaluator {
       // A damaged proposal stays as it is.
       evaluated.push(data === null ? proposal : { id: proposal.id, data, checksum: crc32c(data) });
     }
-    if (evaluated.length < proposals.length) this.#pause ??= { milliseconds: 1 };
     return evaluated;
   }
 
-  #run(proposals: readonly (readonly unknown[])[], date: number): readonly EvaluatedEntry[] {
+  #run(
+    proposals: readonly (readonly unknown[])[],
+    overdue: readonly boolean[],
+    date: number,
+  ): readonly EvaluatedEntry[] {
     const { raft, config } = this.#member;
     this.#term = raft.currentTerm;
     const { isFull, isRestored } = this.#conditions;
@@ -225,11 +240,10 @@ export class Evaluator {
       isFull: isFull(),
       freeBytes: this.#conditions.freeBytes(),
       isRestored: isRestored(),
+      budget: this.#budget.left,
+      overdue,
     };
-    const { entries, hasTimedOut } = this.#machine.evaluate(proposals, context);
-    // Several endless handlers in a row would keep the heartbeats from going out.
-    if (hasTimedOut) this.#pause = { milliseconds: config.heartbeatInterval };
-    return entries;
+    return this.#machine.evaluate(proposals, context).entries;
   }
 
   /** Null for other kinds of entries, and for a request that its session will answer or refuse. */
@@ -238,7 +252,7 @@ export class Evaluator {
     time: number,
     earlier: Set<string>,
   ): readonly unknown[] | null {
-    const { kind, body, sessionId, sequence } = envelope;
+    const { kind, sessionId, sequence } = envelope;
     if (kind === TICK) return [];
     if (kind !== COMMAND && kind !== BATCH) return null;
     if (sessionId !== 0) {
@@ -248,7 +262,7 @@ export class Evaluator {
       if (sessionId <= index && !sessions.wouldRun(sessionId, sequence, time)) return null;
       earlier.add(request);
     }
-    return kind === COMMAND ? [body] : (body as readonly unknown[]);
+    return commandsOf(envelope);
   }
 
   #encode(

@@ -5,7 +5,8 @@ import { CommitProbe } from './commit-probe.ts';
 import { proposeTick } from './tick.ts';
 
 interface Conditions {
-  hasRows(): boolean;
+  /** Whether it has its rows, and some of the budget for the user's code. */
+  mayRun(): boolean;
   /** Whether its version of the machine answers queries. */
   canServe(): boolean;
   isDateOld(maxAge: number): boolean;
@@ -39,7 +40,7 @@ export class LiveSchedule {
   }
 
   get #runAt(): number {
-    const isDue = this.#live.isDue(this.#member.state.index) && this.#conditions.hasRows();
+    const isDue = this.#live.isDue(this.#member.state.index) && this.#conditions.mayRun();
     return isDue && this.#conditions.canServe() ? this.#notBefore : Infinity;
   }
 
@@ -47,17 +48,22 @@ export class LiveSchedule {
     return this.#live.readsTime && this.#tickId === 0 ? this.#timeAt : Infinity;
   }
 
+  get isDue(): boolean {
+    return this.#live.size > 0 && this.#runAt <= this.#member.now;
+  }
+
+  run(budget: number): void {
+    const { state, now } = this.#member;
+    const milliseconds = this.#live.run(state.index, budget);
+    // Live queries get at most half of the member's time.
+    this.#notBefore =
+      now + Math.max(Math.floor(2 * milliseconds), Number(this.#live.isDue(state.index)));
+  }
+
   runDue(at: number): void {
     const member = this.#member;
     if (this.#live.size === 0) return;
     if (this.#probe.dueAt <= at) this.#probe.send(at);
-    if (this.#runAt <= at) {
-      const { index } = member.state;
-      const milliseconds = this.#live.run(index);
-      // Live queries get at most half of the member's time.
-      this.#notBefore =
-        at + Math.max(Math.floor(2 * milliseconds), Number(this.#live.isDue(index)));
-    }
     if (this.#tickAt > at) return;
     this.#timeAt = at + TIME_INTERVAL;
     if (this.#conditions.isDateOld(TIME_INTERVAL / 10)) this.#tickId = proposeTick(member, at);

@@ -11,6 +11,7 @@ import { type IndexJump, MIN_JUMP } from '../membership/index-jump.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 import type { Snapshots } from '../snapshots/snapshots.ts';
 import { Announcements } from './announcements.ts';
+import { Budget, type Work } from './budget.ts';
 import { Deployment } from './deployment.ts';
 import { Evaluator, type Output } from './evaluator.ts';
 import { LiveSchedule } from './live-schedule.ts';
@@ -27,16 +28,32 @@ export interface TablesOptions {
   freeBytes(): number;
 }
 
+/** The queries whose index has been applied. */
+export interface WaitingReads {
+  readonly isDue: boolean;
+  serve(budget: number): void;
+}
+
 /** The least time between two entries for timers and migrations, in ms. */
 const TICK_INTERVAL = 10;
 
 export class Tables {
+  readonly machine: Evaluation;
   readonly #member: Member;
   readonly #options: TablesOptions;
   readonly #announcements: Announcements;
   readonly #deployment: Deployment;
   readonly #evaluator: Evaluator;
   readonly #live: LiveSchedule;
+  readonly #budget: Budget;
+  /** The loop sets these three through `connect`. */
+  #work!: Work[];
+  #reads!: WaitingReads;
+  #output!: Output;
+  /** While further messages of the same turn follow, the user's code waits for them. */
+  #isGathering = false;
+  /** Live queries and the dry run wait for a tick, which comes after all entries of a turn. */
+  #hasTicked = false;
   /** When effects are due, on the local clock. */
   #effectsAt = Infinity;
   /** When an entry without commands is due, on the local clock; and the id of the one in flight. */
@@ -50,14 +67,16 @@ export class Tables {
     this.#options = options;
     this.#announcements = new Announcements(member, peers, wallClock);
     this.#deployment = new Deployment(member, machine, info.version, this.#announcements);
-    this.#evaluator = new Evaluator(member, machine, {
+    this.machine = machine;
+    this.#budget = new Budget(member.config, () => machine.now());
+    this.#evaluator = new Evaluator(member, machine, this.#budget, {
       date: () => this.#dateToEvaluate(),
       isFull,
       freeBytes: options.freeBytes,
       isRestored: () => this.#isRestored,
     });
     this.#live = new LiveSchedule(member, machine.live, {
-      hasRows: () => this.#hasRows,
+      mayRun: () => this.#hasRows && !this.#budget.isSpent,
       canServe: () => this.whyNoQueries === null,
       isDateOld: (maxAge) => !options.jump.isPending && this.isDateOld(maxAge),
     });
@@ -66,6 +85,37 @@ export class Tables {
       isReady: this.#hasRows && this.#deployment.hasPassed,
       declared: machine.indexes.declared,
     }));
+  }
+
+  connect(output: Output, reads: WaitingReads): void {
+    const budget = this.#budget;
+    this.#output = output;
+    this.#reads = reads;
+    this.#work = [
+      { isDue: () => this.#evaluator.isDue, run: () => this.#evaluator.run(output) },
+      { isDue: () => reads.isDue, run: () => reads.serve(budget.left) },
+      { isDue: () => this.#hasTicked && this.#live.isDue, run: () => this.#live.run(budget.left) },
+      {
+        isDue: () => this.#hasTicked && this.#dryRunAt <= this.#member.now,
+        run: () => this.#deployment.continueDryRun(budget.left),
+      },
+    ];
+  }
+
+  /**
+   * The loop calls this when it has no further input, so that as much as possible runs together.
+   */
+  runUserCode(): void {
+    if (this.#isGathering) return;
+    const { now, raft } = this.#member;
+    const hasRun = this.#budget.spendOn(this.#work, now);
+    this.#hasTicked = false;
+    if (raft.leader === 0 && this.#reads.isDue) this.#reads.serve(0);
+    if (hasRun) this.afterInput();
+  }
+
+  get #dryRunAt(): number {
+    return this.#hasRows && !this.#budget.isSpent ? this.#deployment.dryRunAt : Infinity;
   }
 
   get #hasRows(): boolean {
@@ -82,7 +132,7 @@ export class Tables {
 
   /** Only a jump leaves the last change so far behind. */
   get #isRestored(): boolean {
-    return this.#member.state.index - this.#options.machine.head().index >= MIN_JUMP;
+    return this.#member.state.index - this.machine.head().index >= MIN_JUMP;
   }
 
   #dateToEvaluate(): number | null {
@@ -93,7 +143,7 @@ export class Tables {
 
   /** Whether the date of the last entry is more than `maxAge` ms behind. */
   isDateOld(maxAge: number): boolean {
-    return (this.#announcements.date() ?? 0) - this.#options.machine.head().date > maxAge;
+    return (this.#announcements.date() ?? 0) - this.machine.head().date > maxAge;
   }
 
   get whyNoQueries(): string | null {
@@ -102,17 +152,18 @@ export class Tables {
 
   /** On the local clock. */
   get dueAt(): number {
-    const dryRunAt = this.#hasRows ? this.#deployment.dryRunAt : Infinity;
+    const userCodeAt = Math.min(this.#budget.dueAt, this.#live.dueAt, this.#dryRunAt);
     const leaderAt = Math.min(this.#evaluator.dueAt, this.#tickAt, this.#effectsAt);
-    return Math.min(this.#announcements.dueAt, this.#live.dueAt, leaderAt, dryRunAt);
+    return Math.min(this.#announcements.dueAt, leaderAt, userCodeAt);
   }
 
   runDue(at: number): void {
     if (this.#announcements.dueAt <= at) this.#announcements.send();
-    if (this.#hasRows && this.#deployment.dryRunAt <= at) this.#deployment.continueDryRun();
+    this.#budget.onTick(at);
+    this.#hasTicked = true;
     this.#live.runDue(at);
     const date = this.#effectsAt <= at ? this.#dateForEffects() : null;
-    if (date !== null) this.#options.machine.effects.start(date);
+    if (date !== null) this.machine.effects.start(date);
     if (this.#tickAt > at || !this.#member.isLeader) return;
     this.#notBefore = at + TICK_INTERVAL;
     this.#tickId = proposeTick(this.#member, at);
@@ -129,7 +180,7 @@ export class Tables {
   }
 
   #scheduleEffects(): void {
-    const dueAt = this.#options.machine.effects.dueAt();
+    const dueAt = this.machine.effects.dueAt();
     const date = dueAt === Infinity ? null : this.#dateForEffects();
     if (date !== null) this.#effectsAt = this.#member.now + Math.max(0, Math.ceil(dueAt - date));
   }
@@ -149,13 +200,13 @@ export class Tables {
 
   /** See `Replica.receiveTogether`. */
   gather(receive: () => void): void {
-    this.#evaluator.isGathering = true;
+    this.#isGathering = true;
     receive();
-    this.#evaluator.isGathering = false;
+    this.#isGathering = false;
   }
 
-  afterInput(output: Output): void {
-    this.#evaluator.drain(output);
+  afterInput(): void {
+    this.#evaluator.afterInput(this.#output);
     this.#live.afterInput();
     this.#tickAt = Infinity;
     this.#effectsAt = Infinity;
@@ -163,11 +214,11 @@ export class Tables {
     this.#deployment.transferIfDue();
     this.#scheduleEffects();
 
-    const dueAt = this.#options.machine.dueAt();
+    const dueAt = this.machine.dueAt();
     const date = dueAt === Infinity || this.#tickId !== 0 ? null : this.#dateToEvaluate();
     if (date === null) return;
     // The time of the state may be ahead of this leader's clock.
-    const wait = dueAt <= this.#options.machine.head().date ? 0 : dueAt - date;
+    const wait = dueAt <= this.machine.head().date ? 0 : dueAt - date;
     this.#tickAt = Math.max(this.#member.now + Math.max(0, Math.ceil(wait)), this.#notBefore);
   }
 

@@ -26,6 +26,7 @@ const LASTING: ReadonlySet<string> = new Set([
   'clog',
   'hold',
   'slow',
+  'slow-handlers',
   'pause',
   'hang',
   'connection-drop',

@@ -71,6 +71,7 @@ const LASTING: ReadonlySet<string> = new Set([
   'clog',
   'swizzle',
   'slow',
+  'slow-handlers',
   'pause',
   'clients-cut',
   'clock-drift',

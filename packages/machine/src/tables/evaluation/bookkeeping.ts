@@ -23,7 +23,14 @@ import {
 import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { answerOf, describeThrown, EntryFull, MAX_MESSAGE_LENGTH, STATE_LIMIT } from './answers.ts';
+import {
+  answerOf,
+  describeThrown,
+  MAX_MESSAGE_LENGTH,
+  Postponed,
+  RetriesExhausted,
+  STATE_LIMIT,
+} from './answers.ts';
 import { BuiltInAnswer, type Outcome, type Recording, type Task } from './executor.ts';
 
 const NO_ROOM: readonly unknown[] = [
@@ -67,7 +74,7 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
   ): Recording => ({
     bytes,
     taskFor: (outcome) =>
-      isFinal(outcome) ? task('record', time, (one) => write(one, outcome)) : null,
+      isFinal(outcome, call) ? task('record', time, (one) => write(one, outcome)) : null,
   });
   if (hasKey(call))
     return recording(bytesOfKey(call), (transaction, outcome) =>
@@ -85,10 +92,11 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
 }
 
 /** Whether the handler has run, and was not refused for a cause that passes. */
-function isFinal({ returned, failure }: Outcome): boolean {
+function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
   const { thrown } = failure;
-  const isPutOff = thrown instanceof EntryFull || thrown instanceof IndexNotBuilt;
+  if (thrown instanceof RetriesExhausted) return !hasKey(call);
+  const isPutOff = thrown instanceof Postponed || thrown instanceof IndexNotBuilt;
   return !isPutOff && !NO_ROOM.includes(thrown);
 }
 

@@ -3,8 +3,8 @@
  * timers that are due, and the commands. An entry without commands deletes expired idempotency keys
  * and migrates some rows instead.
  *
- * A timeout can end `fill` anywhere. Only `steps` is trusted afterwards: a step is listed before it
- * runs, and gets its outcome by one assignment.
+ * A timeout can end `fill` anywhere. The draft is then dropped, and a new one adopts its steps: a
+ * step is listed before it runs, and gets its outcome by one assignment.
  */
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
@@ -15,12 +15,13 @@ import type { Write } from '../rows/layout.ts';
 import type { Overlay } from '../rows/overlay.ts';
 import { type Catalog, recordOf, type TableRecord } from '../transactions/catalog.ts';
 import { changesTooMuch } from '../transactions/limits.ts';
-import { answerOf, EntryFull, MAX_MESSAGE_LENGTH } from './answers.ts';
+import { answerOf, ENTRY_FULL, isPostponed, MAX_MESSAGE_LENGTH } from './answers.ts';
 import { expiryTask, pauseTask } from './bookkeeping.ts';
 import { callTask } from './calls.ts';
 import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
 import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
+import type { Job, Timed } from './time/job.ts';
 
 export interface Step {
   readonly task: Task;
@@ -46,7 +47,8 @@ export interface DraftContext extends Surroundings {
   readonly keysAt: number;
   /** The date before which a timer or a table's migration that has failed is left alone. */
   retryAt(task: Pick<Task, 'kind' | 'name'>): number;
-  now(): number;
+  /** Slow timers would keep all commands waiting, so they run only in entries without any. */
+  readonly areTimersSlow: boolean;
 }
 
 /** No further step begins beyond these, since every member applies an entry without a pause. */
@@ -56,8 +58,6 @@ const MAX_READS = 10_000;
 /** In rows read and written; a run counts as ten more. Timers leave time for the commands. */
 const MAX_TIMER_WORK = 3000;
 const MAX_MIGRATED_ROWS = 500;
-/** A step of a migration or a dry run ends after these ms, since commands wait meanwhile. */
-export const BACKGROUND_TIME = 20;
 /** How long the result of an effect waits while the catalog cannot be recorded, in ms. */
 const BLOCKED_RETRY = 1000;
 const ENVELOPE_BYTES = 128;
@@ -92,6 +92,9 @@ export class Draft {
   #timerWork = 0;
   readonly #failedTimers = new Set<string>();
   #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
+  /** The job is present only during `fill`. */
+  #job: Job | null = null;
+  #hasLeftTimers = false;
 
   /** `dueAt` is that of the entry before. */
   constructor(context: DraftContext, commands: readonly unknown[], dueAt: number) {
@@ -103,11 +106,18 @@ export class Draft {
     this.#room = this.#capacity;
   }
 
+  /** Whether timers that may be due have had to wait for lack of time. */
+  get hasLeftTimers(): boolean {
+    return this.#hasLeftTimers;
+  }
+
   get isMigrating(): boolean {
     return this.#migrated !== null;
   }
 
-  fill(): void {
+  /** The commands of an overdue proposal are left out. */
+  fill(job: Job, isOverdue: boolean): void {
+    this.#job = job;
     const { executor, time, keysAt } = this.#context;
     this.#pauseEffects();
     if (this.#commands.length === 0 && keysAt <= time) this.#take(expiryTask(time, this.#room));
@@ -118,15 +128,35 @@ export class Draft {
       if (this.#take(tasks.catalogTask(time)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }
-    this.#runTimers();
+    if (!this.#runTimers(job) || isOverdue) return;
     for (const command of this.#commands) {
-      const { failure } = this.#take(callTask(executor.spec, 'command', command, { time }));
-      if (failure?.thrown instanceof EntryFull) return;
+      const task = callTask(executor.spec, 'command', command, { time });
+      if (this.#take(task, command).failure?.thrown === ENTRY_FULL) return;
       this.#record();
-      this.#runTimers();
-      if (this.#writes >= MAX_WRITES || this.#reads >= MAX_READS) return;
+      this.#runTimers(job);
+      if (this.#writes >= MAX_WRITES || this.#reads >= MAX_READS || !job.mayContinueEntry) return;
     }
-    if (this.#commands.length === 0) this.#migrate();
+    if (this.#commands.length === 0) this.#migrate(job);
+  }
+
+  /** Takes the steps of a draft that has met a timeout. The one that was running gets `timeout`. */
+  adopt(steps: readonly Step[], timeout: Timed): void {
+    this.#hasLeftTimers = true;
+    for (const { task, outcome, milliseconds = 0 } of steps) {
+      // `finish` does such a step again.
+      if (outcome === undefined && task.kind === 'bookkeeping') break;
+      const step: Step = { task };
+      this.steps.push(step);
+      this.#end(
+        step,
+        outcome ?? this.#judged(task, timeout.outcome),
+        outcome ? milliseconds : timeout.milliseconds,
+      );
+    }
+    this.#catalog = this.#context.executor.catalogOf(this.#context.view);
+    const last = steps.at(-1)?.task;
+    if (last?.kind === 'migration')
+      this.#migrated = { record: recordOf(this.#catalog, last.name)!, isAtEnd: false };
   }
 
   #pauseEffects(): void {
@@ -143,16 +173,23 @@ export class Draft {
     if (task) this.#take(task);
   }
 
-  #take(task: Task): Outcome {
-    const { now, view } = this.#context;
+  #take(task: Task, command?: unknown): Outcome {
     const step: Step = { task };
     this.steps.push(step);
-    const began = now();
-    const outcome = this.judged(task, this.run(task));
-    step.outcome = outcome;
-    step.milliseconds = now() - began;
+    const run = (): Outcome => this.#context.executor.run(task, this.#context, this.#catalog);
+    const { outcome, milliseconds } = this.#job?.run(task, run, command) ?? {
+      outcome: run(),
+      milliseconds: 0,
+    };
+    return this.#end(step, this.#judged(task, outcome), milliseconds);
+  }
 
-    for (const write of outcome.writes) view.put(write);
+  #end(step: Step, outcome: Outcome, milliseconds: number): Outcome {
+    const { task } = step;
+    step.milliseconds = milliseconds;
+    step.outcome = outcome;
+
+    for (const write of outcome.writes) this.#context.view.put(write);
     this.#writes += outcome.writes.length;
     if (task.kind === 'command') this.#reads += outcome.rowsRead;
     const cost = costOf(task, outcome);
@@ -162,21 +199,18 @@ export class Draft {
     return outcome;
   }
 
-  run(task: Task): Outcome {
-    return this.#context.executor.run(task, this.#context, this.#catalog);
-  }
-
   /** Undoes a transaction that the entry or the state has no room for. */
-  judged(task: Task, outcome: Outcome): Outcome {
+  #judged(task: Task, outcome: Outcome): Outcome {
     // Its room was set aside beforehand.
     if (task.kind === 'bookkeeping') return outcome;
     const { rowsRead, failure, writes } = outcome;
     const refused = (thrown: unknown): Outcome => failed(thrown, rowsRead);
     const cost = costOf(task, outcome);
     const isTooLarge = failure === null && cost > this.#capacity;
-    if (isTooLarge) return this.judged(task, refused(changesTooMuch(this.#context.maxBytes)));
+    if (isTooLarge) return this.#judged(task, refused(changesTooMuch(this.#context.maxBytes)));
     // The first step is never put off, or it would be for ever.
-    if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(new EntryFull());
+    if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(ENTRY_FULL);
+    if (isPostponed(outcome)) return outcome;
     const refusal = this.#context.quota.refusalFor(task, outcome, this.#context.view);
     if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
@@ -184,16 +218,21 @@ export class Draft {
     return writes.every(([name]) => isOfEffects(name)) ? refused(new Error(STAYS_DUE)) : outcome;
   }
 
-  #runTimers(): void {
-    const { executor, time } = this.#context;
-    while (this.dueAt <= time) {
+  /** Returns false if they have used up the time of the entry. */
+  #runTimers(job: Job): boolean {
+    const { executor, time, areTimersSlow } = this.#context;
+    this.#hasLeftTimers ||= areTimersSlow && this.#commands.length > 0;
+    while (this.dueAt <= time && !this.#hasLeftTimers) {
       const name = this.#findDueTimer();
-      if (name === null || this.#timerWork >= MAX_TIMER_WORK) return;
+      if (name === null || this.#timerWork >= MAX_TIMER_WORK) break;
       const { failure, rowsRead, writes } = this.#take(tasks.timerTask(executor.spec, name, time));
       this.#timerWork += 10 + rowsRead + writes.length;
-      if (failure?.thrown instanceof EntryFull) this.#timerWork = MAX_TIMER_WORK;
+      if (failure?.thrown === ENTRY_FULL) this.#timerWork = MAX_TIMER_WORK;
       else if (failure !== null) this.#failedTimers.add(name);
+      this.#hasLeftTimers = !job.mayContinueEntry;
+      if (this.#hasLeftTimers) return false;
     }
+    return true;
   }
 
   /** Sets `dueAt`, and returns the timer with the earliest deadline if that has come. */
@@ -214,9 +253,8 @@ export class Draft {
     return dueAt <= time ? first : null;
   }
 
-  #migrate(): void {
-    const { executor, view, time, retryAt, now } = this.#context;
-    const end = now() + BACKGROUND_TIME;
+  #migrate(job: Job): void {
+    const { executor, view, time, retryAt } = this.#context;
     const isDue = (name: string): boolean =>
       Boolean(recordOf(this.#catalog, name)?.migration) &&
       retryAt({ kind: 'migration', name }) <= time;
@@ -233,13 +271,14 @@ export class Draft {
       migrated.isAtEnd = name === undefined;
       if (name === undefined) return;
       if (this.#take(tasks.migrationTask(table, name.slice(rows.length), time)).failure) return;
-      if (now() >= end) return;
+      if (!job.hasBudget) return;
       from = `${name}\0`;
     }
   }
 
   /** Runs none of the user's code, so it needs no timeout. */
   finish(): void {
+    this.#job = null;
     this.#record();
     this.#pauseEffects();
     if (this.#migrated === null) return;
@@ -274,13 +313,15 @@ export class Draft {
       if (blocked && fieldsOf(command).effect !== undefined) return tryAgain(BLOCKED_RETRY);
       const outcome = (ran[at] ?? blocked)?.outcome;
       const request = ran[at]?.task.subject ?? command;
-      const hasRun = outcome !== undefined && !(outcome.failure?.thrown instanceof EntryFull);
-      if (hasRun) commands.push(isRequest(request) ? request : null);
-      return hasRun ? answerOf(outcome) : tryAgain(0, 'the leader is busy');
+      if (outcome !== undefined && !isPostponed(outcome))
+        commands.push(isRequest(request) ? request : null);
+      // The entry has set aside only the room of this short answer for a command without a step.
+      const isLeftOut = outcome === undefined || (ran[at] === undefined && isPostponed(outcome));
+      return answerOf(isLeftOut ? failed(ENTRY_FULL) : outcome);
     });
     const change: unknown[] = [this.#context.time];
     for (const [name, value] of writes) change.push(name, value);
-    const isBehind = this.#timerWork >= MAX_TIMER_WORK;
+    const isBehind = this.#hasLeftTimers || this.#timerWork >= MAX_TIMER_WORK;
     return { commands, results, change, steps: this.steps, isBehind };
   }
 }

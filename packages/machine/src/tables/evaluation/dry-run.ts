@@ -9,9 +9,11 @@ import { FIELDS, type RowView } from '../rows/layout.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { entryIn, nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { BACKGROUND_TIME, capacityOf } from './draft.ts';
+import { isPostponed } from './answers.ts';
+import { capacityOf } from './draft.ts';
 import type { Outcome, Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
+import type { Job } from './time/job.ts';
 import { UniqueKeys } from './unique-keys.ts';
 
 const ROWS_PER_STEP = 500;
@@ -82,18 +84,15 @@ export class DryRun {
   }
 
   /** Tries some rows. Trying one twice does no harm, so a timeout loses nothing. */
-  step(maxBytes: number): void {
-    const next = (): Outcome | null => this.#tryNext(capacityOf(maxBytes, 1));
-    const { now } = this.#supervised.supervisor;
-    const end = now() + BACKGROUND_TIME;
-    let outcome: Outcome | null = null;
-    const isInTime = this.#supervised.inTime(() => {
-      for (let count = 0; count < ROWS_PER_STEP && this.hasWork && !outcome?.failure; count += 1) {
-        outcome = next();
-        if (now() >= end) return;
+  step(maxBytes: number, budget = Infinity): void {
+    let last = null as Outcome | null;
+    const timeout = this.#supervised.runJob(budget, null, (job) => {
+      for (let count = 0; count < ROWS_PER_STEP && this.hasWork && !last?.failure; count += 1) {
+        last = this.#tryNext(job, capacityOf(maxBytes, 1));
+        if (!job.hasBudget) return;
       }
     });
-    if (!isInTime && this.hasWork) outcome = this.#supervised.alone(() => next() ?? outcome!);
+    const outcome = timeout === null || isPostponed(timeout.outcome) ? last : timeout.outcome;
 
     if (outcome?.failure) {
       this.status = 'failed';
@@ -106,7 +105,7 @@ export class DryRun {
   }
 
   /** The scan comes first: under load, the written rows may never end. */
-  #tryNext(maxBytes: number): Outcome | null {
+  #tryNext(job: Job, maxBytes: number): Outcome | null {
     const [position] = this.#positions;
     const [written] = this.#written;
     const name = position
@@ -118,12 +117,13 @@ export class DryRun {
       return null;
     }
 
-    this.#task = this.#taskFor(name, position);
-    const outcome = this.#supervised.executor.run(this.#task, {
-      view: this.#applied,
-      maxBytes,
-      changedIndexes: NONE,
-    });
+    const task = this.#taskFor(name, position);
+    this.#task = task;
+    const { outcome } = job.run(task, () =>
+      this.#supervised.executor.run(task, { view: this.#applied, maxBytes, changedIndexes: NONE }),
+    );
+    // A hard stop could lose this failure, so the row must remain the next one.
+    if (outcome.failure !== null) return outcome;
     if (position === undefined) this.#written.delete(name);
     else position.from = `${name}\0`;
     if (position?.isFirstPass) this.rows += 1;

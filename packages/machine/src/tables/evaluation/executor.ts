@@ -72,6 +72,8 @@ export class Executor {
   readonly declarations: Declarations;
   /** Surrounds each task. The simulator seeds the clock and randomness here. */
   around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
+  /** A job sets this while it runs. */
+  isLate: Setting['isLate'];
   readonly #state: object;
   #running: Transaction | null = null;
   #catalog = { bytes: undefined as Uint8Array | undefined, decoded: decodeCatalog(undefined) };
@@ -100,13 +102,21 @@ export class Executor {
     surroundings: Surroundings,
     catalog = this.catalogOf(surroundings.view),
   ): Outcome {
-    const { declarations } = this;
+    const { declarations, isLate } = this;
     if (catalog.version > declarations.version) {
       const versions = `version ${declarations.version} met rows of version ${catalog.version}`;
       throw new MemberStopped('NEWER_MACHINE', `a handler of ${versions}: start the later version`);
     }
     const { view, maxBytes, changedIndexes } = surroundings;
-    const setting = { declarations, view, catalog, mode: task.mode, maxBytes, changedIndexes };
+    const setting = {
+      declarations,
+      view,
+      catalog,
+      mode: task.mode,
+      maxBytes,
+      changedIndexes,
+      isLate,
+    };
     return this.around(task, () => this.#transact(task, new Transaction(setting)));
   }
 
@@ -146,7 +156,7 @@ export class Executor {
     throw new TypeError('it returned a promise. Handlers must be synchronous');
   }
 
-  /** Ends the running transaction. A timeout skips `finally`, so this is called after one too. */
+  /** Ends the running transaction. A hard stop skips `finally`, so this is called after one too. */
   abort(): void {
     this.#running?.close();
     this.#running = null;

@@ -10,9 +10,10 @@ import { AFTER } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
 import { type Catalog, isIndexBuilt } from '../transactions/catalog.ts';
 import { entryIn, nameOfIndex, type TableDeclaration } from '../transactions/declarations.ts';
-import { BACKGROUND_TIME } from './draft.ts';
+import { isPostponed } from './answers.ts';
 import type { Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
+import type { Job } from './time/job.ts';
 
 /** docs/migrations.md states these two. */
 const SAMPLED_ROWS = 2000;
@@ -111,39 +112,39 @@ export class IndexCheck {
     return this.#tables.find((table) => (this.#scans.get(table)?.rows ?? Infinity) < SAMPLED_ROWS);
   }
 
-  step(): void {
+  step(budget = Infinity): void {
     const { supervisor } = this.#supervised;
-    const end = supervisor.now() + BACKGROUND_TIME;
     const { isUrgent } = this;
     const known = this.edited.size;
-    const isInTime = this.#supervised.inTime(() => {
+    const timeout = this.#supervised.runJob(budget, null, (job) => {
       for (let count = 0; count < ROWS_PER_STEP && this.hasWork; count += 1) {
-        this.#checkNext();
-        if (supervisor.now() >= end || isUrgent !== this.isUrgent) return;
+        this.#checkNext(job);
+        if (!job.hasBudget || isUrgent !== this.isUrgent) return;
       }
     });
-    this.#timeouts = isInTime ? 0 : this.#timeouts + 1;
+    if (timeout === null) this.#timeouts = 0;
+    else if (!isPostponed(timeout.outcome)) this.#timeouts += 1;
     if (this.edited.size > known) supervisor.onMigration?.();
   }
 
   /** It advances only after the check of a row, so a timeout skips none. */
-  #checkNext(): void {
+  #checkNext(job: Job): void {
     const [written] = this.#written;
     if (written !== undefined) {
-      this.#check(this.#findTable(written)!, written);
+      this.#check(job, this.#findTable(written)!, written);
       this.#written.delete(written);
       return;
     }
     const table = this.#findUnsampled() ?? this.#scans.keys().next().value!;
     const scan = this.#scans.get(table)!;
     const row = this.#applied.seek(scan.from, table.layout.rows + AFTER, false);
-    if (row === undefined || !this.#check(table, row)) this.#scans.delete(table);
+    if (row === undefined || !this.#check(job, table, row)) this.#scans.delete(table);
     scan.from = `${row}\0`;
     scan.rows += 1;
   }
 
   /** Returns false if the table has no index that needs a check. */
-  #check(table: TableDeclaration, row: string): boolean {
+  #check(job: Job, table: TableDeclaration, row: string): boolean {
     const { executor } = this.#supervised;
     const catalog = executor.catalogOf(this.#applied);
     const indexes = table.indexes.filter((index) => {
@@ -165,10 +166,20 @@ export class IndexCheck {
       }
     };
     // A function that throws for this row fails the commands that write it, which report that.
-    executor.run(
-      { kind: 'dry run', name: table.name, subject: id, time: 0, mode: 'read', run },
-      { view: this.#applied, maxBytes: Infinity, changedIndexes: NONE },
-      catalog,
+    const task: Task = {
+      kind: 'dry run',
+      name: table.name,
+      subject: id,
+      time: 0,
+      mode: 'read',
+      run,
+    };
+    job.run(task, () =>
+      executor.run(
+        task,
+        { view: this.#applied, maxBytes: Infinity, changedIndexes: NONE },
+        catalog,
+      ),
     );
     return true;
   }

@@ -9,13 +9,14 @@ import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
-import { EntryFull } from './answers.ts';
+import { isPostponed } from './answers.ts';
 import { Draft, type DraftContext, STAYS_DUE, type Step } from './draft.ts';
-import { failed, type Outcome, type Task } from './executor.ts';
+import { failed, type Task } from './executor.ts';
 import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';
+import { FairShare } from './time/fair-share.ts';
 
-/** In rows read and written. Further entries wait for the next turn, so that heartbeats go out. */
+/** In rows read and written. Further entries wait, since every member has to apply these. */
 const MAX_WORK = 5000;
 /** A timer or a migration that has failed is tried again after these ms, doubling. */
 const FIRST_RETRY = 1000;
@@ -23,6 +24,9 @@ const LAST_RETRY = 60_000;
 
 /** A timer that has run this often without a later deadline counts as failed. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
+
+/** After so many jobs without enough time for the timers, commands no longer wait for them. */
+const MAX_LATE_JOBS = 2;
 
 interface Retry {
   readonly task: Task;
@@ -45,6 +49,9 @@ export class Leader {
   readonly #retries = new Map<string, Retry>();
   /** For each timer that is due: its latest deadline, and its runs since that moved. */
   readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
+  readonly #share = new FairShare();
+  /** The jobs that have ended in a timer for lack of time, since the timers last caught up. */
+  #lateJobs = 0;
 
   constructor(supervised: Supervised, applied: AppliedRows) {
     this.#supervised = supervised;
@@ -56,12 +63,25 @@ export class Leader {
     return Math.min(this.#timersAt, this.#migrationAt, this.#keysAt ?? Infinity);
   }
 
+  usageOf(commands: readonly unknown[]): number {
+    const now = this.#supervised.supervisor.now();
+    return commands.reduce((most: number, one) => Math.max(most, this.#share.usageOf(one, now)), 0);
+  }
+
   evaluate(
     proposals: readonly (readonly unknown[])[],
-    { date, maxBytes, isFull, freeBytes, isRestored = false }: EvaluationContext,
+    {
+      date,
+      maxBytes,
+      isFull,
+      freeBytes,
+      isRestored = false,
+      budget = Infinity,
+      overdue = [],
+    }: EvaluationContext,
     changedIndexes: ReadonlySet<string>,
-  ): { entries: EvaluatedEntry[]; hasTimedOut: boolean } {
-    const { executor, supervisor } = this.#supervised;
+  ): { entries: EvaluatedEntry[] } {
+    const { executor } = this.#supervised;
     this.#time = Math.max(this.#time, this.#applied.head.date, date);
     const context = {
       view: this.#overlay,
@@ -73,46 +93,43 @@ export class Leader {
       isRestored: isRestored && this.#pending.length === 0,
       keysAt: this.#keysAt ?? Infinity,
       retryAt: (task) => this.#retries.get(keyOf(task))?.at ?? -Infinity,
-      now: supervisor.now,
+      areTimersSlow: this.#lateJobs >= MAX_LATE_JOBS,
     } satisfies DraftContext;
 
     const drafts: Draft[] = [];
-    const fill = (): void => {
+    const timeout = this.#supervised.runJob(budget, this.#share, (job) => {
       let work = 0;
-      for (const commands of proposals) {
+      for (const [at, commands] of proposals.entries()) {
         const draft = new Draft(context, commands, drafts.at(-1)?.dueAt ?? this.#timersAt);
         drafts.push(draft);
-        draft.fill();
+        draft.fill(job, overdue[at] === true);
         for (const { outcome } of draft.steps)
           work += 1 + outcome!.rowsRead + outcome!.writes.length;
-        // A migration notes its progress after the timeout, and no entry must come before that.
-        if (work >= MAX_WORK || draft.isMigrating) return;
+        // A migration notes its progress after the job, and no entry must come before that.
+        if (work >= MAX_WORK || draft.isMigrating || !job.hasBudget) return;
       }
-    };
-    const hasTimedOut = !this.#supervised.inTime(fill);
-    if (hasTimedOut) this.#recover(context, drafts);
-    drafts.at(-1)?.finish();
+    });
+    if (timeout !== null) {
+      // The overlay and the last draft may be half updated, so new ones take their place.
+      const steps = drafts.pop()?.steps ?? [];
+      this.#rebuild([...this.#pending, ...drafts.map(({ writes }) => writes)]);
+      const draft = new Draft(
+        { ...context, view: this.#overlay },
+        proposals[drafts.length]!,
+        -Infinity,
+      );
+      draft.adopt(steps, timeout);
+      drafts.push(draft);
+    }
+    const last = drafts.at(-1)!;
+    last.finish();
 
     const entries = drafts.map((draft) => this.#close(draft));
-    this.#timersAt = hasTimedOut ? -Infinity : drafts.at(-1)!.dueAt;
+    this.#timersAt = last.dueAt;
+    if (drafts.some(({ dueAt }) => dueAt > this.#time)) this.#lateJobs = 0;
+    if (last.hasLeftTimers && last.steps.at(-1)?.task.kind === 'timer') this.#lateJobs += 1;
     this.#schedule(drafts);
-    return { entries, hasTimedOut };
-  }
-
-  /** The step that was running may only have been the last of many, so it runs again alone. */
-  #recover(context: { view: Overlay }, drafts: readonly Draft[]): void {
-    const rebuild = (): void => {
-      this.#rebuild([...this.#pending, ...drafts.map(({ writes }) => writes)]);
-      context.view = this.#overlay;
-    };
-    rebuild();
-    const draft = drafts.at(-1);
-    const step = draft?.steps.at(-1);
-    if (step === undefined || step.outcome !== undefined) return;
-    const run = (): Outcome => draft!.run(step.task);
-    const outcome = step.task.kind === 'bookkeeping' ? run() : this.#supervised.alone(run);
-    step.outcome = draft!.judged(step.task, outcome);
-    rebuild();
+    return { entries };
   }
 
   #rebuild(entries: readonly (readonly Write[])[]): void {
@@ -133,7 +150,7 @@ export class Leader {
 
   #note({ task, outcome, milliseconds = 0 }: Step): void {
     const thrown = outcome!.failure?.thrown;
-    if (thrown instanceof EntryFull) return;
+    if (isPostponed(outcome!)) return;
     if (!(thrown instanceof IndexNotBuilt)) this.#supervised.report(task, outcome!, milliseconds);
     if (task.kind === 'command') return;
 
@@ -173,7 +190,7 @@ export class Leader {
     for (const { task, outcome } of drafts.flatMap(({ steps }) => steps)) {
       if (outcome!.failure === null || task.kind === 'command' || task.kind === 'migration')
         continue;
-      if (outcome!.failure.thrown instanceof EntryFull) continue;
+      if (isPostponed(outcome!)) continue;
       // Without its catalog no timer runs, so only the retry is due.
       this.#timersAt =
         task.kind === 'catalog' ? retryAt(task) : Math.min(this.#timersAt, retryAt(task));
@@ -208,6 +225,7 @@ export class Leader {
     this.discard(0);
     for (const { task } of this.#retries.values()) this.#supervised.recovered(task);
     this.#retries.clear();
+    this.#lateJobs = 0;
   }
 }
 

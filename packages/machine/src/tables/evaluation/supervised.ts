@@ -4,11 +4,13 @@
 import type { Supervisor, TransactionReport } from 'seedraft/replica';
 import { Rejection } from '../../rejection.ts';
 import { decodeKey } from '../rows/keys.ts';
-import { exceeded, SMALLER_STEPS } from '../transactions/limits.ts';
-import { describeThrown } from './answers.ts';
-import { BuiltInAnswer, type Executor, failed, type Outcome, type Task } from './executor.ts';
+import { describeThrown, Postponed } from './answers.ts';
+import { BuiltInAnswer, type Executor, type Outcome, type Task } from './executor.ts';
+import type { FairShare } from './time/fair-share.ts';
+import { Job, type Timed } from './time/job.ts';
+import { Timeouts } from './time/timeouts.ts';
 
-/** In the simulator and in tools nothing is timed. */
+/** Without a member, nothing is timed. */
 export const UNSUPERVISED: Supervisor = {
   timeout: Infinity,
   inTime(action) {
@@ -16,6 +18,7 @@ export const UNSUPERVISED: Supervisor = {
     return true;
   },
   now: () => 0,
+  cpuTime: () => 0,
   onTransaction() {},
   onRecovered() {},
   wake() {},
@@ -31,30 +34,26 @@ export class Supervised {
   readonly executor: Executor;
   supervisor = UNSUPERVISED;
   readonly #clearCaches: () => void;
+  readonly #timeouts = new Timeouts();
 
   constructor(executor: Executor, clearCaches: () => void) {
     this.executor = executor;
     this.#clearCaches = clearCaches;
   }
 
-  /** A timeout skips `finally`, and can strike in the middle of an update of a cache. */
-  inTime(action: () => void): boolean {
-    if (this.supervisor.inTime(action)) return true;
-    this.executor.abort();
-    this.#clearCaches();
-    return false;
-  }
-
-  /** Gives one task the whole time. */
-  alone(run: () => Outcome): Outcome {
-    let outcome: Outcome | undefined;
-    const isInTime = this.inTime(() => {
-      outcome = run();
-    });
-    const { timeout } = this.supervisor;
-    return isInTime
-      ? outcome!
-      : failed(exceeded(`it has not returned within ${timeout} ms. ${SMALLER_STEPS}`));
+  /**
+   * Returns null if `work` has returned. After a timeout it returns the failure of the task that
+   * was running, and the caller may keep only the results of the tasks that had ended.
+   */
+  runJob(budget: number, share: FairShare | null, work: (job: Job) => void): Timed | null {
+    const job = new Job(this.supervisor, this.#timeouts, budget);
+    const isStopped = !job.perform(this.executor, work);
+    if (isStopped) {
+      // A hard stop skips `finally`, and can strike in the middle of an update of a cache.
+      this.executor.abort();
+      this.#clearCaches();
+    }
+    return job.end(isStopped, share);
   }
 
   report(
@@ -62,7 +61,7 @@ export class Supervised {
     { returned, failure }: Outcome,
     milliseconds: number,
   ): void {
-    if (returned instanceof BuiltInAnswer) return;
+    if (returned instanceof BuiltInAnswer || failure?.thrown instanceof Postponed) return;
     if (failure === null) {
       const outcome = returned instanceof Rejection ? 'rejected' : 'ok';
       this.supervisor.onTransaction({ kind, name, milliseconds, outcome });

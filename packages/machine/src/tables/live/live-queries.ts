@@ -9,13 +9,14 @@ import { Hash64 } from 'seedraft/codec';
 import type { LiveQueries as Port } from 'seedraft/replica';
 import { type Answer, encodeAnswer, type Request } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
-import { answerOf } from '../evaluation/answers.ts';
-import { callTask } from '../evaluation/calls.ts';
-import type { Outcome, Surroundings, Task } from '../evaluation/executor.ts';
+import { answerOf, Postponed } from '../evaluation/answers.ts';
+import { type QueriedRows, QueryRun } from '../evaluation/query-run.ts';
 import type { Supervised } from '../evaluation/supervised.ts';
+import { FairShare } from '../evaluation/time/fair-share.ts';
 import type { LiveRequest } from '../operations.ts';
 import { exceeded } from '../transactions/limits.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
+import { keyOf, ownKeyOf, textOf } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
 
@@ -56,6 +57,8 @@ interface Subscriber {
 
 interface Query {
   key: string;
+  /** Whether a run has shown that it belongs to one caller. */
+  isOwn: boolean;
   readonly subscribers: Set<Subscriber>;
   reads: ReadSet;
 }
@@ -64,14 +67,7 @@ interface Run {
   readonly query: Query;
   readonly first: Subscriber;
   readonly view: RecordingView;
-  readonly task: Task;
-  readonly uses: { time: boolean; caller: boolean };
-  outcome?: Outcome;
-  milliseconds?: number;
-}
-
-export interface Rows extends Omit<Surroundings, 'maxBytes'> {
-  readonly date: number;
+  readonly run: QueryRun;
 }
 
 const hash = new Hash64();
@@ -79,18 +75,19 @@ const hash = new Hash64();
 export class LiveQueries implements Port {
   size = 0;
   readonly #supervised: Supervised;
-  readonly #rows: () => Rows;
+  readonly #rows: () => QueriedRows;
   readonly #queries = new Map<string, Query>();
   readonly #readers = new Readers<Query>();
   /** In the order in which they are to run. */
   readonly #outdated = new Set<Query>();
   readonly #timed = new Set<Query>();
+  readonly #share = new FairShare();
   #timedAt = 0;
   /** New subscribers, until this member has applied their index; and the lowest of those. */
   readonly #waiting = new Map<Subscriber, Answer | null>();
   #waitingFor = Infinity;
 
-  constructor(supervised: Supervised, rows: () => Rows) {
+  constructor(supervised: Supervised, rows: () => QueriedRows) {
     this.#supervised = supervised;
     this.#rows = rows;
   }
@@ -140,31 +137,37 @@ export class LiveQueries implements Port {
     return this.#outdated.size > 0 || this.#waitingFor <= index;
   }
 
-  run(index: number): number {
-    const { now } = this.#supervised.supervisor;
+  run(index: number, budget = Infinity): number {
+    const { executor, supervisor } = this.#supervised;
+    const { now } = supervisor;
     const began = now();
     if (this.#waitingFor <= index) this.#admit(index);
     if (this.#outdated.size === 0) return 0;
 
     const rows = this.#rows();
     const runs: Run[] = [];
-    const isInTime = this.#supervised.inTime(() => {
+    const timeout = this.#supervised.runJob(budget, this.#share, (job) => {
       let work = 0;
-      for (const query of this.#outdated) {
-        const run = this.#prepare(query, rows);
-        runs.push(run);
-        this.#execute(run, rows);
-        const { rowsRead, answer } = run.outcome!;
+      for (const query of this.#share.inOrder(this.#outdated, payerOf, began)) {
+        const [first] = query.subscribers;
+        const run = new QueryRun(executor.spec, first!.request, rows.date);
+        const view = new RecordingView(rows.view);
+        runs.push({ query, first: first!, view, run });
+        run.result = job.run(
+          run.task,
+          () => executor.run(run.task, { ...rows, view }),
+          payerOf(query),
+        );
+        const { rowsRead, answer } = run.result.outcome;
         work += WORK_OF_RUN + rowsRead + query.subscribers.size * workToSend(answer);
-        if (work >= MAX_WORK) return;
+        if (work >= MAX_WORK || !job.hasBudget) return;
       }
     });
-    // The one that was running may only have been the last of many.
-    const last = runs.at(-1);
-    if (!isInTime && last !== undefined)
-      last.outcome ??= this.#supervised.alone(() => this.#execute(last, rows));
 
-    for (const run of runs) this.#publish(run, index);
+    for (const one of runs) {
+      one.run.result ??= timeout;
+      this.#publish(one, index);
+    }
     return now() - began;
   }
 
@@ -178,7 +181,7 @@ export class LiveQueries implements Port {
       }
       this.#waiting.delete(subscriber);
       if (refusal === null) {
-        const own = ownKeyOf(subscriber);
+        const own = ownKeyOf(subscriber.request);
         this.#join(subscriber, this.#queries.has(own) ? own : keyOf(subscriber.request.call));
       } else {
         this.size -= 1;
@@ -187,44 +190,22 @@ export class LiveQueries implements Port {
     }
   }
 
-  #prepare(query: Query, { view, date }: Rows): Run {
-    const [first] = query.subscribers;
-    const uses = { time: false, caller: false };
-    const task = callTask(this.#supervised.executor.spec, 'query', first!.request, {
-      get time(): number {
-        uses.time = true;
-        return date;
-      },
-      onCallerRead() {
-        uses.caller = true;
-      },
-    });
-    return { query, first: first!, view: new RecordingView(view), task, uses };
-  }
-
-  #execute(run: Run, { changedIndexes }: Rows): Outcome {
-    const { executor, supervisor } = this.#supervised;
-    const began = supervisor.now();
-    run.outcome = executor.run(run.task, { view: run.view, maxBytes: Infinity, changedIndexes });
-    run.milliseconds = supervisor.now() - began;
-    return run.outcome;
-  }
-
-  #publish(
-    { query, first, view, task, uses, outcome, milliseconds = 0 }: Run,
-    index: number,
-  ): void {
+  #publish({ query, first, view, run }: Run, index: number): void {
+    const { outcome, milliseconds } = run.result!;
+    const thrown = outcome.failure?.thrown;
+    // It stays outdated. With a longer wait, its subscribers are told to read again after that.
+    if (thrown instanceof Postponed && thrown.delay === 0) return;
     if (query.subscribers.size === 0) return;
     this.#outdated.delete(query);
     this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? MAX_READS : FEW_READS));
-    if (uses.time) this.#timed.add(query);
+    if (run.readsTime) this.#timed.add(query);
     else this.#timed.delete(query);
-    if (uses.caller) this.#keepOnly(query, first);
+    if (run.readsCaller) this.#keepOnly(query, first);
     // It has read the catalog, which changes once the index is built.
-    if (outcome!.failure?.thrown instanceof IndexNotBuilt) return;
+    if (thrown instanceof IndexNotBuilt) return;
 
-    this.#supervised.report(task, outcome!, milliseconds);
-    const answer = answerOf(outcome!);
+    this.#supervised.report(run.task, outcome, milliseconds);
+    const answer = answerOf(outcome);
     const { hi, lo } = hash
       .reset()
       .bytes(answer[0])
@@ -248,7 +229,8 @@ export class LiveQueries implements Port {
 
   /** Makes the query that of one caller. If the caller has one already, all subscribers move. */
   #keepOnly(query: Query, first: Subscriber): void {
-    const key = ownKeyOf(first);
+    const key = ownKeyOf(first.request);
+    query.isOwn = true;
     if (query.key === key) return;
     const isKept = !this.#queries.has(key);
     if (isKept) {
@@ -259,12 +241,17 @@ export class LiveQueries implements Port {
     for (const subscriber of query.subscribers) {
       if (isKept && subscriber.caller === first.caller) continue;
       this.#leave(subscriber);
-      this.#join(subscriber, ownKeyOf(subscriber));
+      this.#join(subscriber, ownKeyOf(subscriber.request));
     }
   }
 
   #join(subscriber: Subscriber, key: string): void {
-    const query = this.#queries.get(key) ?? { key, subscribers: new Set(), reads: NO_READS };
+    const query = this.#queries.get(key) ?? {
+      key,
+      isOwn: false,
+      subscribers: new Set(),
+      reads: NO_READS,
+    };
     this.#queries.set(key, query);
     query.subscribers.add(subscriber);
     subscriber.query = query;
@@ -294,13 +281,8 @@ export class LiveQueries implements Port {
 
 const workToSend = (answer: Answer | null): number => 1 + ((answer?.[0].length ?? 0) >> 10);
 
-const textOf = (bytes: Uint8Array | undefined): string =>
-  bytes === undefined
-    ? ''
-    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-
-/** The lengths keep a client from spelling another caller's key with its name or input. */
-const keyOf = ([name, input]: Request): string =>
-  `${name.length} ${input?.length} ${name}${textOf(input)}`;
-
-const ownKeyOf = ({ request, caller }: Subscriber): string => `${keyOf(request.call)} ${caller}`;
+/** A shared query must not wait because of whoever happens to be its first subscriber. */
+function payerOf({ subscribers, isOwn }: Query): unknown {
+  const [first] = subscribers;
+  return isOwn || subscribers.size === 1 ? first!.request : first!.request.call;
+}

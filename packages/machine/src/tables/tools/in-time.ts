@@ -2,7 +2,7 @@
 import type { Supervisor } from 'seedraft/replica';
 import { SnapshotError } from '../../snapshot.ts';
 
-export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime'>;
+export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;
 
 /** Setting a timeout costs more than converting a row, so this many share one. */
 const ITEMS_PER_TIMEOUT = 20;

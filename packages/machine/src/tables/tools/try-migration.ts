@@ -6,6 +6,9 @@ import type { TableMachine } from '../machine.ts';
 import type { TimeLimit } from './in-time.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
 
+/** The rows of these ms share one timeout, so that each has nearly all of it. */
+const BUDGET = 20;
+
 export interface TriedMigration {
   /** The rows of the tables that have an index or a migration. */
   readonly rows: number;
@@ -36,7 +39,7 @@ export function tryMigration(
   const supervised = new Supervised(executor, () => rows.rewind());
   supervised.supervisor = { ...supervised.supervisor, ...limit, onTransaction };
   const dryRun = new DryRun(supervised, rows);
-  while (dryRun.hasWork) dryRun.step(maxBytes);
+  while (dryRun.hasWork) dryRun.step(maxBytes, BUDGET);
 
   const { tables, fields } = executor.catalogOf(rows);
   const { declarations } = executor;

@@ -10,6 +10,7 @@ export const exceeded = (message: string): Rejection<'LIMIT_EXCEEDED', string> =
   reject('LIMIT_EXCEEDED', message);
 
 export const SMALLER_STEPS = 'Do the work in several calls, each with a range or a limit';
+export const TIME_IS_OVER = exceeded(`it has reached its time limit. ${SMALLER_STEPS}`);
 export const READS_TOO_MANY = exceeded(`it reads more than 50,000 rows. ${SMALLER_STEPS}`);
 export const READS_TOO_MUCH = exceeded(`it reads more than 32 MiB. ${SMALLER_STEPS}`);
 export const CHANGES_TOO_MANY = exceeded(`it changes more than 10,000 rows. ${SMALLER_STEPS}`);

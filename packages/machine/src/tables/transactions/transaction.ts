@@ -22,6 +22,8 @@ export interface Setting {
   readonly maxBytes: number;
   /** The indexes for which this code computes other entries than the rows have. */
   readonly changedIndexes: ReadonlySet<string>;
+  /** Whether its deadline has passed. Each use of the state then throws. */
+  readonly isLate?: (() => boolean) | undefined;
 }
 
 export interface Change {
@@ -56,6 +58,7 @@ export class Transaction {
 
   table(declaration: TableDeclaration): TableRows {
     this.assertOpen();
+    this.#assertInTime();
     let rows = this.#tables.get(declaration);
     if (rows === undefined) {
       rows = new TableRows(this, declaration);
@@ -67,6 +70,7 @@ export class Transaction {
   /** The fields of the state that are no tables. One that is not stored has its initial value. */
   fields(): Fields {
     this.assertOpen();
+    this.#assertInTime();
     if (this.#fields !== null) return this.#fields.value;
     const { version, migrations, fields, initialFields } = this.setting.declarations;
     const bytes = this.read(FIELDS);
@@ -105,12 +109,17 @@ export class Transaction {
 
   seek(from: string, before: string, isReverse: boolean): string | undefined {
     this.assertOpen();
+    this.#assertInTime();
     return this.#guarded(() => (this.#scratch ?? this.setting.view).seek(from, before, isReverse));
   }
 
   /** The first name in a range as it was before this transaction. */
   seekStored(from: string, before: string): string | undefined {
     return this.#guarded(() => this.setting.view.seek(from, before, false));
+  }
+
+  #assertInTime(): void {
+    if (this.setting.isLate?.()) this.fail(limits.TIME_IS_OVER);
   }
 
   #guarded<T>(read: () => T): T {

@@ -21,6 +21,7 @@ import { DrawnCalls, type Menu } from './drawn-calls.ts';
 import { inputsOf } from './inputs/inputs.ts';
 import { KeyedCalls, type Sending } from './keyed-calls.ts';
 import type { Progress } from './progress.ts';
+import { hadNoTime } from './tables/slow-handlers.ts';
 import {
   inputFromJson,
   inputToJson,
@@ -118,6 +119,8 @@ export function userWorkload(
           if (f === EMPTY_READ.f) return;
           const input = inputFromJson(spec, f, json);
           const returned = outputFromJson(output);
+          // As with a request that was lost, there is nothing to learn.
+          if (hadNoTime(returned)) return;
           const ending =
             returned instanceof Rejection ? { rejection: returned } : { result: returned };
           client.learn?.({ f, input, ...ending });

@@ -8,6 +8,7 @@ import { type Backlog, type LiveClient, msg, ref, violated } from '#simulator';
 import { showReturned, showSent } from '../view.ts';
 import type { LiveResults } from './live-results.ts';
 import { isSameAnswer } from './same.ts';
+import { isTimeout } from './slow-handlers.ts';
 import type { Version } from './version.ts';
 
 interface Parts {
@@ -83,7 +84,7 @@ export class LiveClients {
     const target = lastIndex();
     const isBehind = ({ call, taken }: Reader): boolean => {
       if (taken === null) return true;
-      if (taken.index >= target) return false;
+      if (taken.index >= target || isTimeout(taken.value)) return false;
       const { answer, isVolatile } = results.at(lastIndex(), versions[0]!, call);
       return !isVolatile && !isSameAnswer(answer, taken.value);
     };
@@ -126,7 +127,9 @@ class Reader {
       this.#cancel = null;
       const taken = this.#query.take();
       if (taken === undefined) return;
-      check(taken);
+      // A rejection ends the live query of a real client.
+      if (isTimeout(taken.value)) this.stop();
+      else check(taken);
       this.taken = taken;
     };
     this.name = `the live query ${showSent(call.call, call)} of client ${client}`;

@@ -9,13 +9,13 @@ import {
   type EffectsRequest,
   type EntryWithSteps,
   encodeAnswer,
-  type HandlerContext,
   IndexNotBuilt,
   isCall,
   type Outcome,
   type Request,
   TableMachine,
   type Task,
+  TIME_IS_OVER,
   UNSUPERVISED,
 } from '#machine';
 import type { DatedTimers, HostedMachine, MachineHost } from '#simulator';
@@ -23,6 +23,7 @@ import { EMPTY_READ } from '../workload.ts';
 import type { Effects, Place } from './effects.ts';
 import type { LiveResults } from './live-results.ts';
 import type { Ran, TableReference } from './reference.ts';
+import { SlowHandlers } from './slow-handlers.ts';
 import { Subscribers } from './subscribers.ts';
 import { checkUniqueIndexes } from './unique-indexes.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
@@ -33,12 +34,15 @@ const NUMBER_BYTES = 8;
  */
 const RETRY = { index: 1_000, failure: 60_000 };
 
+const NOTHING = { answer: encodeAnswer(null), readsTime: false };
 const RESUME: EffectsRequest = { effects: ['resume'] };
 
 interface Parts {
   readonly reference: TableReference;
   readonly effects: Effects;
   readonly results: LiveResults;
+  /** Counts the tasks of all members that have taken time. */
+  readonly slowTasks: { checks: number };
 }
 
 export class TableMember extends TableMachine implements DatedTimers, HostedMachine {
@@ -47,6 +51,8 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #subscribers: Subscribers;
   /** Set before it takes any step. */
   #host!: MachineHost;
+  #slow: SlowHandlers | undefined;
+  readonly #slowTasks: Parts['slowTasks'];
   #isResuming = false;
   readonly #version: Version;
   /** The tasks of the running evaluation or query. */
@@ -55,20 +61,22 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   /** Until this date, timers that are due may be waiting. */
   #retriesUntil = -Infinity;
 
-  constructor({ reference, effects, results }: Parts, version: Version) {
+  constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
     super(version.spec, version.spec.state());
     this.#reference = reference;
     this.#effects = effects;
     this.#version = version;
+    this.#slowTasks = slowTasks;
     this.#subscribers = new Subscribers({
       name: () => this.#host.name,
       resultAt: (index, call) => results.at(index, version, call, this.#changedIndexes),
       suspect: () => this.#checkQueries(),
     });
     this.effects.perform = (run, done) => effects.perform(run, this.#place, done);
-    this.executor.around = (task, run) => this.#around(task, run);
+    this.executor.around = (task, run) =>
+      this.#slow?.around(task, () => this.#around(task, run)) ?? this.#around(task, run);
 
-    const { evaluate, write, live, effects: runner } = this.evaluation;
+    const { evaluate, query, write, live, effects: runner } = this.evaluation;
     const checked: Partial<Evaluation> = {
       evaluate: (proposals, context) => {
         this.#maxBytes = context.maxBytes - NUMBER_BYTES;
@@ -77,6 +85,17 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
         const entries = evaluated.entries.map((entry) => this.#numbered(entry as EntryWithSteps));
         this.#ran.clear();
         return { ...evaluated, entries };
+      },
+      query: (waiting, budget) => {
+        this.#maxBytes = Infinity;
+        const isEmpty = waiting.map((one) => (one.query as Request)[0] === EMPTY_READ.f);
+        const answered = query(
+          waiting.filter((_, at) => !isEmpty[at]),
+          budget,
+        ).values();
+        this.#checkQueries();
+        this.#ran.clear();
+        return isEmpty.map((is) => (is ? NOTHING : answered.next().value!));
       },
       write: (numbered, index) => {
         const [number, change] = numbered as [number, unknown];
@@ -96,13 +115,15 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     };
     Object.assign(this.evaluation, checked);
     const runLive = live.run.bind(live);
-    live.run = (index) => this.#runLive(index, runLive);
+    live.run = (index, budget) => this.#runLive(index, () => runLive(index, budget));
   }
 
   connect(host: MachineHost): void {
     this.#host = host;
+    this.#slow = host.time && new SlowHandlers(host.name, host.time, this.#slowTasks);
     this.evaluation.supervise({
       ...UNSUPERVISED,
+      ...this.#slow?.supervisor,
       wake: () => host.wake(),
       propose: (command, done) => host.propose(command, done),
     });
@@ -145,10 +166,10 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     };
   }
 
-  #runLive(index: number, run: (index: number) => number): number {
+  #runLive(index: number, run: () => number): number {
     this.#maxBytes = Infinity;
     this.#subscribers.beforeRun();
-    const milliseconds = run(index);
+    const milliseconds = run();
     if ([...this.#ran.values()].some(({ outcome }) => outcome.failure)) this.#checkQueries();
     this.#subscribers.afterRun(index, [...this.#ran.keys()]);
     if (!this.evaluation.live.isDue(index)) this.#subscribers.settle(index);
@@ -186,19 +207,11 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     return this.#reference.untilFarDeadline();
   }
 
-  override query(query: unknown, context: HandlerContext): Answer {
-    if ((query as Request)[0] === EMPTY_READ.f) return encodeAnswer(null);
-    this.#maxBytes = Infinity;
-    const answer = super.query(query, context);
-    this.#checkQueries();
-    this.#ran.clear();
-    return answer;
-  }
-
   #around(task: Task, run: () => Outcome): Outcome {
     const reference = this.#reference;
     const seed = reference.seedOf(task, this.rows.head.index);
     const outcome = reference.guarded(task, () => this.#version.around(task, seed, run));
+    if (outcome.failure?.thrown === TIME_IS_OVER) return outcome;
     if (task.kind === 'dry run') {
       const check = this.evaluation.indexes.check();
       if (check?.edited.size) reference.checkIndexes(this.#version, this.rows.head.index);
@@ -223,7 +236,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const number = this.#reference.evaluated({
       version: this.#version,
       steps: entry.steps.map(({ task, outcome }) => ({
-        ran: this.#ran.get(task)!,
+        ran: this.#ran.get(task) ?? { ...NO_CONDITIONS, task, outcome: outcome!, hadNoTime: true },
         kept: outcome!,
       })),
       results: entry.results as Answer[],

@@ -23,6 +23,7 @@ import {
   outputToJson,
 } from '../view.ts';
 import { seeded } from './seeded.ts';
+import { hadNoTime } from './slow-handlers.ts';
 import type { EntryInput, Moment } from './timeline.ts';
 
 /** A model need not know the messages of these. */
@@ -61,7 +62,10 @@ function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, 
 export function withEntries(spec: Spec, model: Model | null, hasNotRun: HasNotRun): Model {
   const isVoid = (operation: Operation): boolean => {
     const returned = operation.output === undefined ? null : outputFromJson(operation.output);
-    return inputOf(operation).isVoid ?? (returned instanceof Rejection && hasNotRun(returned.code));
+    return (
+      inputOf(operation).isVoid ??
+      (returned instanceof Rejection && (hasNotRun(returned.code) || hadNoTime(returned)))
+    );
   };
   const isLogged = (operation: Operation): boolean => {
     const { logged } = inputOf(operation);

@@ -17,13 +17,13 @@ import {
   deadlineTask,
   decodeAnswer,
   decodeKey,
-  EntryFull,
   FIELDS,
   IndexNotBuilt,
   inputOf,
   isRequest,
   layoutOf,
   type Outcome,
+  Postponed,
   parseInput,
   Rejection,
   type Request,
@@ -54,6 +54,7 @@ import { readLast } from './read-last.ts';
 import { CommittedRows, stateOf } from './rows.ts';
 import { isSameAnswer, isSameBytes, isSameWrites } from './same.ts';
 import type { Seed, Seeds } from './seeded.ts';
+import { hadNoTime } from './slow-handlers.ts';
 import { type Timeline, textOf } from './timeline.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from './version.ts';
 
@@ -61,6 +62,8 @@ import { type Conditions, NO_CONDITIONS, type Version } from './version.ts';
 export interface Ran extends Conditions {
   readonly task: Task;
   readonly outcome: Outcome;
+  /** It was held back, or has met a timeout, so there is no run to repeat. */
+  readonly hadNoTime?: true;
 }
 
 /** An entry as its leader has evaluated it. */
@@ -268,7 +271,8 @@ export class TableReference {
         : null;
     const isOrdinary =
       thrown instanceof IndexNotBuilt ||
-      thrown instanceof EntryFull ||
+      thrown instanceof Postponed ||
+      hadNoTime(thrown) ||
       isStateLimit(thrown) ||
       isOfOtherVersion(version, task) ||
       (isCall && thrown instanceof Rejection && limit === null);
@@ -374,6 +378,7 @@ export class TableReference {
 
   /** Runs a member's task on the committed rows at a position, and compares the outcomes. */
   #repeat(version: Version, ran: Ran, position: number): void {
+    if (ran.hadNoTime) return;
     const { task } = ran;
     const view = this.#rows.at(position);
     const rowsVersion = version.executor.catalogOf(view).version;
@@ -455,9 +460,13 @@ export class TableReference {
     ) {
       for (const name of version.executor.declarations.fields) progress.migrated(name);
     }
-    if (task.kind !== 'command' || isBuiltIn(task) || kept.failure?.thrown instanceof EntryFull)
-      return;
-    const isUnrun = kept.returned instanceof BuiltInAnswer || isOfOtherVersion(version, task);
+    if (task.kind !== 'command' || isBuiltIn(task)) return;
+    const thrown = kept.failure?.thrown;
+    const isUnrun =
+      thrown instanceof Postponed ||
+      hadNoTime(thrown) ||
+      kept.returned instanceof BuiltInAnswer ||
+      isOfOtherVersion(version, task);
     const [request, answer] = [task.subject as Request, answerOf(kept)];
     timeline.command({
       request,
@@ -564,7 +573,7 @@ const named = (operation: string, { isEarlier }: Version): string =>
 
 /** It has changed nothing, and is sent again. */
 const isPutOff = ({ failure }: Outcome): boolean =>
-  failure?.thrown instanceof EntryFull || failure?.thrown instanceof IndexNotBuilt;
+  failure?.thrown instanceof Postponed || failure?.thrown instanceof IndexNotBuilt;
 
 /** It runs none of the user's code, and writes only the built-in tables. */
 const isBuiltIn = ({ kind, subject }: Task): boolean =>

@@ -36,6 +36,7 @@ export function tableRuns(
     const progress = new Progress(spec, isSwitch ? spec.migrations.keys() : []);
     const [randomness, seeds] = [new Randomness(root), new Seeds(root)];
     const timeline = new Timeline(spec, seeds);
+    const slowTasks = { checks: 0 };
     const keys = new Keys();
     const effects: Effects = new Effects({
       randomness,
@@ -63,7 +64,10 @@ export function tableRuns(
       lastIndex: () => reference.headAt(Infinity).index,
     });
     const start = (version: Version): TableMember =>
-      reference.start(version, () => new TableMember({ reference, effects, results }, version));
+      reference.start(
+        version,
+        () => new TableMember({ reference, effects, results, slowTasks }, version),
+      );
 
     return {
       machine: () => start(current),
@@ -79,7 +83,12 @@ export function tableRuns(
         heal: () => effects.heal(),
         effects: () => effects.backlog(),
         liveQueries: () => clients.backlog(),
-        checks: () => ({ S30: effects.checks, S31: keys.checks, S32: clients.checks }),
+        checks: () => ({
+          S30: effects.checks,
+          S31: keys.checks,
+          S32: clients.checks,
+          S33: slowTasks.checks,
+        }),
       },
     };
   };

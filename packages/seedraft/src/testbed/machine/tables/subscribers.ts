@@ -7,6 +7,7 @@ import { BrokenRule, msg, ref } from '#simulator';
 import { showRequest, showReturned, showSent } from '../view.ts';
 import type { LiveResult } from './live-results.ts';
 import { isSameAnswer } from './same.ts';
+import { isTimeout } from './slow-handlers.ts';
 import { textOf } from './timeline.ts';
 
 interface Subscriber {
@@ -69,6 +70,8 @@ export class Subscribers {
     this.#sent = [];
     for (const [subscriber, answer] of sent) {
       subscriber.sent = answer;
+      subscriber.isOutdated ||= isTimeout(answer);
+      if (isTimeout(answer)) continue;
       const expected = this.#member.resultAt(index, subscriber.call).answer;
       if (isSameAnswer(answer, expected)) continue;
       this.#member.suspect();
@@ -95,6 +98,8 @@ export class Subscribers {
     this.#due.clear();
     for (const subscriber of this.#all) {
       if (!subscriber.isOutdated || subscriber.call.after > index) continue;
+      // Its client ends this watch.
+      if (subscriber.sent !== null && isTimeout(subscriber.sent)) continue;
       const known = this.#member.resultAt(index, subscriber.call);
       const { answer, isVolatile } = known;
       const { sent } = subscriber;

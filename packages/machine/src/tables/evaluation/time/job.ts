@@ -1,0 +1,121 @@
+/**
+ * The tasks that share one hard stop, since Node starts a thread for each. The first timeout ends
+ * the job.
+ */
+import type { Supervisor } from 'seedraft/replica';
+import { Postponed } from '../answers.ts';
+import { type Executor, failed, type Outcome, type Task } from '../executor.ts';
+import type { FairShare } from './fair-share.ts';
+import type { Timeouts } from './timeouts.ts';
+
+export interface Timed {
+  readonly outcome: Outcome;
+  readonly milliseconds: number;
+}
+
+interface Attempt {
+  readonly task: Task;
+  readonly operation: unknown;
+  readonly began: number;
+  /** It stays undefined at a timeout. */
+  milliseconds: number | undefined;
+}
+
+/** This leaves the work of a job whose task has met its deadline. */
+const DEADLINE = new Error('a task has met its deadline');
+/** Quicker tasks are charged only if together they use up the budget, in ms. */
+const MIN_CHARGE = 1;
+
+export class Job {
+  readonly #supervisor: Supervisor;
+  readonly #timeouts: Timeouts;
+  readonly #budget: number;
+  readonly #limit: number;
+  readonly #began: number;
+  readonly #cpuTimeBefore: number;
+  readonly #attempts: Attempt[] = [];
+  #deadline = Infinity;
+  #isLate = false;
+  /** When the latest task has ended, in ms since the job began. */
+  #elapsed = 0;
+
+  constructor(supervisor: Supervisor, timeouts: Timeouts, budget: number) {
+    this.#supervisor = supervisor;
+    this.#timeouts = timeouts;
+    this.#budget = budget;
+    this.#limit = supervisor.timeout;
+    this.#began = supervisor.now();
+    this.#cpuTimeBefore = supervisor.cpuTime();
+    timeouts.forgetOld(this.#began);
+  }
+
+  /** Whether a further query, entry or row may begin. */
+  get hasBudget(): boolean {
+    return this.#elapsed < this.#budget;
+  }
+
+  /** An entry may go on beyond the budget, since the commands that it leaves out are sent again. */
+  get mayContinueEntry(): boolean {
+    return this.#elapsed < this.#limit / 2;
+  }
+
+  /** Returns false after a hard stop. */
+  perform(executor: Executor, work: (job: Job) => void): boolean {
+    executor.isLate = () => {
+      this.#isLate ||= this.#supervisor.now() >= this.#deadline;
+      return this.#isLate;
+    };
+    try {
+      return this.#supervisor.inTime(() => {
+        try {
+          work(this);
+        } catch (thrown) {
+          if (thrown !== DEADLINE) throw thrown;
+        }
+      });
+    } finally {
+      executor.isLate = undefined;
+    }
+  }
+
+  /** `operation` is the command or query whose owner pays. At a timeout, this does not return. */
+  run(task: Task, execute: () => Outcome, operation?: unknown): Timed {
+    const { now } = this.#supervisor;
+    const began = now();
+    const held = this.#timeouts.whyHeld(task, operation, began);
+    if (held !== null) return { outcome: failed(held), milliseconds: 0 };
+
+    const attempt: Attempt = { task, operation, began, milliseconds: undefined };
+    this.#attempts.push(attempt);
+    this.#deadline = task.kind === 'bookkeeping' ? Infinity : began + this.#limit;
+    const outcome = execute();
+    if (this.#isLate) throw DEADLINE;
+    const milliseconds = now() - began;
+    attempt.milliseconds = milliseconds;
+    this.#elapsed = began + milliseconds - this.#began;
+    return { outcome, milliseconds };
+  }
+
+  /** Returns the failure of the task that was running at a timeout, and otherwise null. */
+  end(isStopped: boolean, share: FairShare | null): Timed | null {
+    const now = this.#supervisor.now();
+    for (const { task, operation, began, milliseconds } of this.#attempts) {
+      if (milliseconds !== undefined) this.#timeouts.onReturned(task, operation);
+      const used = milliseconds ?? now - began;
+      if (used >= MIN_CHARGE || !this.hasBudget) share?.charge(operation, used, now);
+    }
+    if (!isStopped && !this.#isLate) return null;
+
+    const last = this.#attempts.at(-1);
+    if (last === undefined || last.milliseconds !== undefined)
+      return { outcome: failed(new Postponed('the member was delayed')), milliseconds: 0 };
+    const { task, operation, began } = last;
+    // Reading the CPU time takes a system call, so the earlier tasks count with all their time.
+    const cpuTime = Math.max(
+      0,
+      this.#supervisor.cpuTime() - this.#cpuTimeBefore - (began - this.#began),
+    );
+    const thrown = this.#timeouts.judge({ task, operation, limit: this.#limit, cpuTime, now });
+    return { outcome: failed(thrown), milliseconds: now - began };
+  }
+}

@@ -1,0 +1,28 @@
+/** Whose time a command or query takes: its caller's, or without one its operation's. */
+import { checkedBy, isRequest } from '../../../protocol.ts';
+import { decodeWritten } from '../../../values/cbor.ts';
+import { fieldsOf } from '../../operations.ts';
+
+/** A client can send a name of any length. */
+const MAX_NAME_LENGTH = 200;
+
+/** A call that waits is asked for its owner in each turn. */
+const callers = new WeakMap<Uint8Array, string>();
+
+/** Returns '' for the requests of operators and members, which never wait for others. */
+export function ownerOf(operation: unknown): string {
+  const { caller, call } = fieldsOf(operation);
+  if (caller === undefined) {
+    const request = call ?? checkedBy(operation) ?? operation;
+    return isRequest(request) ? `operation ${request[0].slice(0, MAX_NAME_LENGTH)}` : '';
+  }
+  let owner = callers.get(caller);
+  if (owner === undefined) {
+    const id = (decodeWritten(caller) as { readonly id?: unknown } | null)?.id;
+    owner = `caller ${typeof id} ${String(id)}`;
+    callers.set(caller, owner);
+  }
+  return owner;
+}
+
+export const isCaller = (owner: string): boolean => owner.startsWith('caller ');

@@ -1,0 +1,15 @@
+/** Live queries with the same key can share a run. */
+import type { Request } from '../../protocol.ts';
+import type { Call } from '../operations.ts';
+
+export const textOf = (bytes: Uint8Array | undefined): string =>
+  bytes === undefined
+    ? ''
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+
+/** The lengths keep a client from spelling another caller's key with its name or input. */
+export const keyOf = ([name, input]: Request): string =>
+  `${name.length} ${input?.length} ${name}${textOf(input)}`;
+
+/** This is the key of a query that reads its caller. */
+export const ownKeyOf = ({ call, caller }: Call): string => `${keyOf(call)} ${textOf(caller)}`;

@@ -1,0 +1,82 @@
+/**
+ * The user's code shares a thread with Raft, so it gets a budget of time. Once that is spent, all
+ * of it waits until the member has handled its messages, and then another kind of work goes first.
+ */
+import type { RaftConfig } from 'seedraft/core';
+
+/** One kind of work that runs the user's code. */
+export interface Work {
+  isDue(): boolean;
+  run(): void;
+}
+
+/** In ms. */
+const MAX_BUDGET = 20;
+/** The budget is smaller where 20 ms would be a large part of the election timeout. */
+const SHARE_OF_ELECTION_TIMEOUT = 1 / 16;
+/** Each ms without the user's code gives back this many of the budget. */
+const REFILL_RATE = 8;
+
+export class Budget {
+  /** Whether the user's code has to wait for a later tick. */
+  isSpent = false;
+  /** When the next tick is needed, on the local clock. */
+  dueAt = Infinity;
+  readonly #size: number;
+  readonly #maxPause: number;
+  readonly #now: () => number;
+  /** These are the ms that were used as of `#since`. */
+  #used = 0;
+  #since = 0;
+  #isPausing = false;
+
+  /** `now` also advances during an input, which the local clock does not. */
+  constructor({ electionTimeoutMin, heartbeatInterval }: RaftConfig, now: () => number) {
+    this.#size = Math.min(MAX_BUDGET, SHARE_OF_ELECTION_TIMEOUT * electionTimeoutMin);
+    this.#maxPause = heartbeatInterval;
+    this.#now = now;
+  }
+
+  /** The ms that are left for the work that is running. */
+  get left(): number {
+    return this.#size - this.#used - (this.#now() - this.#since);
+  }
+
+  /** Runs the work that is due. The one that spends the budget moves to the end of `queue`. */
+  spendOn(queue: Work[], at: number): boolean {
+    if (this.isSpent) return false;
+    let hasRun = false;
+    for (const work of queue) {
+      if (!work.isDue()) continue;
+      hasRun = true;
+      this.#advance(-REFILL_RATE);
+      work.run();
+      this.#advance(1);
+      if (this.#used < this.#size) continue;
+      this.isSpent = true;
+      this.dueAt = at;
+      queue.push(...queue.splice(queue.indexOf(work), 1));
+      break;
+    }
+    return hasRun;
+  }
+
+  #advance(rate: number): void {
+    const now = this.#now();
+    this.#used = Math.max(0, this.#used + rate * (now - this.#since));
+    this.#since = now;
+  }
+
+  /**
+   * One tick begins the pause, and a later one ends it. A driver ticks once in a turn, so the
+   * heartbeats of the first have gone out by the second.
+   */
+  onTick(at: number): void {
+    if (at < this.dueAt) return;
+    this.#isPausing = !this.#isPausing;
+    this.isSpent = this.#isPausing;
+    const pause = Math.max(1, Math.min(Math.floor(this.#used / REFILL_RATE), this.#maxPause));
+    this.dueAt = this.#isPausing ? at + pause : Infinity;
+    this.#used = 0;
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * The handlers of a definition with tables take time: within their limit, while the host pauses, up
+ * to their deadline, or until a hard stop. Must stay recoverable: only the call that has used up
+ * its time fails, no row is lost, and the leader stays.
+ */
+import { z } from 'zod';
+import { described, type FaultWorld } from '../engine/fault.ts';
+import { UserMistake } from '../engine/stop-reason.ts';
+import { ratio } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
+import { defineFault, together } from './define.ts';
+import { names, resolve, target } from './target.ts';
+
+const KINDS = ['duration', 'pause', 'deadline', 'stop'] as const;
+
+const EFFECTS = {
+  duration: 'takes long, within its limit',
+  pause: 'is paused beyond its limit',
+  deadline: 'reaches its deadline',
+  stop: 'is stopped in an endless loop',
+};
+
+export const slowHandlers = defineFault({
+  name: 'slow-handlers',
+  group: 'process',
+  summary: 'with tables: handlers take long, are paused, or exceed their time limit',
+  schema: z.strictObject({
+    kind: z.enum(KINDS).default('duration'),
+    target: target().default('all'),
+    share: ratio().default(100_000),
+  }),
+  subject: 'kind',
+  variants: KINDS,
+  window: [500_000, 3_000_000],
+  draw: (draw, variant) => ({
+    kind: variant as (typeof KINDS)[number],
+    target: draw.pick('target', ['all', 'all', 'leader']),
+    share: draw.pick('share', [20_000, 100_000, 500_000]),
+  }),
+  inject(world: FaultWorld, { kind, target: word, share }, draw) {
+    if (
+      world.slowHandlers === undefined ||
+      world.members.some(({ machine }) => machine && !machine.evaluation)
+    )
+      throw new UserMistake(
+        'slow-handlers needs a definition with tables: use the fault slow instead',
+      );
+    const members = resolve(world, word, draw);
+    if (members.length === 0) return null;
+
+    let hasStruck = false;
+    const onStruck = world.postponed((name: string) => {
+      if (!hasStruck)
+        world.report('slow-handlers', msg`a handler of ${{ name }} ${EFFECTS[kind]}`, [
+          `slow-handlers:${kind}`,
+        ]);
+      hasStruck = true;
+    });
+    return {
+      ...described(
+        msg`${share / 10_000} % of the handlers of ${names(members)} are to be slow (${kind})`,
+      ),
+      isPending: true,
+      classes: [],
+      heal: together(members.map(({ id }) => world.slowHandlers!(id, { kind, share, onStruck }))),
+    };
+  },
+});

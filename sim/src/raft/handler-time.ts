@@ -1,0 +1,54 @@
+/** The time that the handlers of a member take in one boot, and the check S33.budget. */
+import type { HandlerFault } from '../engine/fault.ts';
+import type { HandlerTime } from '../machine/application.ts';
+import type { Micros } from '../time/clock.ts';
+import type { Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
+import type { MemberWorld, SimMember } from './member.ts';
+
+export class MemberHandlerTime implements HandlerTime {
+  readonly #member: SimMember;
+  readonly #world: MemberWorld;
+  /** In this period the member has only run handlers, and has had no tick. */
+  #busySince: Micros = 0;
+  #busyUntil: Micros = 0;
+
+  constructor(member: SimMember, world: MemberWorld) {
+    this.#member = member;
+    this.#world = world;
+  }
+
+  get electionTimeout(): number {
+    return this.#member.settings.electionTimeoutMin;
+  }
+
+  get faults(): ReadonlySet<HandlerFault> {
+    return this.#member.handlerFaults;
+  }
+
+  get random(): Stream {
+    return this.#world.randomness.stream('handlers', this.#member.id);
+  }
+
+  now(): number {
+    return Math.max(this.#world.now, this.#busyUntil) / 1000;
+  }
+
+  spend(milliseconds: number): void {
+    const [member, { now }] = [this.#member, this.#world];
+    if (now > this.#busyUntil) this.#busySince = now;
+    this.#busyUntil = Math.max(now, this.#busyUntil) + Math.ceil(1000 * milliseconds);
+    member.busyUntil = Math.max(member.busyUntil, this.#busyUntil);
+  }
+
+  onTick(): void {
+    const busy = (this.#busyUntil - this.#busySince) / 1000;
+    this.#busySince = this.#busyUntil;
+    if (busy < this.electionTimeout) return;
+    throw violated(
+      'S33.budget',
+      msg`${this.#member} has run handlers for ${busy} ms without a look at its timers, and its election timeout is ${this.electionTimeout} ms`,
+    );
+  }
+}

@@ -1,0 +1,52 @@
+/** Bugs in how a member shares its time among handlers, and in what it does after a timeout. */
+import type { ProgramMutant } from '../mutant.ts';
+
+const file = 'test/machine/slow-handlers.sim.test.ts';
+const EVALUATION = 'packages/machine/src/tables/evaluation';
+const PAUSE = { file, name: 'a pause fails no call, and holds nobody back' };
+
+export const HANDLERS: readonly ProgramMutant[] = [
+  {
+    id: 'NO-BUDGET',
+    title: 'a member runs all handlers that wait before it looks at its timers (S33.budget)',
+    file: 'packages/replica/src/evaluation/budget.ts',
+    find: '    this.#maxPause = heartbeatInterval;',
+    replace: '    this.#maxPause = this.#size = heartbeatInterval * Infinity;',
+    test: { file, name: 'handlers within their limit only make calls slow' },
+  },
+  {
+    id: 'OVERLAY-LOST',
+    title: 'the overlay after a hard stop lacks the entries that are not applied',
+    file: `${EVALUATION}/leader.ts`,
+    find: 'this.#rebuild([...this.#pending, ...drafts',
+    replace: 'this.#rebuild([...drafts',
+    test: { file, name: 'a hard stop fails its call, and holds its caller back' },
+  },
+  {
+    id: 'CODEC-KEPT',
+    title: 'the codec is used again after a hard stop',
+    file: 'packages/machine/src/values/cbor-x.ts',
+    find: '  idle = null;\n',
+    replace: '  idle ??= codec;\n',
+    test: {
+      file: 'test/tables/hard-stops.system.test.ts',
+      name: '600 stops leave all rows and keys as the answers say',
+    },
+  },
+  {
+    id: 'PAUSE-STORED',
+    title: 'the answer to a paused command is stored under its idempotency key (S31.answer)',
+    file: `${EVALUATION}/bookkeeping.ts`,
+    find: 'thrown instanceof Postponed ||',
+    replace: "(thrown instanceof Postponed && !thrown.reason.includes('delayed')) ||",
+    test: PAUSE,
+  },
+  {
+    id: 'PAUSE-BLAMED',
+    title: 'a handler fails for a pause of its host (S33.blame)',
+    file: `${EVALUATION}/time/timeouts.ts`,
+    find: 'cpuTime >= OWN_FAULT_SHARE * limit',
+    replace: 'cpuTime + limit >= OWN_FAULT_SHARE * limit',
+    test: PAUSE,
+  },
+];
