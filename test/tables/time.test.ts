@@ -2,7 +2,7 @@
  * Proves, with clocks that the handlers advance, who pays for a slow handler and for a slow host.
  */
 import { defineMachine, table } from 'seedraft';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { encodeRequest } from '#machine';
 import { callerOf } from '../../packages/machine/src/tables/callers.ts';
 import { Alone, handlers, resultOf } from './alone.ts';
@@ -95,6 +95,18 @@ describe('the deadline', () => {
       expect(alone.failures).toEqual([expect.stringContaining('within 100 ms')]);
     },
   );
+
+  test('does not replace the answer that a key has stored', () => {
+    const { alone, work, refusal } = start();
+    const keyed = { ...by('ada', 'add'), key: ['', 'k'] };
+    alone.send(keyed);
+    vi.spyOn(alone.machine.executor, 'around').mockImplementationOnce(
+      (_, run) => work(100) ?? run(),
+    );
+    expect(refusal(keyed)).toEqual(['TRY_AGAIN', 0]);
+    alone.clock += 200;
+    expect(alone.send(keyed)).toBe(1);
+  });
 
   test('counts from the beginning of each task', () => {
     expect(

@@ -9,6 +9,8 @@
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { isOfEffects } from '../built-in/effects.ts';
+import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
+import { reading } from '../built-in/tables.ts';
 import { fieldsOf } from '../operations.ts';
 import { AFTER } from '../rows/keys.ts';
 import type { Write } from '../rows/layout.ts';
@@ -149,7 +151,7 @@ export class Draft {
       this.steps.push(step);
       this.#end(
         step,
-        outcome ?? this.#judged(task, timeout.outcome),
+        outcome ?? this.#timedOut(task, timeout.outcome),
         outcome ? milliseconds : timeout.milliseconds,
       );
     }
@@ -157,6 +159,15 @@ export class Draft {
     const last = steps.at(-1)?.task;
     if (last?.kind === 'migration')
       this.#migrated = { record: recordOf(this.#catalog, last.name)!, isAtEnd: false };
+  }
+
+  /**
+   * A command whose key was used has taken effect before, so it must not be said to have failed.
+   */
+  #timedOut(task: Task, outcome: Outcome): Outcome {
+    const { call } = task;
+    const isRepeat = hasKey(call) && answerForKey(reading(this.#context.view), call) !== undefined;
+    return isRepeat ? failed(ENTRY_FULL) : this.#judged(task, outcome);
   }
 
   #pauseEffects(): void {
