@@ -300,3 +300,50 @@ test('a class gets the body as its command or query, and null for an empty one',
     query: 0,
   });
 });
+
+describe('before the body', () => {
+  const MIB = 1 << 20;
+  const upload = (server, body, headers) =>
+    server.send('POST /commands/add', body, { 'content-length': MIB, ...headers });
+
+  test('a request without a valid token is refused', async () => {
+    const server = new MachineServer(TABLES, MIB);
+    server.roles.clear();
+    const statuses = [];
+    for (const headers of [{}, bearer('nobody'), bearer('unchecked'), bearer('ada')])
+      statuses.push((await upload(server, ' ', headers)).status);
+    expect(statuses).toEqual([401, 401, 503, NaN]);
+  });
+
+  test.each([
+    ['Bearer Bearer ada', 401],
+    ['Bearer: ada', 401],
+    ['ada', 401],
+    ['bearer  ada', 200],
+    ['Bearer', 200],
+    ['Basic YTpi', 200],
+  ])('an open port answers "Authorization: %s" with %i', async (authorization, status) => {
+    const response = await new MachineServer(TABLES).send('POST /commands/sign', '', {
+      authorization,
+    });
+    expect([response.status, response.text.includes('malformed')]).toEqual([
+      status,
+      status === 401,
+    ]);
+  });
+
+  test('beyond 64 MiB the oldest large upload is refused, and one that has ended frees its room', async () => {
+    const server = new MachineServer(TABLES, MIB);
+    const uploads = [await upload(server, ' ')];
+    const begin = async (count) => {
+      for (let n = 0; n < count; n += 1) uploads.push(await upload(server, ' '.repeat(MIB - 1)));
+    };
+    await begin(65);
+    uploads[63].push('1');
+    uploads[64].destroy();
+    await server.run();
+    await begin(2);
+    const answered = uploads.flatMap(({ status }, at) => (status ? [`${at}: ${status}`] : []));
+    expect(answered).toEqual(['1: 503', '63: 200']);
+  });
+});

@@ -68,7 +68,7 @@ export class MachineServer {
   replies = [];
   warnings = [];
 
-  constructor(definition) {
+  constructor(definition, maxRequestBytes = 10_000) {
     vi.useFakeTimers({
       toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'],
     });
@@ -81,7 +81,7 @@ export class MachineServer {
       this.cluster.replica(1).watches.begin(query, { onChange, onLost }).cancel;
     this.dialect = machineHttp(this.cluster.member(1).machine, {
       gateway: this.gateway,
-      limits: { maxRequestBytes: 10_000, idle: 0, stall: 0 },
+      limits: { maxRequestBytes, idle: 0, stall: 0 },
       gate: { admit: () => true },
       origins: [],
       access: (token) => this.roles.get(token) ?? 'none',
@@ -118,7 +118,7 @@ export class MachineServer {
    */
   async send(line, input = '', headers = {}) {
     const body = typeof input === 'string' ? input : JSON.stringify(input);
-    const fields = Object.entries({ ...headers, 'content-length': Buffer.byteLength(body) });
+    const fields = Object.entries({ 'content-length': Buffer.byteLength(body), ...headers });
     const connection = new Connection();
     this.dialect.accept(connection);
     connection.push(

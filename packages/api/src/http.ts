@@ -13,6 +13,7 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { type Body, HttpBodies } from './http-bodies.ts';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
 import { corsHeaders, isPreflight, validateOrigin } from './origin.ts';
@@ -49,10 +50,20 @@ export interface HttpAnswer {
   readonly stream?: (response: ServerResponse) => void;
 }
 
+/** The role that a service gives to a token, and the function that answers its request. */
+export interface Identified extends Pick<HttpService, 'answer'> {
+  readonly access: Access;
+}
+
 export interface HttpService {
-  /** Must not reject, whatever the client sent. */
+  /** Must not reject, whatever the client sent. With the role `none`, the body is left out. */
   answer(request: HttpRequest): Promise<HttpAnswer>;
-  /** Formats an error for this protocol. The status is 400, 403, 408, 413, 429, 431, 500 or 503. */
+  /** Checks a token that is not an operator's, before the body is read. */
+  identify?(token: string): Promise<Identified>;
+  /**
+   * Formats an error for this protocol. The status is 400, 401, 403, 408, 413, 429, 431, 500 or
+   * 503.
+   */
   error(status: number, code: string, message: string): HttpAnswer;
   /** Takes over the socket and returns null, or returns a refusal. */
   upgrade?(
@@ -71,6 +82,7 @@ export function json(status: number, value: unknown, headers?: HttpAnswer['heade
   return { status, type, body: JSON.stringify(value), ...(headers && { headers }) };
 }
 
+const NO_BODY = Buffer.alloc(0);
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
 const CHECK_EVERY_MS = 1000;
@@ -103,6 +115,7 @@ export class HttpDialect implements Dialect {
   readonly #context: HttpContext;
   readonly #service: HttpService;
   readonly #server: Server;
+  readonly #bodies: HttpBodies;
   readonly #queue = new HttpRequestQueue();
   /** Connections whose request has arrived completely and is being executed. */
   readonly #busy = new Set<Duplex>();
@@ -113,6 +126,7 @@ export class HttpDialect implements Dialect {
   constructor(context: HttpContext, service: HttpService) {
     this.#context = context;
     this.#service = service;
+    this.#bodies = new HttpBodies(context.limits.maxRequestBytes);
     const { idle, stall } = context.limits;
     this.#server = createServer(
       {
@@ -171,6 +185,7 @@ export class HttpDialect implements Dialect {
       } catch (thrown) {
         result = this.#service.error(500, 'INTERNAL', String(thrown));
       }
+      this.#bodies.release(request);
       this.#send(request, response, result);
     });
     this.#open -= 1;
@@ -189,15 +204,26 @@ export class HttpDialect implements Dialect {
     if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
 
-    const body = await readBody(request, limits.maxRequestBytes);
-    if (body === 'too large') {
-      const message = `A request has at most ${limits.maxRequestBytes} bytes.`;
-      return this.#service.error(413, 'TOO_LARGE', message);
+    const length = Number(request.headers['content-length'] ?? 0);
+    if (length > limits.maxRequestBytes) return this.#refuseBody('too large');
+
+    const { token, isMalformed } = credentialsOf(request);
+    const role = this.#context.access(token);
+    if (role === 'none' && isMalformed) {
+      const message =
+        'The Authorization header is malformed. Send the word Bearer once, a space, and the token.';
+      return this.#service.error(401, 'UNAUTHORIZED', message);
     }
+    const identified =
+      role === 'none' && token !== '' ? await this.#service.identify?.(token) : undefined;
+    const access = identified?.access ?? role;
+
+    // A request without a body is read to its end in any case, which keeps its connection usable.
+    const hasBody = length > 0 || request.headers['transfer-encoding'] !== undefined;
+    const body = access === 'none' && hasBody ? NO_BODY : await this.#bodies.read(request);
+    if (typeof body === 'string') return this.#refuseBody(body);
     // A socket that is no longer writable has already been answered with a timeout.
-    if (body === 'aborted' || !request.socket.writable) {
-      return this.#service.error(400, 'ABORTED', 'The request ended early.');
-    }
+    if (!request.socket.writable) return this.#refuseBody('aborted');
 
     const target = readTarget(request.url ?? '/');
     if (target === null) {
@@ -210,14 +236,14 @@ export class HttpDialect implements Dialect {
 
     this.#busy.add(request.socket);
     try {
-      return await this.#service.answer({
+      return await (identified ?? this.#service).answer({
         method: request.method ?? 'GET',
         scheme: 'encrypted' in request.socket ? 'https' : 'http',
         ...target,
         contentType: request.headers['content-type'] ?? '',
         body,
-        access: this.#accessOf(request),
-        token: tokenOf(request),
+        access,
+        token,
         headers: request.headers,
       });
     } finally {
@@ -225,8 +251,13 @@ export class HttpDialect implements Dialect {
     }
   }
 
-  #accessOf(request: IncomingMessage): Access {
-    return this.#context.access(tokenOf(request));
+  #refuseBody(reason: Exclude<Body, Buffer>): HttpAnswer {
+    const service = this.#service;
+    if (reason === 'aborted') return service.error(400, 'ABORTED', 'The request ended early.');
+    if (reason === 'no room')
+      return service.error(503, 'OVERLOADED', 'Too many large requests are under way: try again.');
+    const message = `A request has at most ${this.#context.limits.maxRequestBytes} bytes.`;
+    return service.error(413, 'TOO_LARGE', message);
   }
 
   #send(request: IncomingMessage, response: ServerResponse, result: HttpAnswer): void {
@@ -267,7 +298,12 @@ export class HttpDialect implements Dialect {
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
     const originError = validateOrigin(request.headers, this.#context.origins);
     if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
-    return this.#service.upgrade(request, socket, head, this.#accessOf(request));
+    return this.#service.upgrade(
+      request,
+      socket,
+      head,
+      this.#context.access(credentialsOf(request).token),
+    );
   }
 
   #overloaded(): HttpAnswer {
@@ -286,8 +322,15 @@ export class HttpDialect implements Dialect {
   }
 }
 
-const tokenOf = ({ headers }: IncomingMessage): string =>
-  /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1] ?? '';
+/** No header, an empty token, or a scheme that a browser sends by itself for a proxy's login. */
+const NO_TOKEN = /^(|Bearer|(Basic|Digest|Negotiate|NTLM) .*)$/i;
+
+/** A malformed header yields a token that nobody has, so that its request is not anonymous. */
+function credentialsOf({ headers }: IncomingMessage): { token: string; isMalformed: boolean } {
+  const { authorization = '' } = headers;
+  const token = NO_TOKEN.test(authorization) ? '' : /^Bearer +(\S+)$/i.exec(authorization)?.[1];
+  return { token: token ?? '\n', isMalformed: token === undefined };
+}
 
 /** Ends a response that was sent early, once the request has ended or after LINGER_MS. */
 function endAfterRequest(request: IncomingMessage, response: ServerResponse): void {
@@ -318,25 +361,6 @@ const CLIENT_ERRORS: Readonly<Record<string, readonly [number, string]>> = {
 function rawAnswer({ status, type = 'text/plain; charset=utf-8', body }: HttpAnswer): string {
   const length = Buffer.byteLength(body);
   return `HTTP/1.1 ${status} Error\r\ncontent-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
-}
-
-async function readBody(
-  request: IncomingMessage,
-  maxBytes: number,
-): Promise<Buffer | 'too large' | 'aborted'> {
-  if (Number(request.headers['content-length'] ?? 0) > maxBytes) return 'too large';
-  const parts: Buffer[] = [];
-  let length = 0;
-  try {
-    for await (const part of request.iterator({ destroyOnReturn: false })) {
-      length += (part as Buffer).length;
-      if (length > maxBytes) return 'too large';
-      parts.push(part as Buffer);
-    }
-  } catch {
-    return 'aborted';
-  }
-  return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }
 
 /**

@@ -3,7 +3,7 @@
  * JSON.
  */
 import { createHash } from 'node:crypto';
-import type { StateMachine } from 'seedraft/replica';
+import type { Refusal, StateMachine } from 'seedraft/replica';
 import {
   type Call,
   type Caller,
@@ -14,7 +14,14 @@ import {
   TableMachine,
 } from '#machine';
 import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
-import { type HttpAnswer, type HttpContext, HttpDialect, type HttpRequest, json } from '../http.ts';
+import {
+  type HttpAnswer,
+  type HttpContext,
+  HttpDialect,
+  type HttpRequest,
+  type Identified,
+  json,
+} from '../http.ts';
 import type { Dialect } from '../listener.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
 import { ask, describeError, error, Failure, refused, resultBody } from './answers.ts';
@@ -46,31 +53,35 @@ export function machineHttp(machine: StateMachine, context: Context): Dialect {
   );
   let warnsOfKeys = !hasTables;
 
-  async function answer(request: HttpRequest): Promise<HttpAnswer> {
+  async function answer(
+    request: HttpRequest,
+    caller: Caller | Refusal | null,
+  ): Promise<HttpAnswer> {
     if (warnsOfKeys && request.headers['idempotency-key'] !== undefined) {
       warnsOfKeys = false;
       context.warn(
         `A request has an Idempotency-Key, which is ignored: ${needsTables('idempotency keys')}.`,
       );
     }
-    // An operator's token never reaches the definition.
-    const isCallers =
-      hasTables && machine.spec.caller && request.access === 'none' && request.token !== '';
-    if (!isCallers) return route(request, null);
-    const caller = await machine.callers.of(request.token);
-    if ('code' in caller) throw refused(caller.code, caller.reason);
+    try {
+      if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
+      return await route(request, caller);
+    } catch (thrown) {
+      const { status, body } = describeError(thrown, hasTables);
+      return status === 503 && isFromEventSource(request) ? errorStream(body) : json(status, body);
+    }
+  }
+
+  async function identify(token: string): Promise<Identified> {
+    const caller = hasTables && machine.spec.caller ? await machine.callers.of(token) : null;
     // This port has nothing but the machine's operations.
-    return route({ ...request, access: 'write' }, caller);
+    const access = caller === null || 'code' in caller ? 'none' : 'write';
+    return { access, answer: (request) => answer(request, caller) };
   }
 
   return new HttpDialect(context, {
-    answer: (request) =>
-      answer(request).catch((thrown) => {
-        const { status, body } = describeError(thrown, hasTables);
-        return status === 503 && isFromEventSource(request)
-          ? errorStream(body)
-          : json(status, body);
-      }),
+    answer: (request) => answer(request, null),
+    identify,
     error,
     drainUpgraded: async () => streams?.endAll(),
   });

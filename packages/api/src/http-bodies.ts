@@ -1,0 +1,65 @@
+/**
+ * Reads the bodies of one port's requests, and bounds their sum. Above the bound, the oldest
+ * unfinished uploads are refused, so that clients which stall cannot keep others out.
+ */
+import type { IncomingMessage } from 'node:http';
+import { ByteQueue } from './byte-queue.ts';
+
+const MAX_ALL_BYTES = 64 << 20;
+/** Bodies up to this size are never refused. The limit of connections bounds their sum. */
+const SMALL_BYTES = 16 << 10;
+
+export type Body = Buffer | 'too large' | 'aborted' | 'no room';
+
+export class HttpBodies {
+  readonly #maxBytes: number;
+  /** The sizes of the large bodies, until their requests are answered. */
+  readonly #sizes = new Map<IncomingMessage, number>();
+  /** The functions that end the unfinished ones among them, oldest first. */
+  readonly #unfinished = new Set<(body: Body) => void>();
+  #total = 0;
+
+  /** `maxBytes` is the limit for one body. */
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** A body that is returned counts until `release` is called. */
+  read(request: IncomingMessage): Promise<Body> {
+    if (request.destroyed) return Promise.resolve('aborted');
+    return new Promise((resolve) => {
+      const received = new ByteQueue();
+      const end = (body: Body): void => {
+        request.off('data', onData).off('end', onEnd).off('close', onClose);
+        this.#unfinished.delete(end);
+        if (typeof body === 'string') this.release(request);
+        resolve(body);
+      };
+      const onData = (part: Buffer): void => {
+        received.append(part);
+        if (received.length > this.#maxBytes) end('too large');
+        else if (received.length > SMALL_BYTES) {
+          this.#unfinished.add(end);
+          this.#count(request, received.length);
+        }
+      };
+      const onEnd = (): void => end(received.view);
+      const onClose = (): void => end('aborted');
+      request.on('data', onData).on('end', onEnd).on('close', onClose);
+    });
+  }
+
+  release(request: IncomingMessage): void {
+    this.#total -= this.#sizes.get(request) ?? 0;
+    this.#sizes.delete(request);
+  }
+
+  #count(request: IncomingMessage, size: number): void {
+    this.#total += size - (this.#sizes.get(request) ?? 0);
+    this.#sizes.set(request, size);
+    for (const end of this.#unfinished) {
+      if (this.#total <= Math.max(MAX_ALL_BYTES, this.#maxBytes)) return;
+      end('no room');
+    }
+  }
+}
