@@ -30,12 +30,35 @@ test('an integer is kept if it comes back as it was written, and otherwise refus
   );
 });
 
-test.each(['1e400', '1e-400', '-1E+400', `1${'0'.repeat(400)}`, '9007199254740993'])(
-  '%s is refused',
-  (text) => {
-    expect(parseJson(text)).toMatchObject({ ok: false, code: 'BAD_VALUE' });
-  },
-);
+test.each([
+  '1e400',
+  '1e-400',
+  '-1E+400',
+  `1${'0'.repeat(400)}`,
+  '9007199254740993',
+  '9007199254740993.00',
+  '-9007199254740993.5',
+  '9.007199254740993e15',
+  '90071992547409930E-1',
+])('%s is refused', (text) => {
+  expect(parseJson(text)).toMatchObject({ ok: false, code: 'BAD_VALUE' });
+});
+
+test.each([
+  ['9007199254740992.00', false],
+  ['1.0E23', false],
+  ['9.9999999999999992e+22', false],
+  ['0.10000000000000001', false],
+  ['-0.00000000000000000e5', false],
+  ['1234567890123456.78', true],
+  [`0.${'3'.repeat(101)}`, true],
+])('%s is accepted; reported as rounded: %s', (text, isRounded) => {
+  expect(parseJson(text)).toEqual({
+    ok: true,
+    value: Number(text),
+    ...(isRounded && { rounded: text }),
+  });
+});
 
 test('bytes are accepted if they are valid UTF-8', () => {
   fc.assert(

@@ -13,7 +13,12 @@ import type { KvValue } from 'seedraft/kv';
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?/g;
 
 export type ParsedJson =
-  | { readonly ok: true; readonly value: KvValue }
+  | {
+      readonly ok: true;
+      readonly value: KvValue;
+      /** The first fraction that has more digits than a double keeps, as it was written. */
+      readonly rounded?: string;
+    }
   | {
       readonly ok: false;
       readonly code: 'NOT_JSON' | 'BAD_VALUE' | 'BAD_REQUEST';
@@ -31,8 +36,10 @@ export function parseJson(text: string): ParsedJson {
     return { ok: false, code: 'NOT_JSON', message };
   }
 
-  const token = text.match(TOKENS)?.find(wouldChange);
-  if (token === undefined) return { ok: true, value };
+  const inexact = text.match(TOKENS)?.filter(isInexact) ?? [];
+  if (inexact.length === 0) return { ok: true, value };
+  const token = inexact.find((one) => !isRoundedFraction(one));
+  if (token === undefined) return { ok: true, value, rounded: inexact[0]! };
   const message = `The number ${token.slice(0, 32)} cannot be stored exactly: send it as a string.`;
   return { ok: false, code: 'BAD_VALUE', message, readable: value };
 }
@@ -48,12 +55,30 @@ export function parseJsonBytes(bytes: Buffer): ParsedJson {
   return { ok: false, code: 'BAD_REQUEST', message, ...(readable !== undefined && { readable }) };
 }
 
-/** Whether storing the token would change it. Rounding a fraction to a double does not count. */
-function wouldChange(token: string): boolean {
-  if (token.startsWith('"')) return false;
-  if (/[.eE]/.test(token)) {
-    const number = Number(token);
-    return number === 0 ? /^[^eE]*[1-9]/.test(token) : !Number.isFinite(number);
-  }
-  return token.length > 15 && String(Number(token)) !== token;
+/** The most digits that `toPrecision` gives. */
+const MAX_PRECISION = 100;
+
+/** Whether the token is a number that a double does not keep as it was written. */
+function isInexact(token: string): boolean {
+  if (token.startsWith('"') || (token.length <= 15 && !/[eE]/.test(token))) return false;
+  const number = Number(token);
+  if (String(number) === token) return false;
+  if (!/[.eE]/.test(token) || !Number.isFinite(number)) return true;
+
+  const digits = significantDigits(token);
+  if (digits === significantDigits(String(number))) return false;
+  // Other languages print a double with more digits than it needs, such as 0.10000000000000001.
+  return (
+    digits.length > MAX_PRECISION || digits !== significantDigits(number.toPrecision(digits.length))
+  );
+}
+
+/** From the first digit that is not 0 to the last one, without the exponent. */
+const significantDigits = (token: string): string =>
+  /[1-9](?:\d*[1-9])?/.exec(token.replace(/\.|[eE].*/g, ''))?.[0] ?? '';
+
+/** Whether an inexact number has lost only digits behind its decimal point. */
+function isRoundedFraction(token: string): boolean {
+  const size = Math.abs(Number(token));
+  return size > 0 && size <= Number.MAX_SAFE_INTEGER;
 }

@@ -2,7 +2,7 @@
  * Checks the structure of CBOR from a client before cbor-x decodes it. The decoder trusts lengths,
  * recurses without a limit, and knows tags that build regular expressions and cycles.
  */
-import { MAX_BIGINT_BYTES, MAX_DEPTH } from './kinds.ts';
+import { MAX_BIGINT_BYTES, MAX_IMPORT_DEPTH } from './kinds.ts';
 import { RECORD_TAG, TEXT_TAG } from './tags.ts';
 
 const BYTES = 2;
@@ -26,7 +26,7 @@ export function isSafeCbor(bytes: Uint8Array): boolean {
 /** Returns the position after the item that begins at `from`, or -1 if it is not safe. */
 function endOfItem(bytes: Uint8Array, from: number, depth: number, maxBytes: number): number {
   // A level of a value takes two here if it has a tag, and so does a string.
-  if (from >= bytes.length || depth > 2 * MAX_DEPTH + 1) return -1;
+  if (from >= bytes.length || depth > 2 * MAX_IMPORT_DEPTH + 1) return -1;
   const major = bytes[from]! >> 5;
   const short = bytes[from]! & 31;
   if (short > 27) return -1;

@@ -4,7 +4,13 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isWellFormed } from 'seedraft/codec';
-import { MAX_BIGINT_BYTES, MAX_DEPTH, propertyStep, TYPED_ARRAYS } from './kinds.ts';
+import {
+  MAX_BIGINT_BYTES,
+  MAX_DEPTH,
+  MAX_IMPORT_DEPTH,
+  propertyStep,
+  TYPED_ARRAYS,
+} from './kinds.ts';
 
 /** Leaves room for the levels that a state or a result puts around an input. */
 const MAX_INPUT_DEPTH = 256;
@@ -59,7 +65,7 @@ interface Problem {
 
 /**
  * Throws UnstorableError, whose path begins with `shownRoot()` or `root`, unless the value is
- * storable. Anything but a `state`, a `result` and `details` counts as an input.
+ * storable. Anything but a `state`, a `result`, `details` and imported `rows` counts as an input.
  */
 export function assertStorable(value: unknown, root: string, shownRoot?: () => string): Traits {
   const walk = new Walk(root);
@@ -103,8 +109,8 @@ class Walk implements Traits {
 
   constructor(root: string) {
     this.#isState = root === 'state';
-    this.#maxDepth =
-      this.#isState || root === 'result' || root === 'details' ? MAX_DEPTH : MAX_INPUT_DEPTH;
+    if (this.#isState || root === 'result' || root === 'details') this.#maxDepth = MAX_DEPTH;
+    else this.#maxDepth = root === 'rows' ? MAX_IMPORT_DEPTH : MAX_INPUT_DEPTH;
   }
 
   get expandedLength(): number {

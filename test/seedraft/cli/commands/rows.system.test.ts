@@ -37,6 +37,33 @@ test('rows come from a file, standard input or a named pipe', async () => {
   expect(await text('rows export empty')).toBe('');
 });
 
+test('rows of the greatest depth come back as they were imported', async () => {
+  const { text, write, refuses } = await terminalWithMember({ machine });
+  const nested = (key, open, close, levels = 512) =>
+    `{"key":${key},"row":${open.repeat(levels)}{"$bigint":"${2n ** 70n}"}${close.repeat(levels)}}\n`;
+  const rows =
+    nested(1, '{"a":', '}') + nested(2, '{"$map":[[1,', ']]}') + nested(3, '{"__proto__":', '}');
+  write('deep', rows);
+  await text('rows import empty deep');
+  expect(await text('rows export empty')).toBe(rows);
+  write('deeper', nested(1, '[', ']', 513));
+  await refuses('rows import empty deeper', /deeper:1: row.*more than 512 levels/);
+});
+
+test('a repeated key counts once, and whatever is not stored as written is named', async () => {
+  const { seedraft } = await terminalWithMember({ machine });
+  const changed = '{"key":"a","row":1234567890123456.78}\n{"key":"\\":","row":{"b":1,"b":2}}';
+  const { stdout, stderr } = await seedraft('rows import empty -', {
+    stdin: lines(300) + lines(3) + changed,
+  });
+  expect(stdout).toBe('302 rows of empty are set\n');
+  expect(stderr.trimEnd().split('\n')).toEqual([
+    expect.stringMatching(/^warning: standard input:301: the key 0 is repeated.*kind: 2\.$/),
+    expect.stringContaining(':304: 1234567890123456.78 is rounded to 1234567890123456.8.'),
+    expect.stringContaining(':305: a property is repeated'),
+  ]);
+});
+
 test('a batch has at most 250 rows and 256 KiB', async () => {
   const { text, write } = await terminalWithMember({ machine });
   const commands = spyOn(Client.prototype, 'command');

@@ -1,34 +1,19 @@
 /** `seedraft rows import`: sets the rows of a file in a table, a batch at a time. */
 import { statSync } from 'node:fs';
-import { parseJson } from 'seedraft/api';
 import { type Client, SeedraftError } from 'seedraft/client';
-import {
-  assertStorable,
-  encodeImport,
-  fromJson,
-  isKey,
-  RejectedError,
-  resultOf,
-  sendUntilRun,
-} from '#machine';
+import { encodeImport, encodeKey, RejectedError, resultOf, sendUntilRun } from '#machine';
 import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
-import { readLines } from '../../support/read-lines.ts';
+import { SeenTexts } from '../../support/seen-texts.ts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+import { type FileRow, rowsIn } from './rows-file.ts';
 
 /** The leader does nothing else during a batch, so it stays far below the limits of a command. */
 const BATCH_ROWS = 250;
 const BATCH_LENGTH = 256 * 1024;
-
-interface FileRow {
-  readonly line: number;
-  /** Of its line. */
-  readonly length: number;
-  readonly entry: readonly [key: unknown, row: unknown];
-}
 
 /** A line that cannot be imported. */
 class BadLine extends Error {
@@ -75,45 +60,14 @@ function isPipe(file: string): boolean {
   }
 }
 
-/** Throws UsageError. */
-async function* rowsIn(file: string, name: string): AsyncGenerator<FileRow, undefined> {
-  for await (const { number: line, text } of readLines(file, name)) {
-    if (text.trim() === '') continue;
-    let entry: FileRow['entry'];
-    try {
-      entry = entryOf(text);
-    } catch (error) {
-      throw new UsageError(
-        `${name}:${line}: ${sanitizeLine((error as Error).message).replace(/\.?$/, '.')}`,
-      );
-    }
-    yield { line, length: text.length, entry };
-  }
-}
-
-const FORM = 'Write each row on one line, as {"key": "ada", "row": {"balance": 5}}';
-
-function entryOf(text: string): FileRow['entry'] {
-  const parsed = parseJson(text);
-  if (!parsed.ok)
-    throw new Error(parsed.code === 'NOT_JSON' ? `${parsed.message} ${FORM}` : parsed.message);
-  const json = Object(parsed.value) as Record<string, unknown>;
-  if (Object.keys(json).sort().join() !== 'key,row') {
-    throw new Error(`The line must be an object with key and row, and nothing else. ${FORM}`);
-  }
-
-  const [key, row] = [fromJson(json.key, 'key'), fromJson(json.row, 'row')];
-  if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
-  // As deep as in a request.
-  assertStorable([[[row]]], 'row');
-  return [key, row];
-}
-
 class Import {
   readonly #client: Client;
   readonly #table: string;
   readonly #timeout: number;
-  #rows = 0;
+  /** The keys of the rows that are set. */
+  readonly #keys = new SeenTexts();
+  /** For each kind of warning: its first line, and the number of further ones. */
+  readonly #warnings = new Map<string, { line: number; message: string; more: number }>();
   #lastLine = 0;
 
   constructor(client: Client, table: string, timeout: number) {
@@ -124,12 +78,12 @@ class Import {
 
   async run(file: string, name: string): ReturnType<Parameters<typeof withClient>[1]> {
     await this.#assertTable();
-    const counts = (): object => ({ table: this.#table, rows: this.#rows });
+    const counts = (): object => ({ table: this.#table, rows: this.#keys.size });
     try {
-      await this.#setAll(rowsIn(file, name));
+      await this.#setAll(rowsIn(file, name)).finally(() => this.#printWarnings(name));
       return { text: this.#areSet(` of ${sanitizeLine(this.#table)}`), json: counts() };
     } catch (error) {
-      if (this.#rows > 0)
+      if (this.#keys.size > 0)
         note(
           `${this.#areSet('')}, up to line ${this.#lastLine}; importing them again does no harm.`,
         );
@@ -144,8 +98,32 @@ class Import {
     }
   }
 
+  #noteSet({ line, entry: [key], rounded, repeatsProperty }: FileRow): void {
+    this.#lastLine = line;
+    const warn = (kind: string, message: string): void => {
+      const first = this.#warnings.get(kind);
+      if (first === undefined) this.#warnings.set(kind, { line, message, more: 0 });
+      else first.more += 1;
+    };
+    if (!this.#keys.add(encodeKey(key)))
+      warn('key', `the key ${JSON.stringify(key)} is repeated, and its last row is kept.`);
+    if (repeatsProperty) warn('property', 'a property is repeated, and its last value is kept.');
+    if (rounded !== undefined)
+      warn(
+        'number',
+        `${rounded.slice(0, 40)} is rounded to ${Number(rounded)}. To keep all digits, write it as a string.`,
+      );
+  }
+
+  #printWarnings(name: string): void {
+    for (const { line, message, more } of this.#warnings.values()) {
+      const others = more === 0 ? '' : ` Further lines of this kind: ${more}.`;
+      note(`warning: ${name}:${line}: ${sanitizeLine(message)}${others}`);
+    }
+  }
+
   #areSet(of: string): string {
-    return this.#rows === 1 ? `1 row${of} is set` : `${this.#rows} rows${of} are set`;
+    return this.#keys.size === 1 ? `1 row${of} is set` : `${this.#keys.size} rows${of} are set`;
   }
 
   async #assertTable(): Promise<void> {
@@ -182,8 +160,7 @@ class Import {
     if (batch.length === 0) return;
     const rejection = await this.#send(batch);
     if (rejection === null) {
-      this.#rows += batch.length;
-      this.#lastLine = batch.at(-1)!.line;
+      for (const row of batch) this.#noteSet(row);
       return;
     }
     const { code, details = 'the cluster is busy' } = rejection;

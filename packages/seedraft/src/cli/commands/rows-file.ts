@@ -1,0 +1,62 @@
+/** Reads the JSON lines that `rows import` takes. */
+import { parseJson } from 'seedraft/api';
+import { assertStorable, fromJson, isKey, type Key } from '#machine';
+import { sanitizeLine } from '../../support/escape.ts';
+import { UsageError } from '../../support/exit-codes.ts';
+import { readLines } from '../../support/read-lines.ts';
+
+export interface FileRow {
+  readonly line: number;
+  /** Of its line. */
+  readonly length: number;
+  readonly entry: readonly [key: Key, row: unknown];
+  /** The first number in it that has lost digits, as it was written. */
+  readonly rounded: string | undefined;
+  readonly repeatsProperty: boolean;
+}
+
+const FORM = 'Write each row on one line, as {"key": "ada", "row": {"balance": 5}}';
+
+/** Throws UsageError. */
+export async function* rowsIn(file: string, name: string): AsyncGenerator<FileRow, undefined> {
+  for await (const { number: line, text } of readLines(file, name)) {
+    if (text.trim() === '') continue;
+    let row: FileRow;
+    try {
+      row = parseLine(text, line);
+    } catch (error) {
+      throw new UsageError(
+        `${name}:${line}: ${sanitizeLine((error as Error).message).replace(/\.?$/, '.')}`,
+      );
+    }
+    yield row;
+  }
+}
+
+function parseLine(text: string, line: number): FileRow {
+  const parsed = parseJson(text);
+  if (!parsed.ok)
+    throw new Error(parsed.code === 'NOT_JSON' ? `${parsed.message} ${FORM}` : parsed.message);
+  const json = Object(parsed.value) as Record<string, unknown>;
+  if (Object.keys(json).sort().join() !== 'key,row') {
+    throw new Error(`The line must be an object with key and row, and nothing else. ${FORM}`);
+  }
+
+  const [key, row] = [fromJson(json.key, 'key'), fromJson(json.row, 'row')];
+  if (!isKey(key)) throw new Error('The key must be a string, a number, or a list of those');
+  assertStorable(row, 'state', () => 'row');
+  const repeatsProperty = countProperties(text) > countProperties(JSON.stringify(json));
+  return { line, length: text.length, entry: [key, row], rounded: parsed.rounded, repeatsProperty };
+}
+
+/** In valid JSON, each colon outside a string belongs to one property. */
+function countProperties(json: string): number {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at += 1) {
+    if (json[at] === '\\') at += 1;
+    else if (json[at] === '"') isInString = !isInString;
+    else if (json[at] === ':' && !isInString) count += 1;
+  }
+  return count;
+}
