@@ -1,9 +1,13 @@
 /**
  * Proves that members of 0.4.0 and of this version serve one definition with tables together, and
- * that each version opens the rows, indexes and log that the other wrote.
+ * that each version opens the rows, indexes, log, waiting effects and idempotency keys that the
+ * other wrote.
  */
+import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 import { importReleased, releasedBuild } from './build.ts';
@@ -12,11 +16,22 @@ const released = await releasedBuild('0.4.0');
 
 const rowOf = (n) => ({ rank: -n, share: n + 0.5, at: new Date(n), tags: new Set([`tag ${n}`]) });
 
+const charge = z.object({
+  price: z.number().transform((euros) => 100 * euros),
+  reference: z.string().default(() => crypto.randomUUID()),
+});
+
 const definition = ({ defineMachine, table }) =>
   defineMachine({
     name: 'ranks',
     state: () => ({ rows: table().index('rank', ({ rank }) => rank), count: 0 }),
-    commands: { add: (state) => void state.rows.set(++state.count, rowOf(state.count)) },
+    commands: {
+      add(state, _, { emit }) {
+        state.rows.set(++state.count, rowOf(state.count));
+        emit.charge({ price: state.count });
+      },
+    },
+    effects: { charge: { input: charge, run() {} } },
     queries: { ranked: ({ rows }) => [...rows.by.rank] },
   });
 
@@ -39,6 +54,7 @@ test.skipIf(released === null)(
     const write = async (node) => {
       await node.commands.add(undefined, { timeout: 60_000 });
       expected.unshift([expected.length + 1, rowOf(expected.length + 1)]);
+      await until('the effect', () => node.status().rows.effects.waiting === 0);
       await until(
         'one digest',
         () => new Set(nodes.map((one) => one.status().stateDigest)).size === 1,
@@ -64,5 +80,89 @@ test.skipIf(released === null)(
       }
     }
     expect(nodes.map((node) => node.status().damaged)).toEqual([null, null, null]);
+  },
+);
+
+/** A run ends only if `provider.answers` its price. Otherwise its effect goes on waiting. */
+const shop = ({ defineMachine, table }, provider) =>
+  defineMachine({
+    name: 'shop',
+    state: () => ({ paid: table(), orders: 0 }),
+    commands: {
+      buy(state, _, { emit }) {
+        emit.charge({ price: ++state.orders });
+        return state.orders;
+      },
+      charged: {
+        internal: true,
+        input: z.object({ input: charge, result: z.number() }),
+        run: ({ paid }, { input, result }) => void paid.set(input.price, result),
+      },
+    },
+    queries: { paid: ({ paid }) => [...paid] },
+    effects: {
+      charge: {
+        input: charge,
+        timeout: 600_000,
+        run: ({ price }) => (provider.answers(price) ? price : new Promise(() => {})),
+        onResult: 'charged',
+      },
+    },
+  });
+
+test.skipIf(released === null)(
+  'effects and keys outlive an upgrade, a rollback, and the restore of a backup of 0.4.0',
+  async () => {
+    const old = await importReleased(released, 'packages/seedraft/dist/index.js');
+    const [address, clientAddress, http] = [
+      await freeAddress(),
+      await freeAddress(),
+      await freeAddress(),
+    ];
+    const cwd = temporaryFolder();
+    const seedraft = async (...words) => {
+      const ended = await runInProcess(
+        { cwd, env: { SEEDRAFT_ENDPOINTS: clientAddress } },
+        ...words,
+      );
+      expect(ended).toMatchObject({ code: 0 });
+    };
+    // A handler gets a quarter of the election timeout, which must suffice on a busy host.
+    const config = { electionTimeoutMin: 20_000, electionTimeoutMax: 40_000 };
+    /** Starts a member that completes the effects of earlier orders, and leaves its own waiting. */
+    const start = (version, order, folder = 'data', more = {}) => {
+      const machine = shop(version, { answers: (price) => price < 100 * order });
+      const place = { address, clientAddress, apis: { http }, data: path.join(cwd, folder) };
+      return startMember({ ...place, config, machine, ...more }, version.createNode);
+    };
+    const buy = (order) =>
+      until('an answer', () =>
+        fetch(`http://${http}/commands/buy`, {
+          method: 'POST',
+          headers: { 'idempotency-key': `${order}`, connection: 'close' },
+        }).then(async (response) => (await response.json()).result),
+      );
+    const check = async (node, order) => {
+      const earlier = Array.from({ length: order - 1 }, (_, at) => at + 1);
+      for (const one of [...earlier, order]) expect(await buy(one)).toBe(one);
+      await until('the earlier effects', () => node.status().rows.effects.waiting === 1);
+      expect(await node.queries.paid(undefined, { timeout: 60_000 })).toEqual(
+        earlier.map((one) => [100 * one, 100 * one]),
+      );
+    };
+
+    for (const [at, version] of [old, current, old].entries()) {
+      const node = await start(version, at + 1);
+      await check(node, at + 1);
+      if (at === 2) await seedraft('backup', 'old.backup', '--timeout', '60s');
+      await node.stop();
+    }
+
+    const members = ['--id', '1', '--members', `1=${address}/${clientAddress}`];
+    await seedraft('restore', 'old.backup', '--data', 'restored', '--cluster', 'new', ...members);
+    const restored = await start(current, 4, 'restored', { cluster: 'new' });
+    await seedraft('effects', 'resume', '--timeout', '60s');
+    await check(restored, 4);
+    expect(restored.status().rows.builtIn).toMatchObject({ keys: 4, backlogs: [{ waiting: 1 }] });
   },
 );
