@@ -24,6 +24,8 @@ spec:
   selector: { app: seedraft }
   ports:
     - { name: client, port: 7401 }
+    # The HTTP API of your own state machine; see SEEDRAFT_API below.
+    # - { name: api, port: 8080 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -88,6 +90,9 @@ spec:
             - { name: SEEDRAFT_HTTP_LISTEN, value: "0.0.0.0:7402" }
             - { name: SEEDRAFT_SECRET_FILE, value: /etc/seedraft/secret }
             - { name: SEEDRAFT_TOKENS_FILE, value: /etc/seedraft/tokens }
+            # The HTTP API of your own state machine. Give the members a certificate, or end TLS at
+            # your ingress and set SEEDRAFT_API_TLS_ONLY to "false".
+            # - { name: SEEDRAFT_API, value: "http=0.0.0.0:8080" }
             - { name: SEEDRAFT_API_TLS_ONLY, value: "true" }
             - { name: SEEDRAFT_LOG_FORMAT, value: json }
           ports:

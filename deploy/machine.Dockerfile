@@ -5,3 +5,5 @@ FROM seedraft:0.4.0
 ARG MACHINE=machine.ts
 COPY --chown=node:node . /app/machine
 ENV SEEDRAFT_MACHINE=/app/machine/$MACHINE
+# The machine's HTTP API, which SEEDRAFT_API=http=0.0.0.0:8080 opens.
+EXPOSE 8080

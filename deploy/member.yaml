@@ -11,6 +11,9 @@ members:
 # join: [10.0.0.2:7401, 10.0.0.3:7401]
 # Your state machine, in place of the key-value store:
 # machine: /opt/seats/machine.ts
+# Its HTTP API, which needs the certificate that is named below, and the web pages that may use it:
+# api: http=10.0.0.1:8080
+# api-origin: https://seats.example
 peer-listen: 10.0.0.1:7400
 client-listen: 10.0.0.1:7401
 http-listen: 127.0.0.1:7402

@@ -43,6 +43,7 @@ interface Compose {
       readonly environment: Record<string, string>;
       readonly build: { readonly context: string; readonly dockerfile: string };
       readonly volumes: readonly string[];
+      readonly ports: readonly string[];
     }
   >;
   readonly volumes: Record<string, object>;
@@ -205,6 +206,18 @@ test("the files for a user's machine extend the image and every member, with the
   expect(Object.keys(services)).toEqual(Object.keys(compose('deploy/compose.yaml').services));
   for (const { environment, volumes } of Object.values(services)) {
     expect(volumes[0]).toContain(`:${path.dirname(settingsOf(environment).machine)}:ro`);
+  }
+});
+
+test("Compose publishes the HTTP port of a user's machine on loopback, where it needs no TLS", () => {
+  const base = compose('deploy/compose.yaml').services;
+  const { services } = compose('deploy/compose.machine.yaml');
+  for (const [at, [name, { environment, ports }]] of Object.entries(services).entries()) {
+    expect(settingsOf({ ...base[name].environment, ...environment })).toMatchObject({
+      api: ['http=0.0.0.0:8080'],
+      'api-tls-only': false,
+    });
+    expect(ports).toEqual([`127.0.0.1:${8080 + at}:8080`]);
   }
 });
 

@@ -63,7 +63,18 @@ export const NO_STATUS = {
   version: '0.1.0',
   configuration: { members: MEMBERS, outgoing: null },
   machine: { version: 1, commands: ['add'], queries: [] },
-  rows: { version: 1, dryRun: null, tables: [{ name: 't', rows: 0, bytes: 0 }], handlers: [] },
+  rows: {
+    version: 1,
+    dryRun: null,
+    tables: [{ name: 't', rows: 0, bytes: 0 }],
+    handlers: [],
+    builtIn: {
+      keys: 0,
+      keyBytes: 0,
+      effectBytes: 0,
+      backlogs: [{ name: 'e', waiting: 1, dueAt: 0, failedRuns: 0 }],
+    },
+  },
 } as unknown as MemberStatus;
 
 export const NO_BACKUPS: BackupMetrics = {

@@ -43,6 +43,7 @@ test('failing effects are reported, and wait for an operator after a restore', a
   );
   expect(listed.stdout).not.toContain('\u001b');
   expect(status.stdout).toContain('effects: 2 waiting, 2 failing');
+  expect(status.stdout).toMatch(/effect mail: 2 waiting, .*the last \d+ runs failed/);
   expect([refused.stderr, called.stdout]).toEqual([
     expect.stringContaining('UNAUTHORIZED'),
     '"ada"\n',

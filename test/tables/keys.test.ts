@@ -3,6 +3,7 @@ import { defineMachine, reject, table } from 'seedraft';
 import { expect, test } from 'vitest';
 import { encodeRequest, encodeState } from '#machine';
 import { addToCount } from '../../packages/machine/src/tables/built-in/tables.ts';
+import { describeBuiltInSize } from '../../packages/node/src/health/tables.ts';
 import { Alone, Disk, handlers } from './alone.ts';
 
 const DAY = 86_400_000;
@@ -185,6 +186,9 @@ test.each([
   expect(machine.machine.size()).toBeLessThan(share * machine.maxStateBytes);
   const { keys, keyBytes } = machine.machine.evaluation.builtIn();
   expect([keys, keyBytes > 30_000]).toEqual([kept, true]);
+  expect(describeBuiltInSize(machine.machine)).toEqual([
+    expect.stringContaining('idempotency keys'),
+  ]);
 
   expect(send(nth(0)).rejected).not.toBe('TOO_MANY_KEYS');
   expect(send(keyed('k', 'set', [1, 'row'], ':ada'))).toBeUndefined();

@@ -224,13 +224,20 @@ test('with tables, calls are summed over the members, which may differ in versio
           failed: 0,
           milliseconds: 2,
         };
-        const rows = { version: 1, dryRun: null, tables: [], handlers: [handler] };
+        const rows = {
+          version: 1,
+          dryRun: null,
+          tables: [],
+          handlers: [handler],
+          builtIn: { keys: 1200, keyBytes: 300_000 },
+        };
         const machine = { name, version: 1 + at };
         return answers(status(1 + at, three, { machine, rows } as unknown as MemberStatus));
       }),
     );
   const alike = viewOf(['shop', 'shop', 'shop']);
   expect(reportRows(alike)!.handlers.rows).toEqual([['size', 'query', '6', '3', '0', '1.00 ms']]);
+  expect(reportRows(alike)!.lines).toContain('idempotency keys: 1,200 kept, 300,000 bytes');
   expect(advice(alike, nobody).join()).not.toContain('different machines');
   expect(advice(viewOf(['shop', 'bank', 'shop']), nobody).join()).toContain('different machines');
 });

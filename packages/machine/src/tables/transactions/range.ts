@@ -8,7 +8,7 @@ type Bound<K> = K extends readonly KeyPart[] ? Readonly<Partial<K>> : K;
 export interface Range<K extends Key = Key> {
   /** Keys from this one on. */
   readonly from?: Bound<K> | undefined;
-  /** Keys after this one, as for the next page. */
+  /** Keys after this one, and after all tuples that begin with its parts. */
   readonly after?: Bound<K> | undefined;
   /** Keys up to and including this one. */
   readonly to?: Bound<K> | undefined;
