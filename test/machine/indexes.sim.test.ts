@@ -2,8 +2,8 @@
  * Proves that the simulator deploys and rolls back changes of indexes without a false alarm, and
  * that S22.unique notices a leader which drops a unique index.
  */
+import { simulate } from 'seedraft';
 import { expect, test } from 'vitest';
-import { simulate } from '../tools/struck.ts';
 import added from './guests.ts';
 
 const removed = { before: added.machine, machine: added.before };
@@ -12,13 +12,21 @@ const ROLLING = {
   name: 'rolling',
   cluster: { voters: 3, state: 'mixed' },
   workload: { clients: 3, rate: 15, for: '12s' },
+  // Some of these find no leader, or a member that is restarting.
+  faults: Array.from({ length: 24 }, (_, n) => ({
+    at: `${1000 + 400 * n}ms`,
+    transfer: `n${1 + (n % 3)}`,
+  })),
 };
 
 test('a unique index outlasts the leaders of a deployment and a rollback', () => {
   for (const config of [added, removed]) {
     for (const seed of [1, 2]) {
       const result = simulate(config, ROLLING, seed);
-      expect(result).toMatchObject({ ...PASS, faults: { rollback: expect.any(Number) } });
+      expect(result).toMatchObject({
+        ...PASS,
+        faults: { rollback: expect.any(Number), transfer: expect.any(Number) },
+      });
     }
   }
 });

@@ -18,3 +18,17 @@ test('a build that takes several entries is logged, and not as a migration', () 
     'the build of the index users.mail has ended',
   ]);
 });
+
+test('an edited index is logged once', () => {
+  const evaluation = {
+    head: () => ({ version: 1, index: 1 }),
+    tables: () => [],
+    dryRun: () => null,
+    indexes: { check: () => ({ edited: new Set(['users.mail']) }) },
+  };
+  const lines = [];
+  const log = new MigrationLog(evaluation, 1, 1, ({ sentence }) => lines.push(sentence));
+  log.check();
+  log.check();
+  expect(lines).toEqual([expect.stringContaining('the index users.mail has changed')]);
+});

@@ -241,3 +241,17 @@ test('with tables, calls are summed over the members, which may differ in versio
   expect(advice(alike, nobody).join()).not.toContain('different machines');
   expect(advice(viewOf(['shop', 'bank', 'shop']), nobody).join()).toContain('different machines');
 });
+
+test('with tables, it names the members whose indexes differ from the rows of their version', () => {
+  const differences = {
+    lackedIndexes: ['users.email'],
+    editedIndexes: ['users.age'],
+    lackedTables: [],
+  };
+  const rows = { version: 1, dryRun: null, tables: [], handlers: [], differences };
+  const all = [1, 2].map((id) => answers(status(id, three, { machine: { version: id }, rows })));
+  expect(reportRows(combineAnswers(all)).lines.slice(1)).toEqual([
+    'n1 lacks the unique index users.email, which stays while a running voter declares it',
+    'n1 has another function for the index users.age, and rebuilds it when it leads',
+  ]);
+});

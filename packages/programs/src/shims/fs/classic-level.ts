@@ -288,6 +288,12 @@ export function classicLevelOf(host: ThreadHost): object {
     async compactRange(): Promise<void> {
       await this.open();
     }
+
+    /** Reports no size, since `compactRange` could free none of it. */
+    async approximateSize(): Promise<number> {
+      await this.open();
+      return 0;
+    }
   }
   return { ClassicLevel };
 }
