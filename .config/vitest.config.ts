@@ -3,7 +3,8 @@
  *
  * - `x.test.ts` (quick) runs from the sources, so nothing has to compile.
  * - `x.sim.test.ts` has long seeded runs.
- * - `x.system.test.ts` needs processes, servers, browsers or compilers.
+ * - `x.system.test.ts` needs processes, servers, browsers or compilers. `x.alone.system.test.ts`
+ *   runs after all other files.
  *
  * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
  * `x.ci.test.ts` runs a command that needs a registry or what .ci/setup installs, or a static
@@ -95,6 +96,11 @@ function compiledTier(
   };
 }
 
+/** For a test that allows no election, which other files could cause by starving its members. */
+function afterAllOthers(tier: TestProjectInlineConfiguration): TestProjectInlineConfiguration {
+  return { ...tier, test: { ...tier.test, sequence: { groupOrder: 1 } } };
+}
+
 const quickTier = usesBuild ? compiledTier : sourceTier;
 
 /**
@@ -130,7 +136,8 @@ export default defineConfig({
       sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
       compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
-      compiledTier('system', ['test/**/*.system.test.ts']),
+      compiledTier('system', ['test/**/*.system.test.ts'], ['**/*.alone.system.test.ts']),
+      afterAllOthers(compiledTier('alone', ['test/**/*.alone.system.test.ts'])),
     ],
     reporters: ['default', new CostReporter()],
     sequence: { sequencer: LongestFirst },

@@ -165,6 +165,11 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     command: program('large-tables'),
     smoke: '--rows 200 --short',
   },
+  handlers: {
+    title: 'ordinary calls beside slow and careless handlers',
+    command: program('handlers'),
+    smoke: '--seconds 20 --short',
+  },
   endurance: {
     title: 'writes at full speed, while a member catches up',
     command: program('endurance'),
