@@ -56,6 +56,18 @@ test.each([
   expect(stderr).toContain(' 3 further writes');
 });
 
+test('consecutive texts take one write, and each calls back', async () => {
+  const { stdout } = await run(`
+    const { write } = process.stdout;
+    let writes = 0, callbacks = 0;
+    process.stdout.write = (...args) => (writes += 1, write.apply(process.stdout, args));
+    await new Promise((done) => timeLimit(60_000).inTime(() => {
+      for (const letter of 'abc') process.stdout.write(letter, () => ++callbacks === 3 && done());
+    }));
+    console.log(' ' + writes);`);
+  expect(stdout).toBe('abc 1\n');
+});
+
 test('a dropped write calls back, a buffer may be reused, and an exit prints what waits', async () => {
   const result = await run(`
     const { inTime } = timeLimit(60_000), buffer = Buffer.alloc(1);

@@ -7,9 +7,25 @@
 const MAX_WRITES = 10_000;
 const MAX_LENGTH = 4 * 1024 * 1024;
 
+type Callback = (error?: Error | null) => void;
+
+/** Consecutive texts for one stream become one write, since thousands would block the member. */
+interface Joined {
+  readonly stream: object;
+  text: string;
+  readonly callbacks: Callback[];
+}
+
+function callAll(callbacks: readonly Callback[], error?: Error | null): void {
+  for (const callback of callbacks) callback(error);
+}
+
 /** Collects what is printed from now on. The returned function prints it, and ends collecting. */
 export function deferOutput(): () => void {
   const deferred: (() => void)[] = [];
+  const callbacksOfDropped: Callback[] = [];
+  let joined: Joined | null = null;
+  let writes = 0;
   let length = 0;
   let dropped = 0;
   let isFlushed = false;
@@ -24,15 +40,25 @@ export function deferOutput(): () => void {
       const isValid = typeof chunk === 'string' || chunk instanceof Uint8Array;
       if (!isValid || !isEncoding(rest[0]) || isFlushed) return run(chunk);
 
-      if (deferred.length < MAX_WRITES && length < MAX_LENGTH) {
-        const copy = typeof chunk === 'string' ? chunk : Buffer.from(chunk);
-        deferred.push(() => run(copy));
-      } else {
+      const callbacks = rest.filter((one): one is Callback => typeof one === 'function');
+      if (writes >= MAX_WRITES || length >= MAX_LENGTH) {
         dropped += 1;
         // A logger may wait for its callback before it writes again.
-        const callback = rest.at(-1);
-        if (typeof callback === 'function') deferred.push(() => process.nextTick(callback, null));
+        callbacksOfDropped.push(...callbacks);
+      } else if (typeof chunk !== 'string' || typeof rest[0] === 'string') {
+        const copy = typeof chunk === 'string' ? chunk : Buffer.from(chunk);
+        joined = null;
+        deferred.push(() => run(copy));
+      } else if (joined?.stream === stream) {
+        joined.text += chunk;
+        joined.callbacks.push(...callbacks);
+      } else {
+        const first = { stream, text: chunk, callbacks };
+        const done: Callback = (error) => callAll(callbacks, error);
+        deferred.push(() => Reflect.apply(write, stream, [first.text, done]));
+        joined = first;
       }
+      writes += 1;
       length += chunk.length;
       return true;
     };
@@ -47,6 +73,7 @@ export function deferOutput(): () => void {
     isFlushed = true;
     for (const restore of restorers) restore();
     for (const run of deferred.splice(0)) run();
+    if (callbacksOfDropped.length > 0) process.nextTick(callAll, callbacksOfDropped, null);
     if (dropped > 0)
       console.error(`seedraft: ${dropped} further writes of your code were dropped. Print less.`);
   };
