@@ -240,3 +240,12 @@ test('UTC, durations and drawn dates get no note, and the traps are gone afterwa
   for (const [at, one] of [Date, Date.prototype.getDay, Math.pow, process.env].entries())
     expect(one).toBe(before[at]);
 });
+
+test('a handler that creates a promise gets a note, and its rejection ends nothing', () => {
+  const run = () => void Promise.reject(new Error('stray'));
+  const { verdict, warnings } = simulate(machineOf(z.int(), run), CALM, 1);
+  expect([verdict, warnings]).toEqual([
+    'pass',
+    [expect.stringMatching(/^the command \w+ creates a promise/)],
+  ]);
+});

@@ -70,11 +70,10 @@ test('slow callers are refused without tables', async () => {
 });
 
 test('a stray error fails the run', async () => {
-  expect(
-    await chaos(
-      'tables({ add: () => void (process.argv.includes("serve") && Promise.reject(1)) })',
-    ),
-  ).toEqual([10, expect.stringContaining('The command add has caused an error')]);
+  expect(await chaos('tables({ add: () => void Promise.reject(1) })')).toEqual([
+    10,
+    expect.stringContaining('The command add has caused an error'),
+  ]);
 });
 
 test('members call no handler of an effect, and the result says so', async () => {

@@ -9,6 +9,7 @@ import { setTraps } from 'seedraft/sim';
 import { type Answer, decodeAnswer, type EntryWithSteps, type Spec, TableMachine } from '#machine';
 import { withSubstitutes } from '#simulator';
 import { agree } from '../testbed/machine/model.ts';
+import { noticingPromises } from '../testbed/machine/promises.ts';
 import type { EntryInput, TimerRun } from '../testbed/machine/tables/timeline.ts';
 import { showRequest, showReturned } from '../testbed/machine/view.ts';
 import type { HistoryVerdict } from './check.ts';
@@ -97,7 +98,7 @@ class Replay {
     const machine = new TableMachine(noted, spec.state());
     machine.executor.around = (_, run) => {
       this.#hasReturned = false;
-      return run();
+      return noticingPromises(run);
     };
     this.#machine = machine;
     this.#state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);

@@ -88,7 +88,7 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
   const { input, time } = timed as TimedInput;
   const request = encodeRequest(f, inputFromJson(spec, f, input));
   const kind = spec.commands.has(f) ? 'command' : 'query';
-  machine.onTime(time);
+  takeStep(machine, { kind: 'timers', time, index: 0 });
   return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
 }
 

@@ -12,6 +12,7 @@ import {
   type Request,
 } from '#machine';
 import { type Difference, firstDifferingPart, RESULT, sorted } from '#simulator';
+import { noticingPromises } from './promises.ts';
 import { showRequest, showReturned } from './view.ts';
 
 /** An outcome may depend on nothing but this and the state. */
@@ -22,10 +23,12 @@ export type Step = { readonly index: number; readonly time: number } & (
 
 /** The reference, the members and the model all run the user's handlers through this. */
 export function takeStep(machine: DefinedMachine, step: Step): Answer | null {
-  if (step.kind === 'command') return machine.apply(step.request, step);
-  if (step.kind === 'query') return machine.query(step.request, step);
-  machine.onTime(step.time);
-  return null;
+  return noticingPromises(() => {
+    if (step.kind === 'command') return machine.apply(step.request, step);
+    if (step.kind === 'query') return machine.query(step.request, step);
+    machine.onTime(step.time);
+    return null;
+  });
 }
 
 /** The name of the command or query. Empty for timers. */

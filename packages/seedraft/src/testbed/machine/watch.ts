@@ -4,9 +4,13 @@
  */
 import type { Operation, Schema, Spec } from '#machine';
 import { BuiltIns, culpritOf, current, type HostUse, HostUses, TIMER_HORIZON } from '#simulator';
+import { noticingPromises } from './promises.ts';
 
 export const NO_DATE =
   'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';
+
+const NO_PROMISE =
+  'Its errors do not fail the call, and no time limit ends its callbacks. Remove async from the functions that it calls';
 
 /** So many Dates just after the cluster time are no coincidence of drawn numbers. */
 const DATES_OF_TIME = 5;
@@ -104,7 +108,10 @@ export class Watch extends HostUses {
     this.#time = time;
     this.failedTimer = null;
     try {
-      return this.during(handler, run);
+      return noticingPromises(
+        () => this.during(handler, run),
+        () => this.warn(`${handler} promise`, () => `${handler} creates a promise. ${NO_PROMISE}`),
+      );
     } finally {
       this.#time = Infinity;
       // Whatever else went wrong, this is the cause.
