@@ -48,7 +48,7 @@ function serveOnly(main: string): Plugin {
         return { contents: readFileSync(file, 'utf8').replace(MANIFEST, manifest) };
       });
       // It needs the compiler.
-      build.onResolve({ filter: /\/load-machine\.[jt]s$/ }, ({ path: name }) => ({
+      build.onResolve({ filter: /\/(load|traced)-machine\.[jt]s$/ }, ({ path: name }) => ({
         path: name,
         external: true,
       }));
