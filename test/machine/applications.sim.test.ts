@@ -10,6 +10,7 @@ import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { LiveQuery } from '#machine';
+import { Quota } from '../../packages/machine/src/tables/evaluation/quota.ts';
 import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
 import { mayUseKey } from '../../packages/seedraft/src/testbed/machine/tables/uses-key.ts';
 import { simulate } from '../tools/struck.ts';
@@ -46,6 +47,47 @@ test('effects that are emitted faster than they end stay within their concurrenc
   const result = simulate({ machine }, { ...BRIEF, liveness: false }, 1);
   expect(result).toMatchObject(PASS);
   expect(result.rules.S30).toBeGreaterThan(2);
+});
+
+test('the reference agrees with drawn defaults of effects, and with keys and timers at their limits', () => {
+  const input = z.object({
+    id: z.string().default(() => crypto.randomUUID()),
+    at: z.number().default(() => Date.now()),
+  });
+  const machine = defineMachine({
+    state: () => ({ rows: table(), dueAt: null }),
+    commands: {
+      begin(state, _, { emit, time }) {
+        state.dueAt ??= time + 700;
+        emit.job({});
+        return 'x'.repeat(45_000);
+      },
+      done: {
+        internal: true,
+        input: z.object({ input, result: z.null() }),
+        run: ({ rows }, { input }) => void rows.set(input.id, input.at),
+      },
+    },
+    effects: { job: { input, idempotent: true, run: never, onResult: 'done' } },
+    timers: {
+      grow: {
+        at: ({ dueAt }) => dueAt ?? undefined,
+        run(state, { time }) {
+          state.dueAt = time + 20;
+          state.rows.set(time, 'x'.repeat(20_000));
+        },
+      },
+    },
+  });
+  const refusals = vi.spyOn(Quota.prototype, 'refusalFor');
+  onTestFinished(() => refusals.mockRestore());
+  const scenario = { ...BRIEF, cluster: { voters: 1, limits: { maxStateBytes: 80_000 } } };
+  expect(simulate({ machine }, scenario, 1)).toMatchObject(PASS);
+  const { calls, results } = refusals.mock;
+  const struck = new Set(calls.map(([{ kind }], at) => `${kind} ${results[at].value?.code}`));
+  expect([...struck]).toEqual(
+    expect.arrayContaining(['timer STATE_LIMIT', 'command TOO_MANY_KEYS']),
+  );
 });
 
 test('a live query that keeps its first result fails the run', () => {
@@ -287,7 +329,7 @@ test('settled also waits for the effects that timers emit while the machine sett
       begin: {
         at: ({ due }) => due,
         run(state, { time, emit }) {
-          state.due = time + 500;
+          state.due = time + 700;
           if (state.open === 0) for (; state.open < 20; state.open += 1) emit.job();
         },
       },

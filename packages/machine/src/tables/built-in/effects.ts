@@ -108,9 +108,13 @@ function storeBacklog(transaction: Transaction, name: string, backlog: Backlog):
 /** The transaction must not have added or removed an effect yet. */
 function currentBacklog(transaction: Transaction, name: string): Backlog {
   const effects = effectsIn(transaction);
-  const names = [...waitingNames(transaction.setting.view)];
   const stored = storedBacklog(transaction, name);
   const failed = stored?.failed && effects.has(stored.failed.key) ? stored.failed : null;
+  // Usually one name accounts for all effects, which saves the seeks below.
+  const counted = stored?.waiting ?? 0;
+  if (counted === effects.size) return { waiting: counted, failed };
+
+  const names = [...waitingNames(transaction.setting.view)];
   if (names.every((one) => one === name)) return { waiting: effects.size, failed };
   const waiting = names.includes(name) ? Math.min(stored?.waiting ?? 1, effects.size) : 0;
   return { waiting, failed };

@@ -1,8 +1,9 @@
 /** Draws how a run of an effect ends. Its handler is never called. */
 import type { Stream } from 'seedraft/sim';
-import { parseInput, type Spec } from '#machine';
-import { isRecord } from '#simulator';
+import { parseInput, type Schema, type Spec } from '#machine';
+import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
 import { fixedDraw, type Inputs, inputsOf } from '../inputs/inputs.ts';
+import { seeded } from './seeded.ts';
 import { mayUseKey } from './uses-key.ts';
 
 export interface Course {
@@ -44,6 +45,23 @@ export function troubledCourse(stream: Stream, timeout: number, untilTimer: () =
   return courses[stream.below(courses.length)]!();
 }
 
+/**
+ * The schemas of an effect and of its result may use the clock and randomness. Outside of a
+ * transaction, the simulator only asks whether they accept an input, so fixed values serve.
+ */
+export function seededSchema(schema: Schema | undefined): Schema | undefined {
+  if (schema === undefined) return undefined;
+  const standard = schema['~standard'];
+  const validate: typeof standard.validate = (input) =>
+    withSubstitutes(
+      seeded([0, 0], () => FIRST_DATE),
+      () => standard.validate(input),
+    );
+  return Object.create(schema, {
+    '~standard': { value: Object.create(standard, { validate: { value: validate } }) },
+  });
+}
+
 /** The effects of one version, as the simulator runs them. */
 export class DrawnEffects {
   readonly #spec: Spec;
@@ -58,7 +76,8 @@ export class DrawnEffects {
       if (isIdempotent || mayUseKey(run)) this.#mayRepeat.add(name);
       if (onResult === undefined) continue;
       const path = `${prefix}commands.${onResult}`;
-      this.#inputs.set(name, inputsOf(path, spec.commands.get(onResult)!));
+      const command = spec.commands.get(onResult)!;
+      this.#inputs.set(name, inputsOf(path, { ...command, input: seededSchema(command.input) }));
     }
   }
 
@@ -70,11 +89,11 @@ export class DrawnEffects {
   resultOf(name: string, input: unknown, stream: Stream): { result: unknown } | { misfit: string } {
     const effect = this.#spec.effects.get(name);
     if (effect === undefined) return { misfit: `this version has no effect ${name}` };
-    const own = parseInput(effect.input, input);
+    const own = parseInput(seededSchema(effect.input), input);
     if (!own.ok) return { misfit: `the schema of ${name} refuses it (${own.message})` };
     if (effect.onResult === undefined) return { result: undefined };
 
-    const schema = this.#spec.commands.get(effect.onResult)!.input;
+    const schema = seededSchema(this.#spec.commands.get(effect.onResult)!.input);
     const draw = fixedDraw(stream.between(1, 0xffff));
     for (let left = RESULT_ATTEMPTS; ; left -= 1) {
       const drawn = this.#inputs.get(name)!(draw);

@@ -46,6 +46,7 @@ import { NEAR } from '../look-ahead.ts';
 import type { Progress } from '../progress.ts';
 import { showReturned, showSent } from '../view.ts';
 import type { Effects } from './effects.ts';
+import { seededSchema } from './endings.ts';
 import { misindexed } from './indexes.ts';
 import type { Keys } from './keys.ts';
 import { blameLibrary } from './library-state.ts';
@@ -586,7 +587,7 @@ const isBuiltIn = ({ kind, subject }: Task): boolean =>
 function isOfOtherVersion({ spec }: Version, { call }: Task): boolean {
   if (call?.effect === undefined) return false;
   const command = spec.commands.get(call.call[0]);
-  return command === undefined || !parseInput(command.input, inputOf(call.call)).ok;
+  return command === undefined || !parseInput(seededSchema(command.input), inputOf(call.call)).ok;
 }
 
 function taskText(task: Task): string {
