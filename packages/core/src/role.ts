@@ -68,7 +68,6 @@ export function becomeLeader(raft: RaftState): void {
   raft.leaseSurrendered = false;
   raft.ledTerm = raft.currentTerm;
   raft.forwardSeen = [];
-  raft.forwardQueued = [];
   raft.preferenceBackoff = 1;
   raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   raft.uncommittedBytes = raft.log.bytesBetween(raft.commitIndex + 1, raft.log.lastIndex);

@@ -86,6 +86,8 @@ export interface ForwardSeen {
   readonly from: MemberId;
   readonly boot: number;
   readonly highest: number;
+  /** The ids that count as seen, but whose proposals still wait in the driver. */
+  readonly queued?: readonly number[];
 }
 
 /**
@@ -220,8 +222,6 @@ export class RaftState {
   /** The last term that this member led since its boot, or 0. */
   ledTerm: Term = 0;
   forwardSeen: ForwardSeen[] = [];
-  /** The proposals that count as seen, but still wait in the driver. */
-  forwardQueued: { readonly from: MemberId; readonly id: number }[] = [];
   forwardedReads: ForwardedRead[] = [];
   forwardedProposals: ForwardedProposal[] = [];
   /** The term in which the open forwarded requests were sent. */

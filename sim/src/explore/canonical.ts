@@ -76,7 +76,6 @@ const UNUSED: ReadonlySet<string> = new Set([
   'transfer',
   'pendingReads',
   'forwardSeen',
-  'forwardQueued',
   'forwardedReads',
   'forwardedProposals',
 ]);

@@ -43,6 +43,8 @@ import { decodeCatalog } from './transactions/catalog.ts';
 /** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
 const HEAP_PER_ROW = 260;
 const DEFAULT_ENTRY_BYTES = 4 << 20;
+/** How long queries wait for the check of the indexes, in ms. */
+const URGENT_CHECK_TIME = 20;
 const NO_INDEXES: ReadonlySet<string> = new Set();
 
 export class TableMachine implements StateMachine {
@@ -203,7 +205,7 @@ export class TableMachine implements StateMachine {
   #changedIndexes(): ReadonlySet<string> {
     const check = this.#indexes.check();
     // A query can follow the entries that a start replays before any background step does.
-    if (check?.isUrgent) check.step();
+    if (check?.isUrgent) check.step(URGENT_CHECK_TIME);
     return check?.edited ?? this.#dryRun?.changedIndexes ?? NO_INDEXES;
   }
 
