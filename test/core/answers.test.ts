@@ -32,8 +32,16 @@ describe('a forwarded command', () => {
       subject.ask({ ...forwarded(id, 1), ...more });
       return subject.raft.log.lastIndex > before;
     };
-    const first = [[5], [9, { queued: [5, 7, 7, 9, 10] }], [7, { from: 3 }], [10], [7]];
-    expect(first.map(isAppended)).toEqual(Array(5).fill(true));
+    const ofOtherBoot = 2 ** 50;
+    const first = [
+      [5],
+      [9, { queued: [5, 7, 7, 9, 10, ofOtherBoot] }],
+      [7, { from: 3 }],
+      [10],
+      [7],
+      [ofOtherBoot],
+    ];
+    expect(first.map(isAppended)).toEqual(Array(6).fill(true));
     expect([[5], [7], [8], [9], [10, { queued: [10] }]].filter(isAppended)).toEqual([]);
   });
 

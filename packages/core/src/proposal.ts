@@ -131,18 +131,13 @@ export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): vo
 /** A driver that reorders proposals first names them, so that each is still accepted once. */
 function isFirstCopy(raft: RaftState, rpc: ForwardProposal): boolean {
   const { from } = rpc;
-  const fresh = rpc.queued?.filter((id) => isFirstSeen(raft, { from, id })) ?? [];
-  const at = findSeen(raft, from, rpc.id);
-  const seen = raft.forwardSeen[at];
-  const queued = fresh.concat(seen?.queued ?? []);
-  if (seen !== undefined && queued.length > 0)
-    raft.forwardSeen[at] = { ...seen, queued: queued.filter((id) => id !== rpc.id) };
-  return queued.includes(rpc.id) || isFirstSeen(raft, rpc);
-}
-
-function findSeen(raft: RaftState, from: MemberId, id: number): number {
-  const boot = Math.floor(id / REQUESTS_PER_BOOT);
-  return raft.forwardSeen.findIndex((seen) => seen.from === from && seen.boot === boot);
+  for (const id of rpc.queued ?? []) {
+    raft.forwardQueued ??= [];
+    if (isFirstSeen(raft, { from, id })) raft.forwardQueued.push({ from, id });
+  }
+  const at = raft.forwardQueued?.findIndex((one) => one.from === from && one.id === rpc.id) ?? -1;
+  if (at !== -1) raft.forwardQueued!.splice(at, 1);
+  return at !== -1 || isFirstSeen(raft, rpc);
 }
 
 /**
@@ -151,14 +146,14 @@ function findSeen(raft: RaftState, from: MemberId, id: number): number {
  */
 function isFirstSeen(raft: RaftState, rpc: Pick<ForwardProposal, 'from' | 'id'>): boolean {
   const boot = Math.floor(rpc.id / REQUESTS_PER_BOOT);
-  const at = findSeen(raft, rpc.from, rpc.id);
+  const at = raft.forwardSeen.findIndex((seen) => seen.from === rpc.from && seen.boot === boot);
   const seen = { from: rpc.from, boot, highest: rpc.id };
   if (at === -1) {
     raft.forwardSeen.push(seen);
     return true;
   }
   if ((raft.forwardSeen[at]?.highest ?? 0) >= rpc.id) return false;
-  raft.forwardSeen[at] = { ...raft.forwardSeen[at], ...seen };
+  raft.forwardSeen[at] = seen;
   return true;
 }
 

@@ -86,8 +86,6 @@ export interface ForwardSeen {
   readonly from: MemberId;
   readonly boot: number;
   readonly highest: number;
-  /** The ids that count as seen, but whose proposals still wait in the driver. */
-  readonly queued?: readonly number[];
 }
 
 /**
@@ -222,6 +220,11 @@ export class RaftState {
   /** The last term that this member led since its boot, or 0. */
   ledTerm: Term = 0;
   forwardSeen: ForwardSeen[] = [];
+  /**
+   * The proposals that count as seen, but still wait in the driver. The field is absent until it is
+   * needed, since the hashes of stored runs cover all fields.
+   */
+  declare forwardQueued?: { readonly from: MemberId; readonly id: number }[];
   forwardedReads: ForwardedRead[] = [];
   forwardedProposals: ForwardedProposal[] = [];
   /** The term in which the open forwarded requests were sent. */
