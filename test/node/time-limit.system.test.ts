@@ -1,4 +1,5 @@
 /** Proves that code which is stopped while it prints leaves stdout and stderr working. */
+import { existsSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
@@ -94,4 +95,20 @@ test('while a debugger can attach, there is no limit and output is not deferred'
     inspector.close();
     console.log(limit.timeout, limit.inTime(() => { for (;;); }));`);
   expect(stripVTControlCharacters(stdout)).toBe('true\nInfinity true\n1 false\n');
+});
+
+const tellsThreadsApart = process.threadCpuUsage || existsSync('/proc/thread-self/schedstat');
+
+test.runIf(tellsThreadsApart)('the CPU time leaves other threads out, and is in ms', async () => {
+  const { stdout } = await run(`
+    import { pbkdf2, pbkdf2Sync } from 'node:crypto';
+    import { promisify } from 'node:util';
+    const { cpuTime } = timeLimit(1), shares = [];
+    for (const hash of [promisify(pbkdf2), pbkdf2Sync]) {
+      const [own, all] = [cpuTime(), process.cpuUsage()];
+      while (process.cpuUsage(all).user < 200_000) await hash('', '', 100_000, 32, 'sha256');
+      shares.push(Math.round((cpuTime() - own) / (process.cpuUsage(all).user / 1000)));
+    }
+    console.log(shares.join());`);
+  expect(stdout).toBe('0,1\n');
 });

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import type { Supervisor } from 'seedraft/replica';
+import { cpuTime } from './cpu-time.ts';
 import { deferOutput } from './deferred-output.ts';
 
 export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime'>;
@@ -10,15 +11,6 @@ export type TimeLimit = Pick<Supervisor, 'timeout' | 'inTime' | 'now' | 'cpuTime
 const inspector = process.features.inspector
   ? (createRequire(import.meta.url)('node:inspector') as { url(): string | undefined })
   : null;
-
-/** Before Node 22.19, the time of the other threads cannot be told apart. */
-function cpuTime(): number {
-  const { threadCpuUsage = process.cpuUsage } = process as {
-    threadCpuUsage?: () => NodeJS.CpuUsage;
-  };
-  const { user, system } = threadCpuUsage();
-  return (user + system) / 1000;
-}
 
 /**
  * After `hardStop` ms an action is stopped in any function that it calls, and then skips its
@@ -34,7 +26,7 @@ export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
       return isOff() ? Infinity : timeout;
     },
     now: () => performance.now(),
-    cpuTime,
+    cpuTime: isSimulated ? () => 0 : cpuTime,
     inTime(action) {
       if (isOff()) {
         action();
