@@ -62,6 +62,7 @@ export class RowCompactor {
     const hasShrunk = state <= Math.min(0.75 * peak, peak - MIN_GARBAGE / 4);
     if (!hasShrunk && this.#batches < BATCHES_PER_MEASUREMENT) return;
     this.#batches = 0;
+    if (!this.#hasRoom()) return;
     this.#peakBytes = hasShrunk ? state : peak;
 
     const allowed = hasShrunk
@@ -86,6 +87,15 @@ export class RowCompactor {
   /** Must be called before the database is closed, which waits for a running compaction. */
   end(): void {
     this.#abortController.abort();
+  }
+
+  #hasRoom(): boolean {
+    try {
+      return freeBytesOf(this.#rows.location) >= RESERVE_BYTES + WORKING_BYTES;
+    } catch {
+      // A missing or failing disk also fails the next batch, which reports it.
+      return false;
+    }
   }
 
   #measureFiles(): number {
@@ -125,8 +135,7 @@ export class RowCompactor {
   async #compact(first: string, last: string): Promise<void> {
     const rows = this.#rows;
     this.#abortController.signal.throwIfAborted();
-    if (rows.isFrozen() || freeBytesOf(rows.location) < RESERVE_BYTES + WORKING_BYTES)
-      throw new Error('the rows cannot be compacted now');
+    if (rows.isFrozen() || !this.#hasRoom()) throw new Error('the rows cannot be compacted now');
     await rows.database.compact(first, last);
   }
 }
