@@ -176,13 +176,13 @@ test('a payment without its key is found, with the story of its two runs', () =>
 });
 
 test('a seat that is sold twice after a late result is found, and its correction passes', () => {
-  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 5);
+  const [result, steps] = stepsOf(tickets({ checksHold: false }), QUICK, 31);
   expect(result).toMatchObject({
     check: 'MACHINE.invariant',
     sentence: expect.stringMatching(/^charged\(/),
   });
   expect(steps).toMatch(/emits the effect.*the timer expire.*charged\(/s);
-  expect(simulate(tickets(), QUICK, 5)).toMatchObject({ ...PASS, untested: [] });
+  expect(simulate(tickets(), QUICK, 31)).toMatchObject({ ...PASS, untested: [] });
 });
 
 test.each([
@@ -329,7 +329,7 @@ test('settled also waits for the effects that timers emit while the machine sett
       begin: {
         at: ({ due }) => due,
         run(state, { time, emit }) {
-          state.due = time + 700;
+          state.due = time + 500;
           if (state.open === 0) for (; state.open < 20; state.open += 1) emit.job();
         },
       },

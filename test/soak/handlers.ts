@@ -93,10 +93,12 @@ async function ordinaryCaller(client: Client, number: number): Promise<void> {
     latencies.push(performance.now() - began);
     return result;
   };
+  let transfersUnderLoad = 0;
   while (!load.signal.aborted) {
     const [{ from, to }, amount] = [drawTransfer(ACCOUNTS), randomInt(1, 1e6)];
     try {
       await timed(client.commands.transfer({ from, to, amount }, options));
+      if (faults.pauses > 0 && !load.signal.aborted) transfersUnderLoad += 1;
       model[from]!.balance -= amount;
       model[to]!.balance += amount;
       const acknowledged = ++model[from]!.transfers;
@@ -107,6 +109,8 @@ async function ordinaryCaller(client: Client, number: number): Promise<void> {
     }
     await sleep(10);
   }
+  // With the long timeouts of --short, a starved call would succeed once the load has ended.
+  if (transfersUnderLoad === 0) wrong.add('an ordinary caller was starved');
 }
 
 async function badCaller(client: Client, vice: Vice): Promise<void> {

@@ -3,6 +3,7 @@
  */
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
+import { z } from 'zod';
 import { encodeRequest } from '#machine';
 import { callerOf } from '../../packages/machine/src/tables/callers.ts';
 import { Alone, handlers, resultOf } from './alone.ts';
@@ -157,6 +158,23 @@ describe('a hold', () => {
     const results = [by('bob', 'count'), by('ada', 'count'), by('bob', 'mine')].map(follow);
     runLive();
     expect(results).toEqual([[0], [0], ['TRY_AGAIN']]);
+  });
+
+  test.each([
+    ['one caller is on that caller', 'bob', { rejected: 'TRY_AGAIN' }],
+    ['two callers is only on that query', 'eve', 0],
+  ])('after a live query of %s', (_, second, answer) => {
+    const { ask, follow, runLive } = start();
+    const results = [
+      by('bob', 'count', 100),
+      by(second, 'count', 100),
+      by('ada', 'count'),
+      by('cy', 'count'),
+    ].map(follow);
+    runLive();
+    runLive();
+    expect(results).toEqual([EXCEEDED, EXCEEDED, [0], [0]]);
+    expect(ask([by('bob', 'count')])).toMatchObject([answer]);
   });
 
   test('lets the further commands of an entry run', () => {
@@ -338,4 +356,17 @@ test('commands wait for timers that are due, but not for a backlog of slow ones'
     expect(results).toMatchObject([{ rejected: 'TRY_AGAIN' }, { rejected: 'TRY_AGAIN' }, count]);
     expect(alone.settle()).toBe(9);
   }
+});
+
+test("a command that emits in bulk spends neither its entry nor its time on the schema's values", () => {
+  const trim = vi.fn((text) => text.trim());
+  const { alone } = start(() => ({
+    effects: { mail: { input: z.string().transform(trim), run() {} } },
+    commands: {
+      send(_, __, { emit }) {
+        for (let n = 0; n < 1000; n += 1) emit.mail(` ${'x'.repeat(2500)}`);
+      },
+    },
+  }));
+  expect([alone.command('send'), trim.mock.calls.length]).toEqual([undefined, 1100]);
 });

@@ -139,12 +139,17 @@ export class TableMachine implements StateMachine {
       evaluate: (proposals, context) =>
         this.#leader.evaluate(proposals, context, this.#changedIndexes()),
       usageOf: (commands) => this.#leader.usageOf(commands),
-      query: (waiting, budget) => this.#queries.answer(waiting, this.#queriedRows(), budget),
+      query: (waiting, budget) => {
+        const end = this.evaluation.now() + budget;
+        const rows = this.#queriedRows();
+        return this.#queries.answer(waiting, rows, end - this.evaluation.now());
+      },
       now: () => this.#supervised.supervisor.now(),
       settle: () => this.#leader.settle(),
       discard: (kept) => this.#leader.discard(kept),
       resign: () => this.#leader.resign(),
-      dueAt: () => (this.#indexes.check()?.edited.size ? -Infinity : this.#leader.dueAt),
+      dueAt: () =>
+        this.#indexes.check()?.edited.size ? this.#leader.catalogDueAt : this.#leader.dueAt,
       indexes: this.#indexes,
       dryRun: () => this.#currentDryRun(),
       restartDryRun: () => {

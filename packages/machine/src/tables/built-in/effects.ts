@@ -32,7 +32,7 @@ export const TOO_MANY_EFFECTS = reject(
 export interface Emitted {
   readonly name: string;
   readonly input: Uint8Array;
-  /** What the effect's schema has made of the input (effects/fixed-input.ts). */
+  /** What the effect's schema has made of the input (evaluation/effect-input.ts). */
   readonly computed?: Uint8Array;
 }
 

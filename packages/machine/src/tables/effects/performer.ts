@@ -2,8 +2,8 @@
 import type { Supervisor, UserCode } from 'seedraft/replica';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
+import { inputOfRun } from '../evaluation/effect-input.ts';
 import { traced } from '../traced.ts';
-import { inputOfRun } from './fixed-input.ts';
 
 export interface Run {
   readonly name: string;

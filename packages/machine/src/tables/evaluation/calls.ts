@@ -7,11 +7,11 @@ import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { effectsIn } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
-import { inputOfResult } from '../effects/fixed-input.ts';
 import { type Call, fieldsOf, isCall } from '../operations.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { administerEffects, endRun, recordingOf } from './bookkeeping.ts';
 import { dropRows } from './drop-table.ts';
+import { inputOfResult } from './effect-input.ts';
 import { Emitter } from './emitter.ts';
 import { BuiltInAnswer, type Task } from './executor.ts';
 

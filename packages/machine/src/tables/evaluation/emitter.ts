@@ -2,9 +2,9 @@
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
-import { fixInput } from '../effects/fixed-input.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import { fixInput } from './effect-input.ts';
 
 const NONE = Object.freeze({});
 
@@ -12,6 +12,7 @@ export class Emitter {
   readonly emit: Readonly<Record<string, (input: unknown) => void>>;
   readonly #transaction: Transaction;
   readonly #emitted: Emitted[] = [];
+  #computedBytes = 0;
 
   constructor(spec: Spec, transaction: Transaction) {
     const { effects } = spec;
@@ -24,7 +25,12 @@ export class Emitter {
       const emit = (input: unknown): void => {
         const parsed = parseInput(schema, input);
         if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
-        this.#add(fixInput(spec, name, input, parsed.value));
+        this.#add(
+          fixInput(spec, name, input, parsed.value, {
+            count: this.#emitted.length,
+            bytes: this.#computedBytes,
+          }),
+        );
       };
       return [name, emit];
     });
@@ -39,6 +45,7 @@ export class Emitter {
       transaction.fail(
         exceeded(`the input of the effect ${name} has more than 256 KiB. Store the data elsewhere`),
       );
+    this.#computedBytes += emitted.computed?.length ?? 0;
     if (this.#emitted.push(emitted) > MAX_ROWS_CHANGED) transaction.fail(CHANGES_TOO_MANY);
   }
 

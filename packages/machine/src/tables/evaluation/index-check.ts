@@ -19,8 +19,6 @@ import type { Job } from './time/job.ts';
 const SAMPLED_ROWS = 2000;
 const WRITES_PER_LEADER = 10_000;
 const ROWS_PER_STEP = 500;
-/** The ms for a step that a query causes, which the replica has not planned for. */
-const BUDGET_BEFORE_QUERY = 20;
 /** The check ends after so many timeouts, since each blocks the member. */
 const MAX_TIMEOUTS = 3;
 const NONE: ReadonlySet<string> = new Set();
@@ -114,7 +112,7 @@ export class IndexCheck {
     return this.#tables.find((table) => (this.#scans.get(table)?.rows ?? Infinity) < SAMPLED_ROWS);
   }
 
-  step(budget = BUDGET_BEFORE_QUERY): void {
+  step(budget = Infinity): void {
     const { supervisor } = this.#supervised;
     const { isUrgent } = this;
     const known = this.edited.size;

@@ -63,6 +63,11 @@ export class Leader {
     return Math.min(this.#timersAt, this.#migrationAt, this.#keysAt ?? Infinity);
   }
 
+  /** The date from which the catalog may be written, which is at once unless that has failed. */
+  get catalogDueAt(): number {
+    return this.#retries.get(keyOf({ kind: 'catalog', name: '' }))?.at ?? -Infinity;
+  }
+
   usageOf(commands: readonly unknown[]): number {
     const now = this.#supervised.supervisor.now();
     return commands.reduce((most: number, one) => Math.max(most, this.#share.usageOf(one, now)), 0);

@@ -13,6 +13,7 @@ import { answerOf, Postponed } from '../evaluation/answers.ts';
 import { type QueriedRows, QueryRun } from '../evaluation/query-run.ts';
 import type { Supervised } from '../evaluation/supervised.ts';
 import { FairShare } from '../evaluation/time/fair-share.ts';
+import { SharedQuery } from '../evaluation/time/owner.ts';
 import type { LiveRequest } from '../operations.ts';
 import { exceeded } from '../transactions/limits.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
@@ -57,8 +58,6 @@ interface Subscriber {
 
 interface Query {
   key: string;
-  /** Whether a run has shown that it belongs to one caller. */
-  isOwn: boolean;
   readonly subscribers: Set<Subscriber>;
   reads: ReadSet;
 }
@@ -230,7 +229,6 @@ export class LiveQueries implements Port {
   /** Makes the query that of one caller. If the caller has one already, all subscribers move. */
   #keepOnly(query: Query, first: Subscriber): void {
     const key = ownKeyOf(first.request);
-    query.isOwn = true;
     if (query.key === key) return;
     const isKept = !this.#queries.has(key);
     if (isKept) {
@@ -246,12 +244,7 @@ export class LiveQueries implements Port {
   }
 
   #join(subscriber: Subscriber, key: string): void {
-    const query = this.#queries.get(key) ?? {
-      key,
-      isOwn: false,
-      subscribers: new Set(),
-      reads: NO_READS,
-    };
+    const query = this.#queries.get(key) ?? { key, subscribers: new Set(), reads: NO_READS };
     this.#queries.set(key, query);
     query.subscribers.add(subscriber);
     subscriber.query = query;
@@ -281,8 +274,8 @@ export class LiveQueries implements Port {
 
 const workToSend = (answer: Answer | null): number => 1 + ((answer?.[0].length ?? 0) >> 10);
 
-/** A shared query must not wait because of whoever happens to be its first subscriber. */
-function payerOf({ subscribers, isOwn }: Query): unknown {
+function payerOf({ key, subscribers }: Query): unknown {
   const [first] = subscribers;
-  return isOwn || subscribers.size === 1 ? first!.request : first!.request.call;
+  for (const { caller } of subscribers) if (caller !== first!.caller) return new SharedQuery(key);
+  return first!.request;
 }

@@ -9,8 +9,18 @@ const MAX_NAME_LENGTH = 200;
 /** A call that waits is asked for its owner in each turn. */
 const callers = new WeakMap<Uint8Array, string>();
 
-/** Returns '' for the requests of operators and members, which never wait for others. */
+/** A live query of several callers pays for itself, so that none of them waits for another. */
+export class SharedQuery {
+  readonly owner: string;
+
+  constructor(key: string) {
+    this.owner = `query ${key}`;
+  }
+}
+
+/** Returns '' for a built-in request, such as an import, which is never held back. */
 export function ownerOf(operation: unknown): string {
+  if (operation instanceof SharedQuery) return operation.owner;
   const { caller, call } = fieldsOf(operation);
   if (caller === undefined) {
     const request = call ?? checkedBy(operation) ?? operation;

@@ -18,16 +18,36 @@ import { type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
 type Changes = readonly [value: unknown] | Map<string, Changes>;
 type Container = Record<string, unknown>;
 
+/** The emits of a transaction so far, and the bytes of their computed values. */
+export interface EarlierEmits {
+  readonly count: number;
+  readonly bytes: number;
+}
+
+/** Beyond these, a command that emits in bulk would spend its time or its entry on this. */
+const MAX_FILLED_EMITS = 100;
+const MAX_COMPUTED_BYTES = MAX_EFFECT_BYTES;
+/** This is room for some ids and dates, which each emit has in any case. */
+const MIN_COMPUTED_BYTES = 256;
+
 /** `output` is what the effect's schema has returned for `given`. Throws UnstorableError. */
-export function fixInput(spec: Spec, name: string, given: unknown, output: unknown): Emitted {
+export function fixInput(
+  spec: Spec,
+  name: string,
+  given: unknown,
+  output: unknown,
+  earlier: EarlierEmits,
+): Emitted {
   const root = `the input of emit.${name}`;
   const input = encodeValue(given, root);
   if (isDeepStrictEqual(given, output)) return { name, input };
 
-  const filled = withRandomDefaults(spec, name, given, output);
+  const filled =
+    earlier.count < MAX_FILLED_EMITS ? withRandomDefaults(spec, name, given, output) : given;
   const emitted = { name, input: filled === given ? input : encodeValue(filled, root) };
   const changes = changesBetween(filled, output, []);
-  const computed = changes && encodeRow(changes, MAX_EFFECT_BYTES, () => root);
+  const room = Math.max(MIN_COMPUTED_BYTES, MAX_COMPUTED_BYTES - earlier.bytes);
+  const computed = changes && encodeRow(changes, room, () => root);
   return computed ? { computed, ...emitted } : emitted;
 }
 
