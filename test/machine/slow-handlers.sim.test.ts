@@ -2,16 +2,28 @@
  * Proves that each kind of the fault slow-handlers is seen by clients, and costs no row, no key and
  * no leader. These runs catch the bugs in mutants/planted/handlers.ts.
  */
+import { defineMachine, table } from 'seedraft';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
-import { assertStruck } from '../tools/struck.ts';
+import { assertStruck, simulate } from '../tools/struck.ts';
 import upgraded from './box-office.ts';
 import { slowHandlers } from './table-scenarios.ts';
 
-const own = systemOf({ machine: upgraded.machine, model: upgraded.model });
+const boxOffice = systemOf({ machine: upgraded.machine, model: upgraded.model });
+/**
+ * Each command depends on the one before, and a hold on one operation leaves the others running.
+ */
+const counter = systemOf({
+  machine: defineMachine({
+    state: () => ({ rows: table() }),
+    commands: Object.fromEntries(
+      Array.from({ length: 10 }, (_, n) => [`add${n}`, ({ rows }) => rows.set(rows.size, n).size]),
+    ),
+  }),
+});
 
-function watch(kind, share, seed = '1') {
+function watch(kind, share, seed = '1', own = boxOffice) {
   const operations = [];
   const terms = new Set();
   const observer = {
@@ -48,8 +60,8 @@ test('handlers within their limit only make calls slow', () => {
 });
 
 test('a pause fails no call, and holds nobody back', () => {
-  for (const seed of ['1', '2', '3'])
-    expect(watch('pause', '5%', seed)).toMatchObject({ ...NOTHING, isDelayed: true });
+  for (const [seed, own] of [['1', boxOffice], ...['1', '2', '3'].map((one) => [one, counter])])
+    expect(watch('pause', '20%', seed, own)).toMatchObject({ ...NOTHING, isDelayed: true });
 });
 
 const FAILED = { isDelayed: false, isExceeded: true, isHeld: true };
@@ -59,14 +71,19 @@ test('a deadline fails its call, and holds its caller back', () => {
 });
 
 test('a hard stop fails its call, and holds its caller back', () => {
-  expect(watch('stop', '10%')).toMatchObject(FAILED);
+  for (const own of [boxOffice, counter])
+    expect(watch('stop', '10%', '1', own)).toMatchObject(FAILED);
+});
+
+test('the check of the indexes and a live query do not meet their hard stops in one turn', () => {
+  expect(simulate(upgraded, 'swarm', 'c91f28bf4d01/19')).toMatchObject({ verdict: 'pass' });
 });
 
 test('swarm seeds draw every kind', () => {
   const scenario = defineScenario({ name: 'drawn', swarm: ['process'] });
   const faults = Array.from(
     { length: 20 },
-    (_, seed) => scenarioToPlan(scenario, `${seed}`, planOptionsOf(own)).faults,
+    (_, seed) => scenarioToPlan(scenario, `${seed}`, planOptionsOf(boxOffice)).faults,
   );
   const kinds = faults
     .flat()

@@ -43,8 +43,6 @@ import { decodeCatalog } from './transactions/catalog.ts';
 /** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
 const HEAP_PER_ROW = 260;
 const DEFAULT_ENTRY_BYTES = 4 << 20;
-/** How long queries wait for the check of the indexes, in ms. */
-const URGENT_CHECK_TIME = 20;
 const NO_INDEXES: ReadonlySet<string> = new Set();
 
 export class TableMachine implements StateMachine {
@@ -139,11 +137,7 @@ export class TableMachine implements StateMachine {
       evaluate: (proposals, context) =>
         this.#leader.evaluate(proposals, context, this.#changedIndexes()),
       usageOf: (commands) => this.#leader.usageOf(commands),
-      query: (waiting, budget) => {
-        const end = this.evaluation.now() + budget;
-        const rows = this.#queriedRows();
-        return this.#queries.answer(waiting, rows, end - this.evaluation.now());
-      },
+      query: (waiting, budget) => this.#queries.answer(waiting, this.#queriedRows(), budget),
       now: () => this.#supervised.supervisor.now(),
       settle: () => this.#leader.settle(),
       discard: (kept) => this.#leader.discard(kept),
@@ -209,8 +203,6 @@ export class TableMachine implements StateMachine {
 
   #changedIndexes(): ReadonlySet<string> {
     const check = this.#indexes.check();
-    // A query can follow the entries that a start replays before any background step does.
-    if (check?.isUrgent) check.step(URGENT_CHECK_TIME);
     return check?.edited ?? this.#dryRun?.changedIndexes ?? NO_INDEXES;
   }
 

@@ -93,8 +93,11 @@ export class Tables {
     this.#reads = reads;
     this.#work = [
       { isDue: () => this.#evaluator.isDue, run: () => this.#evaluator.run(output) },
-      { isDue: () => reads.isDue, run: () => reads.serve(budget.left) },
-      { isDue: () => this.#hasTicked && this.#live.isDue, run: () => this.#live.run(budget.left) },
+      { isDue: () => reads.isDue, run: () => this.#afterCheck((left) => reads.serve(left)) },
+      {
+        isDue: () => this.#hasTicked && this.#live.isDue,
+        run: () => this.#afterCheck((left) => this.#live.run(left)),
+      },
       {
         isDue: () => this.#hasTicked && this.#dryRunAt <= this.#member.now,
         run: () => this.#deployment.continueDryRun(budget.left),
@@ -112,6 +115,13 @@ export class Tables {
     this.#hasTicked = false;
     if (raft.leader === 0 && this.#reads.isDue) this.#reads.serve(0);
     if (hasRun) this.afterInput();
+  }
+
+  /** A query can follow the entries that a start replays before any check of the indexes does. */
+  #afterCheck(query: (budget: number) => void): void {
+    if (this.#deployment.isChecking) this.#deployment.continueDryRun(this.#budget.left);
+    const { left } = this.#budget;
+    if (left > 0) query(left);
   }
 
   get #dryRunAt(): number {
