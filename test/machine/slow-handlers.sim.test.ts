@@ -23,14 +23,18 @@ const counter = systemOf({
   }),
 });
 
-function watch(kind, share, seed = '1', own = boxOffice) {
+function watch(kind, share, seed = '1', own = boxOffice, more = []) {
   const operations = [];
   const terms = new Set();
   const observer = {
     onInvoke: (operation) => operations.push(operation),
     onApply: (_, { term }) => terms.add(term),
   };
-  const plan = scenarioToPlan(defineScenario(slowHandlers(kind, share)), seed, planOptionsOf(own));
+  const plan = scenarioToPlan(
+    defineScenario(slowHandlers(kind, share, more)),
+    seed,
+    planOptionsOf(own),
+  );
   const result = run(plan, { own, observers: () => [observer] });
   expect(result).toMatchObject({ verdict: 'pass', sentence: null, reason: null });
   assertStruck(result);
@@ -71,8 +75,10 @@ test('a deadline fails its call, and holds its caller back', () => {
 });
 
 test('a hard stop fails its call, and holds its caller back', () => {
-  for (const own of [boxOffice, counter])
-    expect(watch('stop', '10%', '1', own)).toMatchObject(FAILED);
+  expect(watch('stop', '10%')).toMatchObject(FAILED);
+  // The entries before a stop are still pending when the next command runs.
+  const slowDisk = { at: '700ms', 'disk-slow': 'leader', factor: 10, for: '1s' };
+  expect(watch('stop', '10%', '1', counter, [slowDisk])).toMatchObject(FAILED);
 });
 
 test('the check of the indexes and a live query do not meet their hard stops in one turn', () => {

@@ -54,12 +54,13 @@ export const STRANDED = {
   workload: { clients: 4, rate: 80, for: '800ms' },
 };
 
-/** Nothing else could cause an election, and the slow disks leave entries pending at each stop. */
-export const slowHandlers = (kind, share) => ({
+/** Nothing else could cause an election. */
+export const slowHandlers = (kind, share, more = []) => ({
   name: 'slow-handlers',
   cluster: { voters: 3, turn: '2ms' },
   disk: { fsync: '10ms' },
   workload: { clients: 12, rate: 200, for: '2s' },
-  faults: kind === undefined ? [] : [{ at: '700ms', 'slow-handlers': kind, share, for: '1s' }],
+  faults:
+    kind === undefined ? [] : [{ at: '700ms', 'slow-handlers': kind, share, for: '1s' }, ...more],
   liveness: false,
 });

@@ -174,3 +174,18 @@ test.each([
   cluster.run(300);
   expect([cluster.evaluation(2).head().version, set(cluster, -1, 'Cy')]).toEqual([version, 'set']);
 });
+
+test('commands wait for half a second of a slow check of the indexes, and not for all of it', () => {
+  let spent = 0;
+  const slow = (email) => {
+    spent += 100;
+    return email;
+  };
+  const cluster = start(unique, many(200, 1), { members: 1 });
+  cluster.deploy(uniqueBy(slow), 1);
+  Object.assign(cluster.member(1).supervisor, { now: () => spent, cpuTime: () => spent });
+  cluster.until(() => spent >= 400);
+  expect(cluster.evaluation(1).indexes.check().isUrgent).toBe(true);
+  expect(set(cluster, 0, 'u1')).toBe('DUPLICATE_KEY');
+  expect(spent).toBeLessThan(2000);
+});

@@ -1,6 +1,7 @@
 /**
  * Proves, with clocks that the handlers advance, who pays for a slow handler and for a slow host.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -201,7 +202,7 @@ describe('a pause of the host', () => {
   });
 
   test.each([
-    ['blocks', 0, [0, 100, 300, 700, 800, 800, 800], 'into an effect'],
+    ['blocks', 0, [0, 100, 300, 700, 800, 800, 800], 'in an effect'],
     ['computes on a busy host', 40, [0, 100], 'several calls'],
   ])(
     'is told from a handler that %s by bounded retries, whose failure is not stored',
@@ -231,6 +232,15 @@ describe('a pause of the host', () => {
     host.pauses = 9;
     expect([1, 2, 3].map((input) => refusal(by('ada', 'add', input))[1])).toEqual([0, 100, 100]);
     expect(host.runs).toBe(2);
+  });
+
+  test('in calls with different inputs holds their caller back, and fails none of them', () => {
+    const { alone, host, refusal } = start();
+    for (const input of [60, 61, 62]) {
+      [alone.clock, host.pauses] = [alone.clock + 100, 1];
+      expect(refusal(by('ada', 'add', input))[0]).toBe('TRY_AGAIN');
+    }
+    expect(refusal(by('ada', 'compute'))).toEqual(['TRY_AGAIN', 200]);
   });
 
   test('is not blamed on a task for the CPU time of those before it', () => {
@@ -314,6 +324,12 @@ describe('the budget', () => {
     expect(ask(queries)).toEqual(['bob', 'cy', null]);
   });
 
+  test('goes to another operation before a crowd with one slow call each', () => {
+    const { ask } = start();
+    ask([by('bob', 'count', 60)]);
+    expect(ask([by('cy', 'count', 60), by('ada', 'mine', 20)])).toEqual([null, 'ada']);
+  });
+
   test('is shared fairly by live queries too', () => {
     const { follow, runLive } = start();
     const results = [by('bob', 'count', 60), by('bob', 'count', 61), by('ada', 'count', 20)].map(
@@ -369,4 +385,29 @@ test("a command that emits in bulk spends neither its entry nor its time on the 
     },
   }));
   expect([alone.command('send'), trim.mock.calls.length]).toEqual([undefined, 1100]);
+});
+
+test('effects begin within a budget for each turn, and not after the member has stopped', async () => {
+  const { alone, host } = start((work) => ({ effects: { hash: { run: () => work(10) } } }));
+  const { effects } = alone.machine;
+  for (let n = 0; n < 9; n += 1) effects.perform({ name: 'hash', key: `${n}` }, () => {});
+  await Promise.resolve();
+  expect(host.runs).toBe(2);
+  await nextTurn();
+  expect(host.runs).toBe(4);
+  effects.stop();
+  await nextTurn();
+  expect(host.runs).toBe(4);
+});
+
+test('tokens are checked within a budget for each turn, and equal ones that wait share a check', async () => {
+  const { alone, host } = start((work) => ({
+    caller: { schema: z.object({ id: z.string() }), fromToken: (id) => work(30) ?? { id } },
+  }));
+  const checks = ['bob', 'bob', 'bob', 'ada', 'bob'].map((token) =>
+    alone.machine.callers.of(token),
+  );
+  expect(host.runs).toBe(1);
+  const ids = (await Promise.all(checks)).map(({ id }) => id);
+  expect([ids.join(''), host.runs]).toEqual([':bob:bob:bob:ada:bob', 3]);
 });

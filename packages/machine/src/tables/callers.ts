@@ -5,6 +5,7 @@ import { parseInput } from '../schema.ts';
 import type { CallerSpec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { errorOf } from './evaluation/supervised.ts';
+import { Pacer } from './evaluation/time/pacer.ts';
 import { fieldsOf } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
@@ -53,6 +54,9 @@ export class Callers {
   readonly #supervisor: () => Supervisor;
   /** The latest check of each token that has streams, and their number. */
   readonly #streams = new Map<string, { check: Check; count: number }>();
+  readonly #pacer = new Pacer(() => this.#supervisor().now());
+  /** A check that has not begun is current for all who ask meanwhile, so they share it. */
+  readonly #waiting = new Map<string, Promise<Caller | Refusal>>();
 
   constructor(spec: CallerSpec | undefined, supervisor: () => Supervisor) {
     this.#spec = spec;
@@ -82,15 +86,28 @@ export class Callers {
     if (spec === undefined) return Promise.resolve(NO_CALLERS);
     if (typeof token !== 'string' || token === '' || token.length > MAX_TOKEN_LENGTH)
       return Promise.resolve(INVALID);
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, TIMEOUT, TIMED_OUT).unref();
-      const end = (found: Caller | Refusal): void => {
-        clearTimeout(timer);
-        resolve(found);
-      };
-      const code = { kind: 'caller', name: '', secret: token, fail: () => end(INVALID) } as const;
-      void traced(this.#supervisor(), code, () => this.#find(spec, token)).then(end);
+    return this.#waiting.get(token) ?? this.#enqueue(spec, token);
+  }
+
+  #enqueue(spec: CallerSpec, token: string): Promise<Caller | Refusal> {
+    let resolve!: (found: Caller | Refusal) => void;
+    const check = new Promise<Caller | Refusal>((given) => {
+      resolve = given;
     });
+    const dequeue = (): boolean =>
+      this.#waiting.get(token) === check && this.#waiting.delete(token);
+    const end = (found: Caller | Refusal): void => {
+      clearTimeout(timer);
+      dequeue();
+      resolve(found);
+    };
+    const timer = setTimeout(end, TIMEOUT, TIMED_OUT).unref();
+    const code = { kind: 'caller', name: '', secret: token, fail: () => end(INVALID) } as const;
+    this.#waiting.set(token, check);
+    this.#pacer.run(() => {
+      if (dequeue()) void traced(this.#supervisor(), code, () => this.#find(spec, token)).then(end);
+    });
+    return check;
   }
 
   async #find({ fromToken, schema }: CallerSpec, token: string): Promise<Caller | Refusal> {

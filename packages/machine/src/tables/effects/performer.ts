@@ -3,6 +3,7 @@ import type { Supervisor, UserCode } from 'seedraft/replica';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { inputOfRun } from '../evaluation/effect-input.ts';
+import { Pacer } from '../evaluation/time/pacer.ts';
 import { traced } from '../traced.ts';
 
 export interface Run {
@@ -17,6 +18,7 @@ export type Ending = { readonly result: unknown } | { readonly thrown: unknown }
 export class Performer {
   readonly #effects: Spec['effects'];
   readonly #supervisor: () => Supervisor;
+  readonly #pacer = new Pacer(() => this.#supervisor().now());
   readonly #running = new Set<() => void>();
 
   constructor({ effects }: Spec, supervisor: () => Supervisor) {
@@ -28,6 +30,7 @@ export class Performer {
   perform(run: Run, done: (ending: Ending) => void): void {
     const controller = new AbortController();
     const timeout = this.#effects.get(run.name)?.timeout;
+    let timer: NodeJS.Timeout | undefined;
     const end = (ending: Ending): void => {
       clearTimeout(timer);
       if (this.#running.delete(stop)) done(ending);
@@ -47,16 +50,18 @@ export class Performer {
     const code: UserCode = { kind: 'effect', name: run.name, fail };
     const onTimeout = (): void =>
       fail(new DOMException(`it has not ended within ${timeout} ms`, 'TimeoutError'));
-    const timer = timeout && setTimeout(onTimeout, timeout);
     this.#running.add(stop);
 
-    // The handler must not run in the middle of the member's turn.
-    Promise.resolve()
-      .then(() => traced(this.#supervisor(), code, () => this.#call(run, controller.signal)))
-      .then(
+    const begin = (): void => {
+      if (!this.#running.has(stop)) return;
+      if (timeout) timer = setTimeout(onTimeout, timeout);
+      traced(this.#supervisor(), code, () => this.#call(run, controller.signal)).then(
         (result) => end({ result }),
         (thrown: unknown) => end({ thrown }),
       );
+    };
+    // The handler must not run in the middle of the member's turn.
+    queueMicrotask(() => this.#pacer.run(begin));
   }
 
   /** It awaits the result, since a query builder begins its work only in its `then`. */

@@ -18,6 +18,8 @@ import type { Job } from './time/job.ts';
 /** docs/migrations.md states these two. */
 const SAMPLED_ROWS = 2000;
 const WRITES_PER_LEADER = 10_000;
+/** With slow functions, commands wait only for this much CPU time under each leader, in ms. */
+const MAX_URGENT_TIME = 500;
 const ROWS_PER_STEP = 500;
 /** The check ends after so many timeouts, since each blocks the member. */
 const MAX_TIMEOUTS = 3;
@@ -44,6 +46,7 @@ export class IndexCheck {
   #isLeader = false;
   #writesLeft = WRITES_PER_LEADER;
   #timeouts = 0;
+  #urgentTime = 0;
 
   /** `onCleared` is called when an index no longer counts as edited. */
   constructor(supervised: Supervised, applied: RowView, onCleared: () => void) {
@@ -60,6 +63,7 @@ export class IndexCheck {
   }
 
   get isUrgent(): boolean {
+    if (this.#urgentTime >= MAX_URGENT_TIME) return false;
     return this.hasWork && (this.#written.size > 0 || this.#findUnsampled() !== undefined);
   }
 
@@ -67,6 +71,7 @@ export class IndexCheck {
     this.#isLeader = isSelf;
     this.#writesLeft = isSelf ? 0 : WRITES_PER_LEADER;
     this.#rebuilt.clear();
+    this.#urgentTime = 0;
   }
 
   /** Follows an applied change. `before` is the earlier catalog, if the change has written one. */
@@ -116,12 +121,14 @@ export class IndexCheck {
     const { supervisor } = this.#supervised;
     const { isUrgent } = this;
     const known = this.edited.size;
+    const cpuTime = supervisor.cpuTime();
     const timeout = this.#supervised.runJob(budget, null, (job) => {
       for (let count = 0; count < ROWS_PER_STEP && this.hasWork; count += 1) {
         this.#checkNext(job);
         if (!job.hasBudget || isUrgent !== this.isUrgent) return;
       }
     });
+    if (isUrgent) this.#urgentTime += supervisor.cpuTime() - cpuTime;
     if (timeout === null) this.#timeouts = 0;
     else if (!isPostponed(timeout.outcome)) this.#timeouts += 1;
     if (this.edited.size > known) supervisor.onMigration?.();

@@ -1,10 +1,15 @@
 /** Fair scheduling: of those who wait, the owner that has lately had the least time goes first. */
-import { ownerOf } from './owner.ts';
+import { isCaller, operationOwnerOf, ownerOf } from './owner.ts';
 
 /** Usage halves in each such period, in ms. */
 const HALF_LIFE = 1000;
 /** Owners with less usage keep their order of arrival, in ms. */
 const FREE_USAGE = 50;
+/**
+ * A call of these ms counts for its operation too. Otherwise a crowd with one slow call each, as at
+ * a sign-up, would never let others go first.
+ */
+const SLOW_CALL = 5;
 
 export class FairShare {
   readonly #usage = new Map<string, number>();
@@ -14,8 +19,14 @@ export class FairShare {
 
   charge(operation: unknown, milliseconds: number, now: number): void {
     const owner = ownerOf(operation);
-    if (owner === '') return;
     this.#decay(now);
+    this.#add(owner, milliseconds);
+    if (milliseconds >= SLOW_CALL && isCaller(owner))
+      this.#add(operationOwnerOf(operation), milliseconds);
+  }
+
+  #add(owner: string, milliseconds: number): void {
+    if (owner === '') return;
     const usage = (this.#usage.get(owner) ?? 0) + milliseconds;
     this.#usage.set(owner, usage);
     this.#hasHeavyUser ||= usage >= FREE_USAGE;
@@ -25,7 +36,14 @@ export class FairShare {
   usageOf(operation: unknown, now: number): number {
     if (!this.#hasHeavyUser) return 0;
     this.#decay(now);
-    const usage = this.#usage.get(ownerOf(operation)) ?? 0;
+    // Without a caller the operation counts twice, so anonymous calls do not overtake those with
+    // one.
+    const usage = this.#heavyUsageOf(ownerOf(operation));
+    return usage + this.#heavyUsageOf(operationOwnerOf(operation));
+  }
+
+  #heavyUsageOf(owner: string): number {
+    const usage = this.#usage.get(owner) ?? 0;
     return usage < FREE_USAGE ? 0 : usage;
   }
 

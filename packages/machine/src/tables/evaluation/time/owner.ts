@@ -21,11 +21,8 @@ export class SharedQuery {
 /** Returns '' for a built-in request, such as an import, which is never held back. */
 export function ownerOf(operation: unknown): string {
   if (operation instanceof SharedQuery) return operation.owner;
-  const { caller, call } = fieldsOf(operation);
-  if (caller === undefined) {
-    const request = call ?? checkedBy(operation) ?? operation;
-    return isRequest(request) ? `operation ${request[0].slice(0, MAX_NAME_LENGTH)}` : '';
-  }
+  const { caller } = fieldsOf(operation);
+  if (caller === undefined) return operationOwnerOf(operation);
   let owner = callers.get(caller);
   if (owner === undefined) {
     const id = (decodeWritten(caller) as { readonly id?: unknown } | null)?.id;
@@ -33,6 +30,12 @@ export function ownerOf(operation: unknown): string {
     callers.set(caller, owner);
   }
   return owner;
+}
+
+/** The owner that a call would have without its caller. */
+export function operationOwnerOf(operation: unknown): string {
+  const request = fieldsOf(operation).call ?? checkedBy(operation) ?? operation;
+  return isRequest(request) ? `operation ${request[0].slice(0, MAX_NAME_LENGTH)}` : '';
 }
 
 export const isCaller = (owner: string): boolean => owner.startsWith('caller ');

@@ -59,14 +59,19 @@ export class Timeouts {
         Math.min(2 ** (count - 1) - 1, MAX_HOLD.operation),
       ),
     );
-    const isComputing = retries.some(
+    const computing = retries.map(
       (one) => one.count >= MAX_ATTEMPTS.computing && one.cpuTime >= limit,
     );
-    if (!isComputing && retries.every(({ count }) => count < MAX_ATTEMPTS.blocked))
+    // The attempts of other inputs are a reason for a hold, but say nothing about this call.
+    const isComputing = computing.at(-1)!;
+    const isExhausted = isComputing || retries.some(({ count }) => count >= MAX_ATTEMPTS.blocked);
+    if (isExhausted || computing.includes(true)) this.#hold(timeout);
+    if (!isExhausted)
       return new Postponed(DELAYED, Math.max(...retries.map(({ until }) => until)) - now);
 
-    this.#hold(timeout);
-    const remedy = isComputing ? SMALLER_STEPS : 'Move blocking functions into an effect';
+    const remedy = computing.includes(true)
+      ? SMALLER_STEPS
+      : 'Replace blocking functions by asynchronous ones in an effect';
     return new RetriesExhausted(
       `${message} in several attempts. ${remedy}, or give the member more CPU time`,
     );
