@@ -163,3 +163,16 @@ test('the status names a new index until it is built', () => {
   alone.settle();
   expect(alone.machine.evaluation.tables()).toMatchObject([{ unbuiltIndexes: [] }]);
 });
+
+test('the context of a query can be spread and extended', () => {
+  const queries = {
+    all: (_, __, context) => [{ ...context }, Object.create(context).time, Object.keys(context)],
+  };
+  const alone = new Alone(people({ queries }));
+  alone.tick();
+  expect(alone.query('all')).toStrictEqual([
+    { time: alone.date, caller: undefined },
+    alone.date,
+    ['time', 'caller'],
+  ]);
+});

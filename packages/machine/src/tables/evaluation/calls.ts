@@ -2,7 +2,6 @@
 import { encodeAnswer, importedBy, isImport } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import type { Spec } from '../../spec.ts';
-import type { HandlerContext } from '../../types.ts';
 import { callOf } from '../../validation.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { effectsIn } from '../built-in/effects.ts';
@@ -14,11 +13,7 @@ import { dropRows } from './drop-table.ts';
 import { inputOfResult } from './effect-input.ts';
 import { Emitter } from './emitter.ts';
 import { BuiltInAnswer, type Task } from './executor.ts';
-
-/** Reading either property of a query's context has consequences, so both may be getters. */
-interface Context extends HandlerContext {
-  onCallerRead?(): void;
-}
+import { type Context, queryContext, withTime } from './query-context.ts';
 
 export function callTask(
   spec: Spec,
@@ -33,11 +28,10 @@ export function callTask(
   const isKnown =
     typeof given === 'string' && (isCommand ? spec.commands : spec.queries).has(given);
   const record = isCommand && call !== undefined ? recordingOf(call, context.time) : undefined;
-  const task: Task = {
+  const task: Omit<Task, 'time'> = {
     kind,
     name: isKnown ? given : '',
     subject: request,
-    time: isCommand ? context.time : 0,
     mode: isCommand ? 'write' : 'read',
     call,
     record,
@@ -51,8 +45,7 @@ export function callTask(
         : runQuery(spec, request, call, state, context);
     },
   };
-  // V8 takes microseconds to make an object with a getter, and a command needs none.
-  return isCommand ? task : Object.defineProperty(task, 'time', { get: () => context.time });
+  return isCommand ? Object.assign(task, { time: context.time }) : withTime(task, { context });
 }
 
 function runCommand(
@@ -99,17 +92,7 @@ function runQuery(
 ): unknown {
   const found = callOf(queries, request);
   if (found instanceof Rejection) return found;
-  let caller: unknown;
-  const context = {
-    get time(): number {
-      return given.time;
-    },
-    get caller(): unknown {
-      given.onCallerRead?.();
-      caller ??= decodeCaller(call);
-      return caller;
-    },
-  };
+  const context = queryContext(given, () => decodeCaller(call));
   return found.operation.run(state, found.input, context);
 }
 
