@@ -6,8 +6,9 @@ import { once } from 'node:events';
 import realNet from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expect } from 'vitest';
+import { property } from '../tools/property.ts';
 import { simulated } from './simulated.ts';
 
 /** More than the buffers of both kernels hold. */
@@ -86,7 +87,7 @@ const steps = fc
   .array(step, { minLength: 2, maxLength: 7, size: 'max' })
   .filter((all) => all.filter(([, call]) => call === 'large').length <= 1);
 
-property.prop([fc.tuple(fc.boolean(), fc.boolean()), steps], { numRuns: 60 })(
+property([fc.tuple(fc.boolean(), fc.boolean()), steps], { numRuns: 60 })(
   'generated calls have the same effects',
   async (isHalfOpen, calls) => {
     const { results } = await simulated([

@@ -3,9 +3,10 @@
  */
 
 import type net from 'node:net';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TcpStack } from '../../packages/programs/src/kernel/tcp-stack.ts';
+import { property } from '../tools/property.ts';
 import { type Load, simulated } from './simulated.ts';
 
 type Net = typeof net;
@@ -28,13 +29,15 @@ function receiver(load: Load): Promise<Buffer> {
 }
 
 describe('bytes', () => {
-  property.prop({
-    writes: fc.array(fc.uint8Array({ minLength: 1, maxLength: 3000 }), { maxLength: 20 }),
-    seed: fc.nat(),
-    drop: fc.constantFrom(0, 50_000, 300_000),
-    duplicate: fc.constantFrom(0, 200_000),
-    reorder: fc.constantFrom(0, 300_000),
-  })('arrive once and in order, whatever the network does', async ({ writes, seed, ...knobs }) => {
+  property([
+    fc.record({
+      writes: fc.array(fc.uint8Array({ minLength: 1, maxLength: 3000 }), { maxLength: 20 }),
+      seed: fc.nat(),
+      drop: fc.constantFrom(0, 50_000, 300_000),
+      duplicate: fc.constantFrom(0, 200_000),
+      reorder: fc.constantFrom(0, 300_000),
+    }),
+  ])('arrive once and in order, whatever the network does', async ({ writes, seed, ...knobs }) => {
     const sender = async (load: Load): Promise<Buffer> => {
       await sleepOf(load)(1);
       const socket = netOf(load).connect({ host: 'm1', port: 7000 });

@@ -2,9 +2,10 @@
  * Proves that cluster time is monotonic, advances at the rate of the leader's clock, and survives a
  * leader change between members with different clocks.
  */
-import { fc, test } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { property } from '../tools/property.ts';
 
 describe('cluster time', () => {
   test('a new leader continues from the last applied stamp plus its own elapsed time, whatever its clock shows', () => {
@@ -33,7 +34,7 @@ describe('cluster time', () => {
     expect(time.stamp(2000)).toBe(1000);
   });
 
-  test.prop([
+  property([
     fc.array(
       fc.record({
         stamp: fc.integer({ min: 0, max: 10_000 }),

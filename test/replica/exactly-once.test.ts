@@ -3,12 +3,13 @@
  * snapshots: every command of a session runs once and always gets the same answer, members agree at
  * equal indexes, and a snapshot plus its tail equals a full replay.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import { expect } from 'vitest';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
+import { property } from '../tools/property.ts';
 import { TestCluster } from './cluster.ts';
 import { Ledger } from './ledger.ts';
 import { ReferenceModel } from './reference-model.ts';
@@ -168,7 +169,7 @@ function checkMembers(
   }
 }
 
-test.prop(
+property(
   [
     fc.array(action, { minLength: 10, maxLength: 60 }),
     fc.nat(),

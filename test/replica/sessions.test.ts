@@ -2,14 +2,15 @@
  * Proves that the session table matches a reference model, and that its digest and frozen copy are
  * correct.
  */
-import { fc, test } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';
 import {
   type Admission,
   MAX_REMEMBERED,
   Sessions,
 } from '../../packages/replica/src/sessions/sessions.ts';
+import { property } from '../tools/property.ts';
 
 const NO_RESULT = new Uint8Array(0);
 
@@ -97,7 +98,7 @@ function expireAll(sessions: Sessions, time: number): number[] {
 }
 
 describe('session table', () => {
-  test.prop([fc.array(step, { maxLength: 80 })], { numRuns: 300 })(
+  property([fc.array(step, { maxLength: 80 })], { numRuns: 300 })(
     'matches the reference model, and a frozen copy restores to the same behaviour and digest',
     (steps) => {
       const sessions = new Sessions();

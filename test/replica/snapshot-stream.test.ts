@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   encodePiece,
   HEADER,
@@ -15,13 +15,14 @@ import {
   SESSIONS,
   SnapshotWriter,
 } from '../../packages/replica/src/contract/snapshot-stream.ts';
+import { property } from '../tools/property.ts';
 
 const piece = fc.record({
   kind: fc.constantFrom(HEADER, SESSIONS, MACHINE),
   value: fc.oneof(fc.string({ maxLength: 300 }), fc.array(fc.integer()), fc.constant(null)),
 });
 
-test.prop([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1, max: 200 })])(
+property([fc.array(piece, { minLength: 1, maxLength: 20 }), fc.integer({ min: 1, max: 200 })])(
   'a snapshot split into chunks of any size reassembles to the same pieces and checksum',
   (pieces, chunkBytes) => {
     let pulled = 0;

@@ -2,10 +2,11 @@
  * Proves that scenario files parse into the plan's integers, that errors come with line, column and
  * a hint, and that no input throws.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { defineScenario, ScenarioError, scenarioToPlan } from 'seedraft/sim';
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { property } from '../tools/property.ts';
 
 const EXAMPLE = `
 name: deaf leader
@@ -245,11 +246,11 @@ describe('an error is reported at its location', () => {
     ).toThrow(ScenarioError);
   });
 
-  test.prop([fc.string()])('no input makes the parser throw', (text) => {
+  property([fc.string()])('no input makes the parser throw', (text) => {
     expect(parseScenario(text)).toHaveProperty('ok');
   });
 
-  test.prop([fc.nat(EXAMPLE.length), fc.string({ maxLength: 3 }), fc.nat(5)])(
+  property([fc.nat(EXAMPLE.length), fc.string({ maxLength: 3 }), fc.nat(5)])(
     'a damaged file does not throw, and every problem has a position',
     (at, inserted, removed) => {
       const text = EXAMPLE.slice(0, at) + inserted + EXAMPLE.slice(at + removed);

@@ -2,11 +2,12 @@
  * Proves that a plan printed as a scenario parses back to the same plan under its seed, so the
  * shrinker's output is exactly what it ran.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { parseScenario } from '../../packages/seedraft/src/testbed/scenario-file.ts';
+import { property } from '../tools/property.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 
@@ -18,7 +19,7 @@ function again(plan: Plan): Plan {
 }
 
 describe('a printed plan', () => {
-  test.prop([fc.string({ minLength: 1, maxLength: 8 })], { numRuns: 60 })('is the plan', (seed) => {
+  property([fc.string({ minLength: 1, maxLength: 8 })], { numRuns: 60 })('is the plan', (seed) => {
     const plan = scenarioToPlan(SWARM, seed);
     // Which classes were switched on is how it was drawn, not what it does.
     expect(again(plan)).toEqual({ ...plan, swarm: [] });

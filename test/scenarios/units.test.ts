@@ -1,9 +1,10 @@
 /**
  * Proves that durations and ratios are parsed exactly, and that printing is the inverse of parsing.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { formatDuration, formatRatio, parseDuration, parseRatio } from 'seedraft/sim';
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
+import { property } from '../tools/property.ts';
 
 test.each([
   ['900ms', 900_000],
@@ -34,10 +35,10 @@ test.each([
   expect(parseRatio(text)).toBe(ppm);
 });
 
-test.prop([fc.integer({ min: 0, max: 3_600_000_000 })])('durations survive printing', (micros) => {
+property([fc.integer({ min: 0, max: 3_600_000_000 })])('durations survive printing', (micros) => {
   expect(parseDuration(formatDuration(micros))).toBe(micros);
 });
 
-test.prop([fc.integer({ min: -1_000_000, max: 100_000_000 })])('ratios survive printing', (ppm) => {
+property([fc.integer({ min: -1_000_000, max: 100_000_000 })])('ratios survive printing', (ppm) => {
   expect(parseRatio(formatRatio(ppm))).toBe(ppm);
 });

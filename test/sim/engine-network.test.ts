@@ -2,10 +2,11 @@
  * The simulated network alone: order, loss, blocks, clogs, capacity, healing, damage to bytes, and
  * that draws are keyed per link.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import type { PeerMessage } from 'seedraft/core';
 import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { property } from '../tools/property.ts';
 
 const CALM: NetworkKnobs = {
   latency: { distribution: 'exponential', minimum: 200, mean: 5_000 },
@@ -62,7 +63,7 @@ function bench(
 const terms = (arrivals: readonly Arrival[]): number[] => arrivals.map(({ term }) => term);
 
 describe('links', () => {
-  property.prop([fc.array(fc.nat(3_000), { maxLength: 60 })])(
+  property([fc.array(fc.nat(3_000), { maxLength: 60 })])(
     'are FIFO and lossless without faults',
     (gaps) => {
       const { arrivals, runTo, send } = bench({ capacity: 1000 });

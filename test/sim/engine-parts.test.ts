@@ -2,12 +2,13 @@
  * Compares the event queue with a sorted list, clocks with exact BigInt arithmetic, and the choice
  * log with its input.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { property } from '../tools/property.ts';
 
 describe('the event queue', () => {
-  property.prop([fc.array(fc.option(fc.nat(50), { nil: null }), { maxLength: 400 })])(
+  property([fc.array(fc.option(fc.nat(50), { nil: null }), { maxLength: 400 })])(
     'returns events by time, then by order of scheduling, like a sorted list',
     (script) => {
       const queue = new EventQueue();
@@ -33,10 +34,7 @@ describe('the event queue', () => {
     },
   );
 
-  property.prop([
-    fc.array(fc.tuple(fc.nat(50), fc.nat(1), fc.nat(1)), { maxLength: 60 }),
-    fc.nat(50),
-  ])(
+  property([fc.array(fc.tuple(fc.nat(50), fc.nat(1), fc.nat(1)), { maxLength: 60 }), fc.nat(50)])(
     'moves events of one kind and owner forward in order, and leaves the others unchanged',
     (events, latest) => {
       const queue = new EventQueue();
@@ -75,7 +73,7 @@ describe('the event queue', () => {
 describe('a clock', () => {
   const drift = fc.integer({ min: -400_000, max: 400_000 });
 
-  property.prop([fc.nat(1e9), drift, fc.nat(1e12)])(
+  property([fc.nat(1e9), drift, fc.nat(1e12)])(
     'shows offset plus elapsed time at its rate, exactly',
     (offset, ppm, now) => {
       const clock = new Clock(offset, ppm);
@@ -84,7 +82,7 @@ describe('a clock', () => {
     },
   );
 
-  property.prop([fc.nat(1e7), drift, fc.nat(1e9), fc.nat(1e6)])(
+  property([fc.nat(1e7), drift, fc.nat(1e9), fc.nat(1e6)])(
     'reaches a time at the first microsecond that shows it, and not before',
     (offset, ppm, now, ahead) => {
       const clock = new Clock(offset, ppm);
@@ -101,7 +99,7 @@ describe('a clock', () => {
     fc.record({ kind: fc.constant('freeze' as const), by: fc.constant(0) }),
     fc.record({ kind: fc.constant('unfreeze' as const), by: fc.constant(0) }),
   );
-  property.prop([fc.array(fc.tuple(fc.nat(1_000_000), action), { maxLength: 30 })])(
+  property([fc.array(fc.tuple(fc.nat(1_000_000), action), { maxLength: 30 })])(
     'is monotonic under any fault, and does not advance while frozen',
     (script) => {
       const clock = new Clock(0, 100);

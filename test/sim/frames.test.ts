@@ -2,24 +2,25 @@
  * Frames on simulated streams: they arrive as they were sent, and no frame that breaks the protocol
  * is accepted.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { encodePeer, FrameDecoder, readPeerFrame } from 'seedraft/wire';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { throughCodec } from '../../sim/src/clients/frame-codec.ts';
 import { framed, fromStream, roundTrip } from '../../sim/src/engine/frames.ts';
 import { raftWire } from '../../sim/src/engine/wire.ts';
 import { isSame } from '../../sim/src/properties/equality.ts';
+import { property } from '../tools/property.ts';
 import { clientFrame, peerMessage } from '../wire/messages.ts';
 
 describe('between members', () => {
   const wire = raftWire();
 
-  property.prop([peerMessage])('a message arrives as it was sent', (message) => {
+  property([peerMessage])('a message arrives as it was sent', (message) => {
     expect(roundTrip(message, encodePeer(message), readPeerFrame)).toEqual(message);
     expect(wire.decode(wire.encode(message))).toEqual({ ok: true, message });
   });
 
-  property.prop([peerMessage, fc.nat(2 ** 30)], { numRuns: 2_000 })(
+  property([peerMessage, fc.nat(2 ** 30)], { numRuns: 2_000 })(
     'a message that no correct member sends is refused',
     (message, word) => {
       expect(wire.decode(wire.misspoken!(wire.encode(message), word)).ok).toBe(false);
@@ -27,7 +28,7 @@ describe('between members', () => {
   );
 });
 
-property.prop([clientFrame], { numRuns: 2_000 })(
+property([clientFrame], { numRuns: 2_000 })(
   'a frame between a client and a member arrives',
   (frame) => {
     expect(isSame(throughCodec(frame), frame)).toBe(true);

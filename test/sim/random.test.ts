@@ -2,9 +2,10 @@
  * Proves that the random stream matches known answers, is uniform, and is keyed: no draw affects
  * another.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expandSeed, Randomness, Stream, scale } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
+import { property } from '../tools/property.ts';
 
 describe('the stream is pinned', () => {
   it('expands a seed by seedrandom to four known words', () => {
@@ -30,7 +31,7 @@ describe('draws are keyed', () => {
     b: fc.nat(5),
   });
 
-  property.prop([fc.array(key, { maxLength: 60 }), key, fc.nat(20)])(
+  property([fc.array(key, { maxLength: 60 }), key, fc.nat(20)])(
     'other draws in between never move the n-th draw of a key',
     (others, asked, count) => {
       const alone = new Randomness([9, 8, 7, 6]);
@@ -67,7 +68,7 @@ describe('draws are keyed', () => {
 });
 
 describe('distributions', () => {
-  property.prop([fc.integer({ min: 1, max: 0xffffffff }), fc.nat(0xffffffff)])(
+  property([fc.integer({ min: 1, max: 0xffffffff }), fc.nat(0xffffffff)])(
     'scale is the exact high part of the product',
     (n, word) => {
       expect(scale(word, n)).toBe(Number((BigInt(word) * BigInt(n)) >> 32n));

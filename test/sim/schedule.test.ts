@@ -3,16 +3,17 @@
  * (deterministic, checked, traced and hashed); an unplayable step is refused with its location; and
  * a recorded run without faults breaks no rule when replayed without its timing.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import type { Message } from 'seedraft/core';
 import { formatStep, readScenario, run, type ScheduleStep, scenarioToPlan } from 'seedraft/sim';
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { MemberView } from '../../sim/src/plan/observer.ts';
 import { onlySteps, sendsOf } from '../../sim/src/shrink/sends.ts';
 import { recordSchedule } from '../../sim/src/shrink/steps-of-run.ts';
 import { ClockReadings } from '../../sim/src/steps/clocks.ts';
 import { parseStep } from '../../sim/src/steps/parse.ts';
 import { DISK_STEPS } from '../../sim/src/steps/step.ts';
+import { property } from '../tools/property.ts';
 
 const member = fc.integer({ min: 1, max: 15 }).map((n) => `n${n}`);
 const count = fc.integer({ min: 0, max: 999 });
@@ -74,11 +75,11 @@ const step: fc.Arbitrary<ScheduleStep> = fc.oneof(
   }),
 );
 
-test.prop([step])('a step is read as it is written', (one) => {
+property([step])('a step is read as it is written', (one) => {
   expect(parseStep(formatStep(one))).toEqual(one);
 });
 
-test.prop([fc.string()])('a malformed step is refused', (text) => {
+property([fc.string()])('a malformed step is refused', (text) => {
   const read = parseStep(text);
   if (read !== null) expect(formatStep(read)).toBe(text);
 });
@@ -254,7 +255,7 @@ describe('clocks that leases rely on', () => {
     return witness.isPossible(bound);
   };
 
-  test.prop([
+  property([
     fc.array(fc.tuple(fc.nat(2), fc.nat(400_000)), { maxLength: 40 }),
     fc.tuple(...[0, 1, 2].map(() => fc.integer({ min: -1_000, max: 1_000 }))),
   ])('are possible if they stayed within the drift bound', (steps, drifts) => {

@@ -2,10 +2,11 @@
  * Proves: a subscriber has the current result of its own caller, and only a write to what a query
  * has read runs it.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { defineMachine, table } from 'seedraft';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeAnswer, encodeRequest, encodeState, LiveQuery } from '#machine';
+import { property } from '../tools/property.ts';
 import { Alone, anything, handlers, resultOf } from './alone.ts';
 
 const definition = defineMachine({
@@ -101,7 +102,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.constant(['flush']) },
 );
 
-property.prop([fc.array(step, { minLength: 20, maxLength: 60 })], { numRuns: 150 })(
+property([fc.array(step, { minLength: 20, maxLength: 60 })], { numRuns: 150 })(
   'every subscriber has what its query answers now, and gets no result twice in a row',
   (steps) => {
     const member = new Serving();

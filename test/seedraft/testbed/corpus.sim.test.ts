@@ -6,7 +6,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
 import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
@@ -21,6 +21,7 @@ import {
 } from '../../../packages/seedraft/src/testbed/corpus/line.ts';
 import { merge, missingFrom } from '../../../packages/seedraft/src/testbed/corpus/merge.ts';
 import { CorpusRecorder } from '../../../packages/seedraft/src/testbed/corpus/recorder.ts';
+import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-corpus-'));
@@ -66,7 +67,7 @@ function merged(lines: readonly SeedsLine[]) {
 }
 
 describe('merging', () => {
-  property.prop([
+  property([
     fc.integer({ min: 1, max: 150 }),
     fc.uniqueArray(fc.integer({ min: 1, max: 400 }), { maxLength: 4 }),
     fc.array(fc.nat(), { maxLength: 12 }),
@@ -151,7 +152,7 @@ describe('merging', () => {
     expect(merge([campaign], [stray])).toMatchObject({ ok: false });
   });
 
-  property.prop([fc.uniqueArray(fc.integer({ min: 0, max: 60 }))])(
+  property([fc.uniqueArray(fc.integer({ min: 0, max: 60 }))])(
     'missing seeds are exactly those that no block covers',
     (seeds) => {
       const sorted = [...seeds].sort((a, b) => a - b);

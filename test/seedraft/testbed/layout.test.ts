@@ -1,6 +1,6 @@
 /** Proves: text fits the terminal without losing a character, and commands can still be copied. */
 import { execFileSync } from 'node:child_process';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sanitize } from '../../../packages/seedraft/src/support/escape.ts';
 import { commandLine } from '../../../packages/seedraft/src/support/shell.ts';
@@ -10,13 +10,14 @@ import {
   wrap,
 } from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
 import { table } from '../../../packages/seedraft/src/testbed/reporters/table.ts';
+import { property } from '../../tools/property.ts';
 
 const parts = fc.array(
   fc.constantFrom('word', ' ', ',', '/', 'x'.repeat(70), '漢字', 'a::b', '\n'),
 );
 const widest = (text: string): number => Math.max(...text.split('\n').map(widthOf));
 
-property.prop([parts, fc.integer({ min: 30, max: 120 })])('any text fits', (some, width) => {
+property([parts, fc.integer({ min: 30, max: 120 })])('any text fits', (some, width) => {
   const text = sanitize(some.join(''));
   const wrapped = wrap(text, width);
   expect(widest(wrapped)).toBeLessThanOrEqual(width);

@@ -3,7 +3,7 @@
  * commands or Markdown.
  */
 import { stripVTControlCharacters } from 'node:util';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
 import {
@@ -23,6 +23,7 @@ import {
   stepSummary,
 } from '../../../packages/seedraft/src/testbed/reporters/github.ts';
 import { junitXml } from '../../../packages/seedraft/src/testbed/reporters/junit.ts';
+import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
 const EVIL = 'n1 said </failure> ]]> & "so"\u0000\u001b[31m\n::error::x | <b> `';
@@ -154,7 +155,7 @@ describe('text of a run', () => {
   const isOrder = (line: string): boolean =>
     /^\s*::|##\[|[\p{Cc}\p{Bidi_Control}\u2028\u2029]/u.test(line);
 
-  property.prop([anything])('cannot inject CI commands, even when it is wrapped', (parts) => {
+  property([anything])('cannot inject CI commands, even when it is wrapped', (parts) => {
     const text = parts.join('');
     expect(sanitize(text).split(/[\n ]/).filter(isOrder)).toEqual([]);
     expect(isOrder(sanitizeLine(text))).toBe(false);

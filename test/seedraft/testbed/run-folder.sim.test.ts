@@ -14,9 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
-import { afterAll, beforeAll, beforeEach, describe, expect } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { UsageError } from '../../../packages/seedraft/src/support/exit-codes.ts';
 import { readPlan } from '../../../packages/seedraft/src/testbed/run-folder/plan-file.ts';
 import { readRunFolder } from '../../../packages/seedraft/src/testbed/run-folder/read.ts';
@@ -31,6 +31,7 @@ import {
   runFolderName,
   writeRunFolder,
 } from '../../../packages/seedraft/src/testbed/run-folder/write.ts';
+import { property } from '../../tools/property.ts';
 
 const scenario = defineScenario({
   name: 'short story',
@@ -111,7 +112,7 @@ test('a second run of the same name goes beside the first', () => {
 
 const text = fc.string({ unit: 'binary', maxLength: 40 });
 
-test.prop([text, text])(
+property([text, text])(
   'a name is a plain file name, whatever scenario and seed are called',
   (name, seed) => {
     expect(runFolderName(name, seed)).toMatch(/^[A-Za-z0-9._-]{6,200}$/);
@@ -151,22 +152,21 @@ describe('refused', () => {
     expect(refusalOf(copy)).toContain(at(file));
   });
 
-  test.prop([
-    fc.constantFrom(...RUN_FILES, 'run.json'),
-    fc.nat(),
-    fc.integer({ min: 1, max: 255 }),
-  ])('with any byte changed', (file, where, mask) => {
-    const bytes = readFileSync(path.join(whole, file));
-    const position = where % bytes.length;
-    // White space of run.json is layout: it means nothing.
-    const isLayout = file === 'run.json' && /\s/.test(String.fromCharCode(bytes[position] ?? 0));
-    fc.pre(!isLayout);
-    bytes[position] = (bytes[position] ?? 0) ^ mask;
-    fc.pre(!(file === 'run.json' && isSameJson(bytes)));
-    writeFileSync(at(file), bytes);
-    refusalOf(copy);
-    cpSync(path.join(whole, file), at(file));
-  });
+  property([fc.constantFrom(...RUN_FILES, 'run.json'), fc.nat(), fc.integer({ min: 1, max: 255 })])(
+    'with any byte changed',
+    (file, where, mask) => {
+      const bytes = readFileSync(path.join(whole, file));
+      const position = where % bytes.length;
+      // White space of run.json is layout: it means nothing.
+      const isLayout = file === 'run.json' && /\s/.test(String.fromCharCode(bytes[position] ?? 0));
+      fc.pre(!isLayout);
+      bytes[position] = (bytes[position] ?? 0) ^ mask;
+      fc.pre(!(file === 'run.json' && isSameJson(bytes)));
+      writeFileSync(at(file), bytes);
+      refusalOf(copy);
+      cpSync(path.join(whole, file), at(file));
+    },
+  );
 
   test.each([
     'null',

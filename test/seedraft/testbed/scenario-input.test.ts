@@ -5,11 +5,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fc, test } from '@fast-check/vitest';
-import { afterAll, describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { afterAll, describe, expect, test } from 'vitest';
 import { UsageError } from '../../../packages/seedraft/src/support/exit-codes.ts';
 import { parseScenario } from '../../../packages/seedraft/src/testbed/scenario-file.ts';
 import { findScenarios } from '../../../packages/seedraft/src/testbed/scenarios.ts';
+import { property } from '../../tools/property.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-scenarios-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -110,7 +111,7 @@ describe('refused', () => {
   });
 });
 
-test.prop([fc.uint8Array({ maxLength: 200 })])(
+property([fc.uint8Array({ maxLength: 200 })])(
   'arbitrary bytes give an error message, not a crash',
   (bytes) => {
     expect(parseScenario(new TextDecoder().decode(bytes)).ok).toBe(false);

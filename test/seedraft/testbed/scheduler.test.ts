@@ -2,7 +2,7 @@
  * Proves the rules of a campaign's scheduler in virtual time, without threads: what runs when, why
  * a campaign ends, and that neither changes its result.
  */
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   type Job,
@@ -11,6 +11,7 @@ import {
   type SchedulerSettings,
 } from '../../../packages/seedraft/src/testbed/campaign/scheduler.ts';
 import type { UnitVerdict } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
 interface World extends Partial<SchedulerSettings> {
@@ -226,7 +227,7 @@ describe('any campaign', () => {
   );
   const byNumber = (world: World) => play({ ...world, workers: 1, isGuided: true }).ledger;
 
-  property.prop([worlds])('runs each unit once, and again only on the same worker', (world) => {
+  property([worlds])('runs each unit once, and again only on the same worker', (world) => {
     const runs = play(world).of('run');
     const firsts = runs.filter(({ job }) => job.kind === 'first run');
     const { scenarios, seeds } = world;
@@ -237,31 +238,25 @@ describe('any campaign', () => {
     }
   });
 
-  property.prop([worlds, ends])(
-    'counts what a plain run of the same seeds counts',
-    (world, end) => {
-      const { seeds, ledger } = play({ ...world, ...end });
-      expect(seeds).toEqual(range(1, 1 + seeds.length));
-      const plain = byNumber({ ...world, seeds: { first: 1, last: seeds.length } });
-      expect(ledger.tally.record()).toEqual(plain.tally.record());
-    },
-  );
+  property([worlds, ends])('counts what a plain run of the same seeds counts', (world, end) => {
+    const { seeds, ledger } = play({ ...world, ...end });
+    expect(seeds).toEqual(range(1, 1 + seeds.length));
+    const plain = byNumber({ ...world, seeds: { first: 1, last: seeds.length } });
+    expect(ledger.tally.record()).toEqual(plain.tally.record());
+  });
 
-  property.prop([worlds, ends])(
-    'stops once, and reports every failure that it saw',
-    (world, end) => {
-      const { actions, of, ledger } = play({ ...world, ...end });
-      expect(actions.findIndex(({ type }) => type === 'stop')).toBe(actions.length - 1);
-      const reported = [...ledger.tally.failures, ...ledger.beyond].map(({ unit }) => unit);
-      const seen = [...of('first failure'), ...of('finished')]
-        .filter(({ result }) => ['violation', 'error'].includes(result.verdict))
-        .map(({ result }) => result.unit);
-      expect(reported).toEqual(expect.arrayContaining(seen));
-      expect(of('first failure')).toHaveLength(Math.min(1, reported.length));
-    },
-  );
+  property([worlds, ends])('stops once, and reports every failure that it saw', (world, end) => {
+    const { actions, of, ledger } = play({ ...world, ...end });
+    expect(actions.findIndex(({ type }) => type === 'stop')).toBe(actions.length - 1);
+    const reported = [...ledger.tally.failures, ...ledger.beyond].map(({ unit }) => unit);
+    const seen = [...of('first failure'), ...of('finished')]
+      .filter(({ result }) => ['violation', 'error'].includes(result.verdict))
+      .map(({ result }) => result.unit);
+    expect(reported).toEqual(expect.arrayContaining(seen));
+    expect(of('first failure')).toHaveLength(Math.min(1, reported.length));
+  });
 
-  property.prop([worlds])('that ends at a failure reports the lowest one first', (world) => {
+  property([worlds])('that ends at a failure reports the lowest one first', (world) => {
     const [first] = play({ ...world, maxFailures: 1 }).ledger.tally.failures;
     expect(first).toEqual(byNumber(world).tally.failures[0]);
   });

@@ -2,8 +2,8 @@
  * Proves that seed ranges are parsed as written, and that shards cover each seed of a range exactly
  * once.
  */
-import { fc, test } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
 import {
   formatSeeds,
   parseSeeds,
@@ -11,6 +11,7 @@ import {
   seedText,
   shardOf,
 } from '../../../packages/seedraft/src/testbed/campaign/seeds.ts';
+import { property } from '../../tools/property.ts';
 
 describe('a seed range', () => {
   test.each([
@@ -34,7 +35,7 @@ describe('a seed range', () => {
     expect(parseSeeds(text)).toEqual(range);
   });
 
-  test.prop([fc.integer({ min: 0, max: 1e9 }), fc.integer({ min: 0, max: 1e9 })])(
+  property([fc.integer({ min: 0, max: 1e9 }), fc.integer({ min: 0, max: 1e9 })])(
     'is printed as it is read',
     (first, more) => {
       const range = { first, last: first + more };
@@ -48,7 +49,7 @@ describe('a seed range', () => {
   });
 });
 
-test.prop([fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 1, max: 300 }), fc.nat(40)])(
+property([fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 1, max: 300 }), fc.nat(40)])(
   'shards are adjacent, and differ in size by at most one seed',
   (first, count, spare) => {
     const range = { first, last: first + count - 1 + spare };

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { parseScenario } from 'seedraft';
 import { KvMachine } from 'seedraft/kv';
 import {
@@ -20,12 +20,13 @@ import {
   scenarioToPlan,
   shrinkPlan,
 } from 'seedraft/sim';
-import { beforeAll, describe, expect } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { ddmin } from '../../../sim/src/shrink/ddmin.ts';
 import { knobEdits, timingEdits } from '../../../sim/src/shrink/edits.ts';
 import type * as Lab from '../../mutants/lab.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { importWithBug } from '../../tools/planted.ts';
+import { property } from '../../tools/property.ts';
 
 const labWith = (id: string): Promise<typeof Lab> => importWithBug(id, 'test/mutants/lab.ts');
 
@@ -195,7 +196,7 @@ test('the brief scenario of a plan reproduces that plan, and has no redundant se
   expect(planToBriefScenario(calm)).toEqual({ name: 'calm' });
 });
 
-test.prop([
+property([
   fc.uniqueArray(fc.nat(40), { maxLength: 24 }),
   fc.uniqueArray(fc.nat(40), { maxLength: 5 }),
 ])('delta debugging keeps exactly what is needed, in order', (items, needed) => {

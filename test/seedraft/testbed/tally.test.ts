@@ -2,10 +2,11 @@
  * Proves that a campaign's counters and hash are independent of order, add up over shards, and
  * change with any run.
  */
-import { fc, test } from '@fast-check/vitest';
-import { expect } from 'vitest';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
 import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 
 function tallyOf(units: readonly UnitResult[]): CampaignTally {
@@ -30,7 +31,7 @@ const units = fc
   })
   .map((all) => all.map((over, n) => unitResult(n, over as Partial<UnitResult>)));
 
-test.prop([units, fc.nat()])('order does not matter', (all, turn) => {
+property([units, fc.nat()])('order does not matter', (all, turn) => {
   const at = turn % all.length;
   const turned = [...all.slice(at), ...all.slice(0, at)];
   const [a, b] = [tallyOf(all), tallyOf(turned)];
@@ -44,13 +45,13 @@ test.prop([units, fc.nat()])('order does not matter', (all, turn) => {
   ]);
 });
 
-test.prop([units, fc.nat()])('the hashes of two shards add up to that of both', (all, cut) => {
+property([units, fc.nat()])('the hashes of two shards add up to that of both', (all, cut) => {
   const at = cut % all.length;
   const whole = tallyOf(all);
   expect(sum(tallyOf(all.slice(0, at)).hash, tallyOf(all.slice(at)).hash)).toBe(whole.hash);
 });
 
-test.prop([units, fc.nat()])('one different run changes the hash', (all, place) => {
+property([units, fc.nat()])('one different run changes the hash', (all, place) => {
   const at = place % all.length;
   const other = all.map((unit, n) => (n === at ? { ...unit, hash: 'changed' } : unit));
   expect(tallyOf(other).hash).not.toBe(tallyOf(all).hash);

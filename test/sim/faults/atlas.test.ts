@@ -2,9 +2,10 @@
  * Proves that any sequence of faults that the atlas permits leaves a quorum of intact members in
  * every active configuration.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { Atlas, type WorldView } from 'seedraft/sim';
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { property } from '../../tools/property.ts';
 import { configurationOf, type FakeMember, views } from './fake-world.ts';
 
 function worldOf(members: readonly FakeMember[], voters: readonly number[]): WorldView {
@@ -103,7 +104,7 @@ describe('the atlas', () => {
     expect(atlas.permits(2)).toBe(false);
   });
 
-  test.prop([
+  property([
     fc.integer({ min: 1, max: 7 }),
     fc.array(fc.tuple(fc.integer({ min: 1, max: 7 }), fc.boolean()), { maxLength: 30 }),
   ])('never more than a minority is impaired', (voters, steps) => {

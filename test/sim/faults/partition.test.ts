@@ -2,9 +2,10 @@
  * Proves that each partition shape cuts the expected links, and that healing restores exactly
  * those.
  */
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { faultNamed } from 'seedraft/sim';
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { property } from '../../tools/property.ts';
 import { drawOf, fakeWorld } from './fake-world.ts';
 
 const partition = faultNamed('partition');
@@ -82,7 +83,7 @@ describe('partitions', () => {
     expect(cut(3, { shape: 'majorities-ring' }).injected).toBeNull();
   });
 
-  test.prop([fc.integer({ min: 4, max: 9 }), fc.nat(1000)])(
+  property([fc.integer({ min: 4, max: 9 }), fc.nat(1000)])(
     'ring: each member reaches a different majority',
     (size, draw) => {
       const seen = hears(size, cut(size, { shape: 'majorities-ring' }, draw).blocked());
@@ -92,7 +93,7 @@ describe('partitions', () => {
     },
   );
 
-  test.prop([fc.integer({ min: 3, max: 9 }), fc.nat(1000)])(
+  property([fc.integer({ min: 3, max: 9 }), fc.nat(1000)])(
     'bridge: one member reaches all, and the two halves do not reach each other',
     (size, draw) => {
       const seen = hears(size, cut(size, { shape: 'bridge' }, draw).blocked());
@@ -102,7 +103,7 @@ describe('partitions', () => {
     },
   );
 
-  test.prop([
+  property([
     fc.integer({ min: 1, max: 7 }),
     fc.constantFrom(...(partition.variants ?? [])),
     fc.nat(1000),

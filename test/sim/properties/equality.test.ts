@@ -1,8 +1,9 @@
 /** The rules' comparisons agree with Node's, so that no rule is blind to a difference. */
 import { isDeepStrictEqual } from 'node:util';
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEqual, isSame } from '../../../sim/src/properties/equality.ts';
+import { property } from '../../tools/property.ts';
 
 // Few values, so that two draws are often equal or nearly so.
 const { value } = fc.letrec((tie) => ({
@@ -23,7 +24,7 @@ function asEncoded(one) {
   return Object.fromEntries(defined.map(([name, field]) => [name, asEncoded(field)]));
 }
 
-property.prop([value, value], { numRuns: 5_000 })('two values are told apart', (one, other) => {
+property([value, value], { numRuns: 5_000 })('two values are told apart', (one, other) => {
   expect(isEqual(one, other)).toBe(isDeepStrictEqual(one, other));
   expect(isSame(one, other)).toBe(isDeepStrictEqual(asEncoded(one), asEncoded(other)));
   expect(isEqual(one, structuredClone(one))).toBe(true);

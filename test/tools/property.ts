@@ -1,0 +1,14 @@
+/**
+ * A test of a property. @fast-check/vitest would serve, but its import builds every chain of
+ * Vitest's modifiers, which takes each worker seconds and 300 MB.
+ */
+import fc from 'fast-check';
+import { test } from 'vitest';
+
+export const property = (arbitraries, parameters?) => (name, holds) =>
+  test(name, () =>
+    fc.assert(
+      fc.asyncProperty(...arbitraries, async (...values) => holds(...values)),
+      parameters,
+    ),
+  );
