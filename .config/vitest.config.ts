@@ -1,7 +1,7 @@
 /**
  * Three tiers of tests, told apart by file name:
  *
- * - `x.test.ts` (quick) runs from the sources, so nothing has to compile.
+ * - `x.test.ts` is quick.
  * - `x.sim.test.ts` has long seeded runs.
  * - `x.system.test.ts` needs processes, servers, browsers or compilers. `x.alone.system.test.ts`
  *   runs after all other files.
@@ -48,15 +48,11 @@ const SHARED = {
 };
 
 /** A tier that imports the package from its sources. */
-function sourceTier(
-  name: string,
-  include: string[],
-  exclude: string[] = [],
-): TestProjectInlineConfiguration {
+function sourceTier(name: string, include: string[]): TestProjectInlineConfiguration {
   return {
     root,
     ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
-    test: { ...SHARED, name, include, exclude: [...EXCLUDED, ...exclude] },
+    test: { ...SHARED, name, include, exclude: EXCLUDED },
   };
 }
 
@@ -101,8 +97,6 @@ function afterAllOthers(tier: TestProjectInlineConfiguration): TestProjectInline
   return { ...tier, test: { ...tier.test, sequence: { groupOrder: 1 } } };
 }
 
-const quickTier = usesBuild ? compiledTier : sourceTier;
-
 /**
  * The longest files start first, so that no worker is left alone with one at the end. The others
  * follow by their tier, since a worker can only go on with a file of the same tier.
@@ -132,7 +126,7 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      quickTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping,ci}.test.ts']),
+      compiledTier('quick', ['test/**/*.test.ts'], ['**/*.{sim,system,bookkeeping,ci}.test.ts']),
       sourceTier('bookkeeping', ['test/**/*.bookkeeping.test.ts']),
       compiledTier('ci', ['test/**/*.ci.test.ts']),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
