@@ -112,3 +112,31 @@ test.runIf(tellsThreadsApart)('the CPU time leaves other threads out, and is in 
     console.log(shares.join());`);
   expect(stdout).toBe('0,1\n');
 });
+
+test('no transaction makes Node load a module, which a stop would leave broken for good', async () => {
+  const { stdout } = await run(`
+    import { defineMachine, table, UNSUPERVISED } from '#machine';
+    const { evaluation } = defineMachine({
+      state: () => ({ rows: table().index('at', ({ at }) => +at) }),
+      effects: { mail: { run() {} } },
+      commands: {
+        add({ rows }, _, { emit }) {
+          rows.set(crypto.randomUUID(), { at: new Date(), bytes: new Uint8Array(2), text: 'é', all: new Set([1n]) });
+          emit.mail();
+          console.error(rows.first(), new Error());
+        },
+        fail: ({ rows }) => void rows.set(1, { at: 1, print() {} }),
+      },
+    })();
+    const { inTime } = timeLimit(60_000), loaded = [];
+    const watched = (action) => inTime(() => {
+      const { length } = process.moduleLoadList;
+      action();
+      loaded.push(...process.moduleLoadList.slice(length));
+    });
+    evaluation.supervise({ ...UNSUPERVISED, inTime: watched });
+    const commands = [{ call: ['add'], key: ['', 'k'] }, ['fail']];
+    const [{ results }] = evaluation.evaluate([commands], { date: 1, maxBytes: 1 << 20 }).entries;
+    console.log(JSON.stringify([loaded, results.map(([, code]) => code)]));`);
+  expect(JSON.parse(stdout)).toEqual([[], [null, 'MACHINE_ERROR']]);
+});

@@ -1,5 +1,9 @@
 /** A time limit for the user's synchronous code, in members and in commands. */
+
+import { Console } from 'node:console';
 import { createRequire } from 'node:module';
+import { PassThrough } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
 import { createContext, Script } from 'node:vm';
 import type { Supervisor } from 'seedraft/replica';
 import { cpuTime } from './cpu-time.ts';
@@ -13,6 +17,16 @@ const inspector = process.features.inspector
   : null;
 
 /**
+ * Node loads parts of itself at their first use, and a part that is stopped meanwhile stays broken.
+ * These are the ones that transactions and printing need.
+ */
+function loadLazyModules(): void {
+  isDeepStrictEqual([], []);
+  void globalThis.crypto;
+  new Console(new PassThrough()).log(new Error('an error is formatted with its stack'));
+}
+
+/**
  * After `hardStop` ms an action is stopped in any function that it calls, and then skips its
  * `finally` blocks. There is no limit while a debugger can attach, which may begin at any time.
  */
@@ -20,6 +34,7 @@ export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
   // Real time must not enter a simulated run.
   const isSimulated = process.env.SEEDRAFT_SIMULATION !== undefined;
   const isOff = (): boolean => isSimulated || inspector?.url() !== undefined;
+  if (!isSimulated) loadLazyModules();
   const [script, context] = [new Script('action()'), createContext({ action: null })];
   return {
     get timeout() {
