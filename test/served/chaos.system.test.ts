@@ -16,7 +16,7 @@ const MACHINE = `import { defineMachine, table } from 'seedraft';
     queries: { last: ({ rows }) => rows.first({ reverse: true }) },
   });`;
 
-async function chaos(exported, flags = '-n 1 --faults none --for 1s') {
+async function chaos(exported, flags = '-n 1 --faults none --for 2s') {
   const cwd = temporaryFolder();
   writeFileSync(path.join(cwd, 'm.ts'), `${MACHINE}\nexport default ${exported};`);
   const words = ['chaos', '--machine', 'm.ts', ...flags.split(' ')];

@@ -64,7 +64,7 @@ export default defineMachine({
       input: badInput,
       run(rows, { vice, id }) {
         rows.receipts.set(id, true);
-        if (vice !== 'slow') rows.accounts.get(id % ACCOUNTS)!.balance += 1;
+        if (vice !== 'slow') rows.accounts.get(Math.floor(Math.random() * ACCOUNTS))!.balance += 1;
         VICES[vice](rows);
       },
     },

@@ -115,7 +115,9 @@ async function ordinaryCaller(client: Client, number: number): Promise<void> {
 
 async function badCaller(client: Client, vice: Vice): Promise<void> {
   while (!load.signal.aborted) {
-    const id = ++faults.badCalls;
+    faults.badCalls += 1;
+    // On a busy host, only repeated timeouts of one input soon end in LIMIT_EXCEEDED.
+    const id = vice === 'slow' ? faults.badCalls : 0;
     const isCommand = randomInt(2) === 0;
     const send = isCommand ? client.commands.badCommand : client.queries.badQuery;
     let answer = 'ok';

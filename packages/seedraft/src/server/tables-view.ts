@@ -3,6 +3,7 @@ import { quorumSize } from 'seedraft/core';
 import type { BuiltInStatus, TableStatus } from 'seedraft/replica';
 import type { HandlerStatus, MemberStatus } from 'seedraft/wire';
 import type { ReportedRows } from '#viewer';
+import { commandLine } from '../support/shell.ts';
 import { type ClusterView, nameOf } from './cluster-view.ts';
 import { describeLag } from './lag.ts';
 
@@ -74,7 +75,7 @@ function removedLines(
     )
     .map(
       ({ name }) =>
-        `no running member declares the table ${name}; to delete it: npx seedraft rows drop ${name}`,
+        `no running member declares the table ${name}; to delete it: ${commandLine('rows', 'drop', name)}`,
     );
 }
 
