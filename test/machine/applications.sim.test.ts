@@ -364,3 +364,7 @@ test('a model that ignores the results of effects is contradicted', () => {
   const deaf = { ...model, commands: { ...model.commands, charged() {} } };
   expect(simulate({ machine, model: deaf }, BRIEF, 1).rule).toBe('LIN');
 });
+
+test('a member that repairs its log and has lost its snapshot takes none with a doubtful configuration', () => {
+  expect(simulate(upgraded, 'swarm', 'c9341b8b8484/273')).toMatchObject(PASS);
+});

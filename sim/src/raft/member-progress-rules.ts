@@ -60,9 +60,11 @@ export class MemberProgressRules {
     const entries = appliedIndex - since;
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
     // Without a snapshot, a member may wait for its first membership change, since only that gives
-    // it the configuration for certain.
+    // it the configuration for certain. A log under repair may have lost such a change.
     const isUnknown =
-      raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
+      raft.configurationIndex > appliedIndex ||
+      raft.configuration.members.length === 0 ||
+      (raft.repairUntil > 0 && raft.configurationIndex === 0);
     const waits = raft.snapshot === null && isUnknown;
     if (!isDue || waits || member.store!.isWritingSnapshot) return;
 
