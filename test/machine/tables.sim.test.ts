@@ -373,3 +373,10 @@ test.each([
 ])('a config that cannot work says why (%#)', (config, message) => {
   expect(() => runOf(config)).toThrow(message);
 });
+
+test('a switch that a pause has put off leaves the rows and indexes of the earlier version', () => {
+  expect(simulate(upgraded, 'swarm', '861cf0461e92/33')).toMatchObject({
+    ...PASS,
+    faults: { 'slow-handlers:pause': 1 },
+  });
+});

@@ -546,6 +546,8 @@ export class TableReference {
     position = this.#rows.position,
   ): void {
     if (names?.length === 0) return;
+    // A pause can put the switch off to a later entry, which then has all rows checked.
+    if (version.executor.catalogOf(this.#rows.at()).version < version.spec.version) return;
     const { current } = this.#parts;
     this.#checker.call('onRows', {
       operation,
