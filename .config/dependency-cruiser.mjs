@@ -14,6 +14,48 @@ const ALLOWED = {
   viewer: ['core', 'replica', 'kv', 'check', 'sim'],
   machine: ['codec', 'replica'],
   programs: ['core', 'codec', 'check', 'replica', 'kv', 'store', 'node', 'api', 'sim'],
+  support: ['codec', 'node', 'sim', 'programs'],
+  server: [
+    'core',
+    'codec',
+    'replica',
+    'kv',
+    'wire',
+    'store',
+    'node',
+    'client',
+    'api',
+    'viewer',
+    'machine',
+    'support',
+  ],
+  testbed: [
+    'codec',
+    'replica',
+    'check',
+    'wire',
+    'sim',
+    'viewer',
+    'programs',
+    'machine',
+    'support',
+    'server',
+  ],
+  chaos: [
+    'core',
+    'codec',
+    'replica',
+    'check',
+    'wire',
+    'client',
+    'api',
+    'sim',
+    'programs',
+    'machine',
+    'support',
+    'server',
+    'testbed',
+  ],
   seedraft: [
     'core',
     'codec',
@@ -29,6 +71,10 @@ const ALLOWED = {
     'viewer',
     'programs',
     'machine',
+    'support',
+    'server',
+    'testbed',
+    'chaos',
   ],
 };
 /** The npm packages that each package may import. */
@@ -42,21 +88,21 @@ const PACKAGES = {
   node: ['@types/node'],
   machine: ['@types/node', 'cbor-x', 'react'],
   programs: ['@types/node', 'abstract-level', 'acorn', 'esbuild', 'resolve.exports'],
-  seedraft: [
-    '@aws-sdk/client-s3',
+  support: ['acorn', 'esbuild'],
+  server: ['@aws-sdk/client-s3', 'esbuild', 'picocolors', 'pino', 'prom-client', 'yaml'],
+  testbed: [
     'acorn',
-    'commander',
     'esbuild',
     'fast-check',
     'picocolors',
-    'pino',
     'piscina',
-    'prom-client',
     'vitest',
     'xmlbuilder',
     'yaml',
     'zod',
   ],
+  chaos: ['picocolors'],
+  seedraft: ['commander', 'esbuild', 'picocolors', 'vitest'],
 };
 /** The only impure folder of a pure package: the store's engine over real files. */
 const LEVEL = 'packages/store/src/level/';
@@ -65,7 +111,7 @@ const LEVEL = 'packages/store/src/level/';
  * name is a folder or a file. The files that no layer names are the top one.
  */
 const LAYERS = {
-  'packages/seedraft/src': 'support server testbed chaos dev cli',
+  'packages/seedraft/src': 'dev cli',
   'packages/node/src':
     'runtime net storage settings driver peers clients join node-environment.ts health',
   'packages/store/src': 'format leveldb-reader backup rows log recovery level',
@@ -149,9 +195,9 @@ export default {
     },
     {
       name: 'viewer-types-only',
-      comment: 'the viewer ships as a built page, so the command may import only its types',
+      comment: 'the viewer ships as a built page, so other packages may import only its types',
       severity: 'error',
-      from: { path: '^packages/seedraft/' },
+      from: { path: '^packages/', pathNot: '^packages/viewer/' },
       to: { path: '^packages/viewer/', dependencyTypesNot: ['type-only'] },
     },
     {

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterAll, expect } from 'vitest';
-import { SIMULATOR_FLAGS } from '../packages/seedraft/src/support/simulator-flags.ts';
-import { setV8Flags } from '../packages/seedraft/src/support/v8-flags.ts';
+import { SIMULATOR_FLAGS } from '../packages/support/src/simulator-flags.ts';
+import { setV8Flags } from '../packages/support/src/v8-flags.ts';
 
 /** A worker that is larger than this after a file is replaced. */
 const MAX_WORKER_BYTES = 500 * 2 ** 20;

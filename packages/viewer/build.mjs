@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Builds the pages of a report, a member and `dev`, each into one file in packages/seedraft/dist.
+// Builds the pages of a report, a member and `dev`, each into one file of the package that uses it.
 // Skips a page whose sources have not changed. A page's Content-Security-Policy allows only its own
 // script, whatever data it shows, and no requests, except to the port that serves the page.
 import { createHash } from 'node:crypto';
@@ -16,14 +16,12 @@ import { fileURLToPath } from 'node:url';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const top = path.join(here, '..', '..');
-const dist = path.join(top, 'packages/seedraft/dist');
+const inDist = (name, file) => path.join(top, 'packages', name, 'dist', file);
+const OWN_PORT = "; connect-src 'self'; img-src data:";
 const PAGES = [
-  { source: 'index.html', target: path.join(dist, 'report.html'), allows: '' },
-  ...['member.html', 'dev.html'].map((source) => ({
-    source,
-    target: path.join(dist, source),
-    allows: "; connect-src 'self'; img-src data:",
-  })),
+  { source: 'index.html', target: inDist('testbed', 'report.html'), allows: '' },
+  { source: 'member.html', target: inDist('server', 'member.html'), allows: OWN_PORT },
+  { source: 'dev.html', target: inDist('seedraft', 'dev.html'), allows: OWN_PORT },
 ];
 
 /** Hashes all sources of the pages. */

@@ -12,7 +12,7 @@ import { KvMachine } from 'seedraft/kv';
 import { type FirstMember, type RunningNode, startNode } from 'seedraft/node';
 import { encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
+import { restoreMember } from '../../packages/server/src/restore.ts';
 import { freePort } from '../node/free-ports.ts';
 import { RawClient } from '../node/raw.ts';
 import { ApiCluster } from '../tools/members.ts';

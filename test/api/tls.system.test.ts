@@ -12,7 +12,7 @@ import { createSentinel } from 'redis';
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { Credentials, type TlsMaterial } from 'seedraft/node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Apis, openApis } from '../../packages/seedraft/src/server/serve/apis.ts';
+import { type Apis, openApis } from '../../packages/server/src/serve/apis.ts';
 import { NodeCluster } from '../tools/members.ts';
 import { isMissing, run } from './redis-programs.ts';
 

@@ -3,7 +3,7 @@
  * second of CPU.
  */
 import { defineConfig } from 'seedraft/programs';
-import { members } from '../mutants/internals.ts';
+import members from '#chaos/members/config';
 import { membersWith } from '../mutants/members.ts';
 
 export interface ProgramsResults {

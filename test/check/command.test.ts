@@ -7,10 +7,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { checkHistory } from '../../packages/seedraft/src/testbed/histories/check.ts';
-import { findHistory } from '../../packages/seedraft/src/testbed/histories/find.ts';
-import { chooseModel } from '../../packages/seedraft/src/testbed/histories/models.ts';
-import { readHistory } from '../../packages/seedraft/src/testbed/histories/read.ts';
+import { checkHistory } from '../../packages/testbed/src/histories/check.ts';
+import { findHistory } from '../../packages/testbed/src/histories/find.ts';
+import { chooseModel } from '../../packages/testbed/src/histories/models.ts';
+import { readHistory } from '../../packages/testbed/src/histories/read.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-check-'));
 afterAll(() => rmSync(place, { recursive: true }));

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
+import { EXIT } from '../../packages/support/src/exit-codes.ts';
 import { runInProcess } from '../tools/in-process.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

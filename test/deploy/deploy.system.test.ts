@@ -12,17 +12,17 @@ import { expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { PROBLEMS } from '../../packages/node/src/runtime/problems.ts';
 import { program } from '../../packages/seedraft/src/cli/program.ts';
-import { problemOf } from '../../packages/seedraft/src/server/member-options.ts';
-import { metricsText } from '../../packages/seedraft/src/server/serve/metrics.ts';
-import { nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
+import { problemOf } from '../../packages/server/src/member-options.ts';
+import { metricsText } from '../../packages/server/src/serve/metrics.ts';
+import { nodeOptions } from '../../packages/server/src/serve/node-options.ts';
 import {
   environmentName,
   mergeSettings,
   SETTINGS,
   type SettingName,
-} from '../../packages/seedraft/src/server/serve/settings.ts';
-import { readSettingsFile } from '../../packages/seedraft/src/server/serve/settings-file.ts';
-import { startMember } from '../../packages/seedraft/src/server/start-member.ts';
+} from '../../packages/server/src/serve/settings.ts';
+import { readSettingsFile } from '../../packages/server/src/serve/settings-file.ts';
+import { startMember } from '../../packages/server/src/start-member.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 

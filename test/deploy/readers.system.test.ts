@@ -13,8 +13,8 @@ import { validateAction, validateWorkflow } from '@action-validator/core';
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { afterAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { detectLayout } from '../../packages/seedraft/src/testbed/init/layout.ts';
-import { githubWorkflow } from '../../packages/seedraft/src/testbed/init/pipelines.ts';
+import { detectLayout } from '../../packages/testbed/src/init/layout.ts';
+import { githubWorkflow } from '../../packages/testbed/src/init/pipelines.ts';
 import { hasProgram } from './required.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

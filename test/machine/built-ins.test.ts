@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { BuiltIns } from '../../packages/seedraft/src/testbed/machine/checks/built-ins.ts';
+import { BuiltIns } from '../../packages/testbed/src/machine/checks/built-ins.ts';
 
 const { defineProperty, getOwnPropertyDescriptors, entries } = Object;
 

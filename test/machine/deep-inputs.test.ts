@@ -1,7 +1,7 @@
 /** Proves: drawn inputs use the deep parts of a schema, and still stay small. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { fixedDraw, inputsOf } from '../../packages/seedraft/src/testbed/machine/inputs/inputs.ts';
+import { fixedDraw, inputsOf } from '../../packages/testbed/src/machine/inputs/inputs.ts';
 
 function drawn(input, count = 300) {
   const [inputs, draw] = [inputsOf('commands.a', { input }), fixedDraw()];

@@ -6,11 +6,7 @@ import { defineModel } from 'seedraft/check';
 import { readScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '#machine';
-import {
-  configOf,
-  planOptions,
-  systemOf,
-} from '../../packages/seedraft/src/testbed/config/define.ts';
+import { configOf, planOptions, systemOf } from '../../packages/testbed/src/config/define.ts';
 import { SHORT, seatsWith } from './fixtures.ts';
 
 function runWith(tested, scenario, options) {

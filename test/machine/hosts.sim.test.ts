@@ -3,9 +3,9 @@ import { defineMachine, reject, simulate } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { HOSTS, onHost, withoutAmbient } from '#simulator';
-import { fixedDraw, inputsOf } from '../../packages/seedraft/src/testbed/machine/inputs/inputs.ts';
-import { runAlone } from '../../packages/seedraft/src/testbed/machine/replayed/run-alone.ts';
-import { definedSystem } from '../../packages/seedraft/src/testbed/machine/system.ts';
+import { fixedDraw, inputsOf } from '../../packages/testbed/src/machine/inputs/inputs.ts';
+import { runAlone } from '../../packages/testbed/src/machine/replayed/run-alone.ts';
+import { definedSystem } from '../../packages/testbed/src/machine/system.ts';
 import { runProgram } from '../tools/command.ts';
 import { SAMPLED } from './fixtures.ts';
 

@@ -6,10 +6,10 @@ import { defineMachine, reject, scenarioTests, simulate, table } from 'seedraft'
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { MACHINE_CHECKS } from '../../packages/seedraft/src/testbed/machine/checks/checks.ts';
+import { MACHINE_CHECKS } from '../../packages/testbed/src/machine/checks/checks.ts';
 import { booking, runOf, SAMPLED, SEATS, SHORT, seatsWith, seatTable } from './fixtures.ts';
 
-const README = new URL('../../packages/seedraft/src/testbed/machine/README.md', import.meta.url);
+const README = new URL('../../packages/testbed/src/machine/README.md', import.meta.url);
 const HERE = expect.stringMatching(/^mistakes\.sim\.test\.ts:\d+:\d+$/);
 const BOOK = expect.stringMatching(
   /^book\(\{"seat":\d+,"guest":".*"\}\)( with the key "key\d+")?$/,

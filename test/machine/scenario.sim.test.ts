@@ -14,10 +14,10 @@ import {
   shrinkPlan,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { searchWithoutCluster } from '../../packages/seedraft/src/testbed/campaign/solo.ts';
-import { configOf, machineSystemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
-import { readPlan } from '../../packages/seedraft/src/testbed/run-folder/plan-file.ts';
-import { findScenarios, prefersSwarm } from '../../packages/seedraft/src/testbed/scenarios.ts';
+import { searchWithoutCluster } from '../../packages/testbed/src/campaign/solo.ts';
+import { configOf, machineSystemOf } from '../../packages/testbed/src/config/define.ts';
+import { readPlan } from '../../packages/testbed/src/run-folder/plan-file.ts';
+import { findScenarios, prefersSwarm } from '../../packages/testbed/src/scenarios.ts';
 import { gossipWith, planOf } from '../sim/recording/mistakes.ts';
 import { booking, SAMPLED, SEATS, seatsWith } from './fixtures.ts';
 

@@ -5,7 +5,7 @@
 import { defineMachine, table } from 'seedraft';
 import { defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
-import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
+import { systemOf } from '../../packages/testbed/src/config/define.ts';
 import { assertStruck, simulate } from '../tools/struck.ts';
 import upgraded from './box-office.ts';
 import { slowHandlers } from './table-scenarios.ts';

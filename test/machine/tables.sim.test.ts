@@ -9,7 +9,7 @@ import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
+import { systemOf } from '../../packages/testbed/src/config/define.ts';
 import { search } from '../search/searching.ts';
 import { simulate } from '../tools/struck.ts';
 import { booking, runOf, SEATS, SHORT, seatsWith, seatTable } from './fixtures.ts';

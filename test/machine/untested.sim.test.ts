@@ -4,10 +4,7 @@
 import { defineMachine, reject, scenarioTests, simulate } from 'seedraft';
 import { afterEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import {
-  ExercisedSums,
-  untestedOf,
-} from '../../packages/seedraft/src/testbed/campaign/untested.ts';
+import { ExercisedSums, untestedOf } from '../../packages/testbed/src/campaign/untested.ts';
 import { simulate as struck } from '../tools/struck.ts';
 import { SAMPLED, seatsWith } from './fixtures.ts';
 import { DAY, ledger } from './ledger.ts';

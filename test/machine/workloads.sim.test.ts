@@ -6,9 +6,9 @@ import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
 import { shown } from '#simulator';
-import { validateConfig } from '../../packages/seedraft/src/testbed/config/define.ts';
-import { inputsOf } from '../../packages/seedraft/src/testbed/machine/inputs/inputs.ts';
-import { fixedRandom } from '../../packages/seedraft/src/testbed/machine/inputs/pools.ts';
+import { validateConfig } from '../../packages/testbed/src/config/define.ts';
+import { inputsOf } from '../../packages/testbed/src/machine/inputs/inputs.ts';
+import { fixedRandom } from '../../packages/testbed/src/machine/inputs/pools.ts';
 import { runOf, SEATS, seatsWith } from './fixtures.ts';
 
 function drawn(input) {

@@ -3,7 +3,7 @@
  * that broke, or null if none did.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import { members } from './internals.ts';
+import members from '#chaos/members/config';
 import { membersWith } from './members.ts';
 import type { Planted } from './mutant.ts';
 

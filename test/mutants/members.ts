@@ -7,14 +7,15 @@ import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { defineScenario, type RunResult, scenarioToPlan } from 'seedraft/sim';
+import members from '#chaos/members/config';
 import { bundleProgram, drive, MEMBER, Program, ProgramsSystem } from '#programs';
 import { machinesOf } from '#programs/config';
 import { Run } from '#simulator';
-import { bundleMember, members } from './internals.ts';
+import { bundleMember } from '#testbed/programs/member-bundle';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
 import { ROOT } from './root.ts';
 
-const SOURCE = 'packages/seedraft/src/chaos/simulated';
+const SOURCE = 'packages/chaos/src/members';
 
 export interface MembersRun {
   readonly result: RunResult;

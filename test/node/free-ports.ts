@@ -11,7 +11,7 @@ const FIRST = 10_000;
 const COUNT = 1500;
 /**
  * Above them the product looks for ports of its own
- * (packages/seedraft/src/server/local-cluster/free-ports.ts).
+ * (packages/server/src/local-cluster/free-ports.ts).
  */
 const RANGES = 8;
 

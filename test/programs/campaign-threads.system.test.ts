@@ -1,10 +1,10 @@
 /** Proves: no two workers of a campaign share a thread of programs, whose answers would cross. */
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runCampaign } from '../../packages/seedraft/src/testbed/campaign/campaign.ts';
-import { findConfig } from '../../packages/seedraft/src/testbed/config/load.ts';
-import { RemotePrograms } from '../../packages/seedraft/src/testbed/programs/remote.ts';
-import { findScenarios } from '../../packages/seedraft/src/testbed/scenarios.ts';
+import { runCampaign } from '../../packages/testbed/src/campaign/campaign.ts';
+import { findConfig } from '../../packages/testbed/src/config/load.ts';
+import { RemotePrograms } from '../../packages/testbed/src/programs/remote.ts';
+import { findScenarios } from '../../packages/testbed/src/scenarios.ts';
 import { writeProject } from './project.ts';
 
 test("each worker has its own programs, and the first has the config's", async () => {

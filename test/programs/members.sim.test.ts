@@ -3,7 +3,7 @@
  * and planted bugs that were once real break one.
  */
 import { expect, test } from 'vitest';
-import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
+import members from '../../packages/chaos/src/members/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
 import { isForgotten } from './forgotten.ts';

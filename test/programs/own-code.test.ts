@@ -1,6 +1,6 @@
 /** Proves: options that change how Node loads modules are noticed. Bytecode would bypass them. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { hasLoader } from '../../packages/seedraft/src/support/own-code.ts';
+import { hasLoader } from '../../packages/support/src/own-code.ts';
 
 test.each([
   ['--import ./hooks.js', true],

@@ -4,10 +4,7 @@
  */
 import { relevantPast } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import {
-  caveatLines,
-  outcomeLines,
-} from '../../packages/seedraft/src/testbed/reporters/outcomes.ts';
+import { caveatLines, outcomeLines } from '../../packages/testbed/src/reporters/outcomes.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { recorderOf } from './recorded.ts';
 

@@ -7,7 +7,7 @@ import * as current from 'seedraft';
 import { connect } from 'seedraft/client';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
+import { restoreMember } from '../../packages/server/src/restore.ts';
 import { readBackup } from '../../packages/store/src/level/index.ts';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';

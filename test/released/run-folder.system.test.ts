@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { run } from 'seedraft/sim';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readRecordedRun } from '../../packages/seedraft/src/testbed/run-folder/read.ts';
+import { readRecordedRun } from '../../packages/testbed/src/run-folder/read.ts';
 import { runInProcess } from '../tools/in-process.ts';
 
 let place = '';

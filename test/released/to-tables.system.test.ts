@@ -8,7 +8,7 @@ import path from 'node:path';
 import * as current from 'seedraft';
 import { expect, onTestFinished, test } from 'vitest';
 import { convertToTables } from '#machine';
-import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
+import { timeLimit } from '../../packages/support/src/time-limit.ts';
 import { documented } from '../served/documented.ts';
 import { runProgram } from '../tools/command.ts';
 import { runInProcess } from '../tools/in-process.ts';

@@ -22,7 +22,7 @@ import { afterEach, expect, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
+} from '../../packages/server/src/local-cluster/local-cluster.ts';
 import { memberPorts } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
 

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { parseScenario } from '../../packages/seedraft/src/testbed/scenario-file.ts';
+import { parseScenario } from '../../packages/testbed/src/scenario-file.ts';
 import { property } from '../tools/property.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });

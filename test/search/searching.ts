@@ -1,7 +1,7 @@
 /** Runs a search in this process, and the test that its finding prints. */
 import { RejectedError, testMachine } from 'seedraft';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
-import { configOf, systemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
+import { configOf, systemOf } from '../../packages/testbed/src/config/define.ts';
 
 /** `size` is the number of operations of a cluster that would take as long. */
 export function search(config, { size = 100, seed = 1 } = {}) {

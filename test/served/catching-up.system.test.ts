@@ -5,8 +5,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { defineMachine, table } from 'seedraft';
 import { expect, test } from 'vitest';
-import { whyNotReady } from '../../packages/seedraft/src/server/serve/http.ts';
-import { reportRows } from '../../packages/seedraft/src/server/tables-view.ts';
+import { whyNotReady } from '../../packages/server/src/serve/http.ts';
+import { reportRows } from '../../packages/server/src/tables-view.ts';
 import { freeAddress, startMember, temporaryFolder } from '../tools/members.ts';
 import { until } from '../tools/until.ts';
 

@@ -4,17 +4,17 @@ import { counter } from 'seedraft/check';
 import { crc32c } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { encodeAnswer } from '#machine';
+import { drawSchedule } from '../../packages/chaos/src/classes.ts';
+import { CommittedLog, identify } from '../../packages/chaos/src/committed-log.ts';
+import { checkMachineHistory } from '../../packages/chaos/src/machine-history.ts';
+import { checkTablesHistory } from '../../packages/chaos/src/tables-history.ts';
 import {
   COMMAND,
   encodeEnvelope,
   encodeEvaluated,
   TICK,
 } from '../../packages/replica/src/contract/envelope.ts';
-import { drawSchedule } from '../../packages/seedraft/src/chaos/classes.ts';
-import { CommittedLog, identify } from '../../packages/seedraft/src/chaos/committed-log.ts';
-import { checkMachineHistory } from '../../packages/seedraft/src/chaos/machine-history.ts';
-import { checkTablesHistory } from '../../packages/seedraft/src/chaos/tables-history.ts';
-import { machineSystemOf } from '../../packages/seedraft/src/testbed/config/define.ts';
+import { machineSystemOf } from '../../packages/testbed/src/config/define.ts';
 
 /** An addition of 1 that is in the log at `logged`, and a read between its entries. */
 function verdictOn({ logged, answeredAt, read }) {

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { defineMachine } from 'seedraft';
 import { decode } from 'seedraft/codec';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { loadMachine } from '../../packages/seedraft/src/server/load-machine.ts';
+import { loadMachine } from '../../packages/server/src/load-machine.ts';
 import { runInProcess } from '../tools/in-process.ts';
 import { freeAddress, startMember, startMembers, temporaryFolder } from '../tools/members.ts';
 import { findChromium, silentPages } from '../viewer/browser.ts';

@@ -7,7 +7,7 @@
 import { simulate } from 'seedraft';
 import { record, relevantPast, scenarioToPlan } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';
-import { findScenarios, loadScenario } from '../../packages/seedraft/src/testbed/scenarios.ts';
+import { findScenarios, loadScenario } from '../../packages/testbed/src/scenarios.ts';
 import { layoutOf } from '../../packages/viewer/src/model/layout.ts';
 import { modelOf } from '../../packages/viewer/src/model/run-model.ts';
 import { CASES, CaseProject } from './cases.ts';

@@ -9,7 +9,7 @@ import { run } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { KINDS } from '../../packages/programs/src/servers/kinds/index.ts';
 import { findInstallation } from '../../packages/programs/src/servers/real/installation.ts';
-import { findConfig } from '../../packages/seedraft/src/testbed/config/load.ts';
+import { findConfig } from '../../packages/testbed/src/config/load.ts';
 import { TempProject } from '../tools/temp-project.ts';
 import { hasServer } from './installed.ts';
 

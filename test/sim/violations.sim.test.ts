@@ -17,8 +17,8 @@ import {
   Violation,
 } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
-import { failureText } from '../../packages/seedraft/src/testbed/reporters/failure.ts';
-import { runJson } from '../../packages/seedraft/src/testbed/reporters/run.ts';
+import { failureText } from '../../packages/testbed/src/reporters/failure.ts';
+import { runJson } from '../../packages/testbed/src/reporters/run.ts';
 import { msg, ref } from '../../sim/src/violations/text.ts';
 
 const plan = scenarioToPlan(

@@ -15,7 +15,7 @@ import { tryAgain } from '../../packages/machine/src/protocol.ts';
 import { sendUntilRun } from '../../packages/machine/src/retries.ts';
 import { callTask } from '../../packages/machine/src/tables/evaluation/calls.ts';
 import { MemoryStorage } from '../../packages/machine/src/tables/rows/memory-storage.ts';
-import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
+import { timeLimit } from '../../packages/support/src/time-limit.ts';
 import { TableCluster } from '../replica/table-cluster.ts';
 import { Alone, anything, handlers, resultOf } from './alone.ts';
 

@@ -11,7 +11,7 @@ import {
   TableReader,
   tryMigration,
 } from '#machine';
-import { timeLimit } from '../../packages/seedraft/src/support/time-limit.ts';
+import { timeLimit } from '../../packages/support/src/time-limit.ts';
 import { Alone } from './alone.ts';
 
 const numbers = (version, rows = (row) => row + 1, name = 'numbers') =>

@@ -7,8 +7,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { parseOperations } from 'seedraft/check';
-import { checkHistory } from '../../packages/seedraft/dist/testbed/histories/check.js';
-import { MODELS } from '../../packages/seedraft/dist/testbed/histories/models.js';
+import { checkHistory } from '../../packages/testbed/dist/histories/check.js';
+import { MODELS } from '../../packages/testbed/dist/histories/models.js';
 
 const KNOSSOS = /(cas-register|multi-register|mutex)\/(good|bad)\/[^/]+\.edn$/;
 const INITIAL = { 'cas-register': 0, 'multi-register': { x: 0, y: 0 } };

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { importBundle } from '../../packages/seedraft/src/support/link-bundle.ts';
+import { importBundle } from '../../packages/support/src/link-bundle.ts';
 import { buildWith } from '../mutants/build.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 

@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { pageOf, readTemplate } from '../../packages/seedraft/src/testbed/report/page.ts';
-import { recordRun } from '../../packages/seedraft/src/testbed/report/record-run.ts';
+import { pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
+import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import { doubleBooking, planOf, stack } from '../sim/recording/mistakes.ts';
 import { findChromium, silentPages } from './browser.ts';
 

@@ -5,4 +5,4 @@
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';
-export { recordRun } from '../../packages/seedraft/src/testbed/report/record-run.ts';
+export { recordRun } from '../../packages/testbed/src/report/record-run.ts';

@@ -6,13 +6,10 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pageOf } from '../../packages/seedraft/src/server/serve/cluster-report.ts';
-import { eventWriter } from '../../packages/seedraft/src/server/serve/event-log.ts';
-import {
-  type HttpListener,
-  openHttpListener,
-} from '../../packages/seedraft/src/server/serve/http.ts';
-import { MonitoredMember } from '../../packages/seedraft/src/server/serve/monitored-member.ts';
+import { pageOf } from '../../packages/server/src/serve/cluster-report.ts';
+import { eventWriter } from '../../packages/server/src/serve/event-log.ts';
+import { type HttpListener, openHttpListener } from '../../packages/server/src/serve/http.ts';
+import { MonitoredMember } from '../../packages/server/src/serve/monitored-member.ts';
 import { ROOT } from '../mutants/root.ts';
 import { DEFAULT_TIMES, NodeCluster } from '../tools/members.ts';
 import { findChromium, silentPages } from './browser.ts';
@@ -43,7 +40,7 @@ test('a browser gets a page of tens of kB, and curl the same as text', async () 
     expect(await asked(accept)).toEqual([200, 'text/plain']);
   }
   expect(await (await fetch(home())).text()).toMatch(/^starting: opening its data directory/);
-  const { size } = statSync(path.join(ROOT, 'packages/seedraft/dist/member.html'));
+  const { size } = statSync(path.join(ROOT, 'packages/server/dist/member.html'));
   expect(size).toBeLessThan(40_000);
 });
 

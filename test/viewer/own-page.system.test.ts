@@ -17,12 +17,8 @@ import {
 } from 'seedraft/sim';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
-import {
-  MAX_PAGE_BYTES,
-  pageOf,
-  readTemplate,
-} from '../../packages/seedraft/src/testbed/report/page.ts';
-import { recordRun } from '../../packages/seedraft/src/testbed/report/record-run.ts';
+import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
+import { recordRun } from '../../packages/testbed/src/report/record-run.ts';
 import { hastyPlan, hastyProtocol } from '../seedraft/testbed/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
 

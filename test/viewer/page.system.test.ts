@@ -12,11 +12,7 @@ import { parseScenario } from 'seedraft';
 import type { RecordedOperation } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
-import {
-  MAX_PAGE_BYTES,
-  pageOf,
-  readTemplate,
-} from '../../packages/seedraft/src/testbed/report/page.ts';
+import { MAX_PAGE_BYTES, pageOf, readTemplate } from '../../packages/testbed/src/report/page.ts';
 import { ROOT } from '../mutants/root.ts';
 import { importWithBug } from '../tools/planted.ts';
 import { findChromium, silentPages } from './browser.ts';

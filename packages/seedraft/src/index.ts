@@ -50,39 +50,39 @@ export {
   type RaftifyConfig,
   type RaftifyOptions,
   raftifyConfig,
-} from './server/compat/raftify-config.ts';
+} from '#server/compat/raftify-config';
 export {
   type CreateNodeOptions,
   createNode,
   NodeStartError,
   type PeerAddress,
-} from './server/create-node.ts';
-export type { NodeHandle } from './server/node-handle.ts';
-export type { TypedNodeHandle } from './server/typed-node.ts';
-export { EXIT, UsageError } from './support/exit-codes.ts';
+} from '#server/create-node';
+export type { NodeHandle } from '#server/node-handle';
+export type { TypedNodeHandle } from '#server/typed-node';
+export { EXIT, UsageError } from '#support/exit-codes';
 export type {
   CampaignOptions,
   CampaignProgress,
   CampaignResult,
-} from './testbed/campaign/campaign.ts';
-export { runCampaign } from './testbed/campaign/campaign.ts';
-export type { SeedRange } from './testbed/campaign/seeds.ts';
-export type { ScenarioSource } from './testbed/campaign/task.ts';
-export type { UnitResult } from './testbed/campaign/unit.ts';
+} from '#testbed/campaign/campaign';
+export { runCampaign } from '#testbed/campaign/campaign';
+export type { SeedRange } from '#testbed/campaign/seeds';
+export type { ScenarioSource } from '#testbed/campaign/task';
+export type { UnitResult } from '#testbed/campaign/unit';
 export {
   type Config,
   defineConfig,
   type MachineConfig,
   type ProtocolConfig,
-} from './testbed/config/define.ts';
-export { loadConfig } from './testbed/config/load.ts';
-export { simulate } from './testbed/config/simulate.ts';
-export type { DefinitionConfig } from './testbed/machine/config.ts';
-export { type RunFolder, readRunFolder } from './testbed/run-folder/read.ts';
-export { type KeptRun, writeRunFolder } from './testbed/run-folder/write.ts';
-export { type FileProblem, parseScenario, type ScenarioFile } from './testbed/scenario-file.ts';
-export { findScenarios } from './testbed/scenarios.ts';
-export { type ShrinkRunOptions, type ShrunkRun, shrinkRun } from './testbed/shrink/shrink-run.ts';
+} from '#testbed/config/define';
+export { loadConfig } from '#testbed/config/load';
+export { simulate } from '#testbed/config/simulate';
+export type { DefinitionConfig } from '#testbed/machine/config';
+export { type RunFolder, readRunFolder } from '#testbed/run-folder/read';
+export { type KeptRun, writeRunFolder } from '#testbed/run-folder/write';
+export { type FileProblem, parseScenario, type ScenarioFile } from '#testbed/scenario-file';
+export { findScenarios } from '#testbed/scenarios';
+export { type ShrinkRunOptions, type ShrunkRun, shrinkRun } from '#testbed/shrink/shrink-run';
 export {
   assertLinearizable,
   assertPass,
@@ -90,15 +90,15 @@ export {
   type FailureDetails,
   type FailureDetails as Told,
   SimulationFailure,
-} from './testbed/testing/failure-message.ts';
+} from '#testbed/testing/failure-message';
 export {
   type ScenarioRunOptions,
   type ScenarioTest,
   scenarioTests,
-} from './testbed/testing/scenario-tests.ts';
+} from '#testbed/testing/scenario-tests';
 export {
   type TestCalls,
   type TestEffect,
   type TestMachine,
   testMachine,
-} from './testbed/testing/test-machine.ts';
+} from '#testbed/testing/test-machine';

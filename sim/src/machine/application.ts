@@ -1,6 +1,6 @@
 /**
  * What a run of a definition with tables has besides commands and queries: effects, and live
- * queries. packages/seedraft/src/testbed/machine/tables draws and checks them.
+ * queries. packages/testbed/src/machine/tables draws and checks them.
  */
 import type { Operation } from 'seedraft/check';
 import type { About } from 'seedraft/replica';

@@ -1,6 +1,6 @@
 /**
  * S30 to S33, which only a definition with tables can break. They need its rows, so
- * packages/seedraft/src/testbed/machine/tables checks them; violations/checks.ts lists their
+ * packages/testbed/src/machine/tables checks them; violations/checks.ts lists their
  * checks. Their planted bugs are in test/mutants/planted/applications.ts.
  */
 import type { RuleDefinition } from './rule.ts';

@@ -1,7 +1,8 @@
 /** The seeds that test mutations, as `seedraft fuzz swarm` runs them. */
 
+import { seedOf } from '#testbed/campaign/runner';
+import { Steering } from '#testbed/steering/steering';
 import { targetOf } from '../hunt-process.ts';
-import { Steering, seedOf } from '../internals.ts';
 
 /** `steer`: a file of learned seeds. */
 export function swarmSeeds(count: number, root: string, steer?: string): string[] {

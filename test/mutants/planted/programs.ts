@@ -87,7 +87,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'PATH-AS-URL',
     title: 'a path that is not a valid URL crashes the HTTP thread',
-    file: 'packages/seedraft/src/server/serve/http-thread.ts',
+    file: 'packages/server/src/serve/http-thread.ts',
     find: "const [path] = url.replace(/^https?:\\/\\/[^/?#]*/i, '').split(/[?#]/, 1);",
     replace: "const path = new URL(url, 'http://member').pathname;",
     rule: 'every member is ready',
@@ -177,7 +177,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'ENDLESS-LIST',
     title: 'a listing whose last page has an empty token repeats forever',
-    file: 'packages/seedraft/src/server/s3/bucket.ts',
+    file: 'packages/server/src/s3/bucket.ts',
     find: "if (IsTruncated === false || token === '') return;",
     replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
     test: {
@@ -268,7 +268,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'DOOR-KEPT-SHUT',
     title: 'idle connections lock out health checks',
-    file: 'packages/seedraft/src/server/serve/http-thread.ts',
+    file: 'packages/server/src/serve/http-thread.ts',
     find: 'if (sockets.size > MAX_CONNECTIONS) sockets.values().next().value!.destroy();',
     replace: 'if (sockets.size > MAX_CONNECTIONS) socket.destroy();',
     rule: 'idle connections keep no probe waiting',
@@ -280,7 +280,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'HALF-AN-UPLOAD',
     title: 'the parts of a backup that failed stay in the store',
-    file: 'packages/seedraft/src/server/s3/bucket.ts',
+    file: 'packages/server/src/s3/bucket.ts',
     find: 'await this.#client.send(abort).catch(() => {});',
     replace: 'void abort;',
     test: {

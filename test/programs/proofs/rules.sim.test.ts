@@ -5,8 +5,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
+import members from '../../../packages/chaos/src/members/config.ts';
 import { PROGRAM_RULES } from '../../../packages/programs/src/run/system.ts';
-import members from '../../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../../mutants/members.ts';
 import { simulate } from '../../tools/struck.ts';
 import { TempProject } from '../../tools/temp-project.ts';
@@ -112,7 +112,7 @@ describe('SAME, which only a cluster has, catches', () => {
 
   test('members that do not announce their nodes, so that it cannot compare them', async () => {
     const sentence = await sentenceWith({
-      file: 'packages/seedraft/src/server/serve/announce.ts',
+      file: 'packages/server/src/serve/announce.ts',
       find: '.emit(NODE_STARTED, node)',
       replace: ".emit('other', node)",
     });

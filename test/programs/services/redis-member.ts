@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { MemberGateway, openApi } from 'seedraft/api';
 import { KvMachine } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
-import { leaderAsker } from '../../../packages/seedraft/src/server/serve/ask-leader.ts';
+import { leaderAsker } from '../../../packages/server/src/serve/ask-leader.ts';
 
 const name = hostname();
 const members = [1, 2, 3].map((id) => ({

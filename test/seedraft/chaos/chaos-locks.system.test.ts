@@ -1,7 +1,7 @@
 /** The clients of `seedraft chaos` that lock notice a second holder, and only then report one. */
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
-import { Lockers } from '../../../packages/seedraft/src/chaos/lockers.ts';
+import { Lockers } from '../../../packages/chaos/src/lockers.ts';
 import { NodeCluster } from '../../tools/members.ts';
 
 test('a lock that vanishes under its holder, and a token out of order, are findings', async () => {

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
-import { statusOf } from '../../../packages/seedraft/src/chaos/cluster.ts';
+import { statusOf } from '../../../packages/chaos/src/cluster.ts';
 
 test('only a running member yields a status, not a starting or stopped one', async () => {
   let [code, page] = [503, { starting: 'the directory is being opened' } as object];

@@ -14,25 +14,17 @@ import { type HistoryEvent, parseOperations } from 'seedraft/check';
 import { defineScenario } from 'seedraft/sim';
 import { encodeHandshake, WIRE_VERSION } from 'seedraft/wire';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { CHAOS_APIS, STORES } from '../../../packages/seedraft/src/chaos/apis.ts';
-import { checkRun, type Evidence } from '../../../packages/seedraft/src/chaos/check.ts';
-import { CHAOS_CLASS_NAMES, drawSchedule } from '../../../packages/seedraft/src/chaos/classes.ts';
-import { ChaosCluster } from '../../../packages/seedraft/src/chaos/cluster.ts';
-import { NOT_CONVERGED } from '../../../packages/seedraft/src/chaos/converge.ts';
-import { ChaosFolder } from '../../../packages/seedraft/src/chaos/folder.ts';
-import { LinkRules } from '../../../packages/seedraft/src/chaos/link-rules.ts';
-import { MemberProxy } from '../../../packages/seedraft/src/chaos/member-proxy.ts';
-import { type ChaosResult, runChaos } from '../../../packages/seedraft/src/chaos/run.ts';
-import {
-  chaosPlan,
-  flagScenario,
-  refusalsOf,
-} from '../../../packages/seedraft/src/chaos/scenario.ts';
-import {
-  type OpenStore,
-  OperationError,
-  type Store,
-} from '../../../packages/seedraft/src/chaos/store.ts';
+import { CHAOS_APIS, STORES } from '../../../packages/chaos/src/apis.ts';
+import { checkRun, type Evidence } from '../../../packages/chaos/src/check.ts';
+import { CHAOS_CLASS_NAMES, drawSchedule } from '../../../packages/chaos/src/classes.ts';
+import { ChaosCluster } from '../../../packages/chaos/src/cluster.ts';
+import { NOT_CONVERGED } from '../../../packages/chaos/src/converge.ts';
+import { ChaosFolder } from '../../../packages/chaos/src/folder.ts';
+import { LinkRules } from '../../../packages/chaos/src/link-rules.ts';
+import { MemberProxy } from '../../../packages/chaos/src/member-proxy.ts';
+import { type ChaosResult, runChaos } from '../../../packages/chaos/src/run.ts';
+import { chaosPlan, flagScenario, refusalsOf } from '../../../packages/chaos/src/scenario.ts';
+import { type OpenStore, OperationError, type Store } from '../../../packages/chaos/src/store.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { BIN } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';

@@ -5,9 +5,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseWorkers, seedRange } from '../../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../../packages/seedraft/src/cli/shared/time.ts';
-import { UsageError } from '../../../packages/seedraft/src/support/exit-codes.ts';
-import { nearestNames } from '../../../packages/seedraft/src/support/nearest-names.ts';
-import { compareRules, RULE_DEFINITIONS } from '../../../packages/seedraft/src/testbed/rules.ts';
+import { UsageError } from '../../../packages/support/src/exit-codes.ts';
+import { nearestNames } from '../../../packages/support/src/nearest-names.ts';
+import { compareRules, RULE_DEFINITIONS } from '../../../packages/testbed/src/rules.ts';
 
 test.each([
   ['60s', 60_000],

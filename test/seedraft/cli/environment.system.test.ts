@@ -9,8 +9,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { environmentFailure } from '../../../packages/seedraft/src/support/environment-failure.ts';
-import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
+import { environmentFailure } from '../../../packages/support/src/environment-failure.ts';
+import { EXIT } from '../../../packages/support/src/exit-codes.ts';
 import { BIN, runProgram } from '../../tools/command.ts';
 
 async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...args: string[]) {

@@ -5,14 +5,14 @@
  */
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
-import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
+import { S3Backups } from '../../../packages/server/src/s3/backups.ts';
+import { S3Bucket } from '../../../packages/server/src/s3/bucket.ts';
 import {
   type BackupPlan,
   BackupSchedule,
-} from '../../../packages/seedraft/src/server/serve/backup-schedule.ts';
-import type { Logger } from '../../../packages/seedraft/src/server/serve/log.ts';
-import { metricsText } from '../../../packages/seedraft/src/server/serve/metrics.ts';
+} from '../../../packages/server/src/serve/backup-schedule.ts';
+import type { Logger } from '../../../packages/server/src/serve/log.ts';
+import { metricsText } from '../../../packages/server/src/serve/metrics.ts';
 import { NO_METRICS } from '../../deploy/no-metrics.ts';
 import { DEFAULT_TIMES, NodeCluster } from '../../tools/members.ts';
 import { S3Server } from './s3-server.ts';

@@ -4,7 +4,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Client } from 'seedraft/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/monitored-member.ts';
+import { MonitoredMember } from '../../../packages/server/src/serve/monitored-member.ts';
 import { NodeCluster } from '../../tools/members.ts';
 
 test('the clients of requests before and after a stop are closed at once', async () => {

@@ -6,14 +6,14 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { expect, test } from 'vitest';
-import { distraftLaunch } from '../../../packages/seedraft/src/server/compat/distraft.ts';
-import type { Launched } from '../../../packages/seedraft/src/server/compat/launch.ts';
-import { raftifyLaunch } from '../../../packages/seedraft/src/server/compat/raftify.ts';
+import { distraftLaunch } from '../../../packages/server/src/compat/distraft.ts';
+import type { Launched } from '../../../packages/server/src/compat/launch.ts';
+import { raftifyLaunch } from '../../../packages/server/src/compat/raftify.ts';
 import {
   type RaftnodeFlags,
   raftnodeLaunch,
-} from '../../../packages/seedraft/src/server/compat/raftnode.ts';
-import { uringLaunch } from '../../../packages/seedraft/src/server/compat/uring.ts';
+} from '../../../packages/server/src/compat/raftnode.ts';
+import { uringLaunch } from '../../../packages/server/src/compat/uring.ts';
 
 const raftnode = (flags: RaftnodeFlags, environment: Record<string, string> = {}) =>
   raftnodeLaunch(flags, environment);

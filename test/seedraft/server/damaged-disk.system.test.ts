@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
-import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
+import { ProcessMember } from '../../../packages/server/src/local-cluster/process-member.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN } from '../../tools/command.ts';
 

@@ -7,8 +7,8 @@ import { afterAll, afterEach, expect, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
-import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
+} from '../../../packages/server/src/local-cluster/local-cluster.ts';
+import { ProcessMember } from '../../../packages/server/src/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../../node/free-ports.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { until } from '../../tools/until.ts';

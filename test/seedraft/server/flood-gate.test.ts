@@ -3,7 +3,7 @@
  * counted.
  */
 import { expect, test } from 'vitest';
-import { LogThrottle } from '../../../packages/seedraft/src/server/serve/log-throttle.ts';
+import { LogThrottle } from '../../../packages/server/src/serve/log-throttle.ts';
 
 test('ten messages of a kind are logged in ten seconds; the next reports how many were suppressed', () => {
   const gate = new LogThrottle();

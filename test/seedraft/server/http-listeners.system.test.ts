@@ -8,12 +8,9 @@ import { connect } from 'node:net';
 import fc from 'fast-check';
 import { Credentials, formatAddress, type RunningNode } from 'seedraft/node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Apis, openApis } from '../../../packages/seedraft/src/server/serve/apis.ts';
-import {
-  type HttpListener,
-  openHttpListener,
-} from '../../../packages/seedraft/src/server/serve/http.ts';
-import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/monitored-member.ts';
+import { type Apis, openApis } from '../../../packages/server/src/serve/apis.ts';
+import { type HttpListener, openHttpListener } from '../../../packages/server/src/serve/http.ts';
+import { MonitoredMember } from '../../../packages/server/src/serve/monitored-member.ts';
 import { NodeCluster } from '../../tools/members.ts';
 
 const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;

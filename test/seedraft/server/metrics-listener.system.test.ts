@@ -10,7 +10,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { openHttpListener } from '../../../packages/seedraft/src/server/serve/http.ts';
+import { openHttpListener } from '../../../packages/server/src/serve/http.ts';
 import { RawClient } from '../../node/raw.ts';
 import { type MemberProcess, serve } from '../../tools/members.ts';
 

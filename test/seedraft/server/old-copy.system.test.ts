@@ -12,7 +12,7 @@ import { afterAll, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
+} from '../../../packages/server/src/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { statusAt } from '../../tools/members.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
-import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
+import { EXIT } from '../../../packages/support/src/exit-codes.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import { BIN } from '../../tools/command.ts';
 import { isReady, type MemberProcess, serve, statusAt } from '../../tools/members.ts';

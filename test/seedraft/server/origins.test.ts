@@ -3,7 +3,7 @@
  */
 import { expect, onTestFinished, test } from 'vitest';
 import { TableSupervisor } from '../../../packages/node/src/driver/supervisor.ts';
-import { Origins } from '../../../packages/seedraft/src/server/serve/user-code/origins.ts';
+import { Origins } from '../../../packages/server/src/serve/user-code/origins.ts';
 
 test('a hard stop leaves no origin behind', () => {
   const origins = new Origins();

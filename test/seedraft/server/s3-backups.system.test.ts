@@ -11,14 +11,14 @@ import type { BackupAbout } from 'seedraft/store';
 import { readBackup } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { openLocation, selectBackup } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
-import { lineageOf, S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
-import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
+import { lineageOf, S3Backups } from '../../../packages/server/src/s3/backups.ts';
+import { S3Bucket } from '../../../packages/server/src/s3/bucket.ts';
 import {
   folderOf,
   nameOf,
   readLocation,
   readName,
-} from '../../../packages/seedraft/src/server/s3/location.ts';
+} from '../../../packages/server/src/s3/location.ts';
 import { S3Server } from './s3-server.ts';
 
 let server: S3Server;

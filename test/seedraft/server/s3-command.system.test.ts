@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   ProcessMember,
   type ReadyMessage,
-} from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
+} from '../../../packages/server/src/local-cluster/process-member.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { BIN, runProgram } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';

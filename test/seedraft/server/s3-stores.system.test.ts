@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { S3Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
-import { parseEncryption } from '../../../packages/seedraft/src/server/s3/encryption.ts';
+import { S3Bucket } from '../../../packages/server/src/s3/bucket.ts';
+import { parseEncryption } from '../../../packages/server/src/s3/encryption.ts';
 import { CREDENTIALS, S3Server } from './s3-server.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-s3-stores-'));

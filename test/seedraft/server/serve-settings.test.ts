@@ -6,15 +6,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { problemOf } from '../../../packages/seedraft/src/server/member-options.ts';
-import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
+import { problemOf } from '../../../packages/server/src/member-options.ts';
+import { nodeOptions } from '../../../packages/server/src/serve/node-options.ts';
 import {
   environmentName,
   mergeSettings,
   SETTINGS,
   type Sources,
-} from '../../../packages/seedraft/src/server/serve/settings.ts';
-import { readSettingsFile } from '../../../packages/seedraft/src/server/serve/settings-file.ts';
+} from '../../../packages/server/src/serve/settings.ts';
+import { readSettingsFile } from '../../../packages/server/src/serve/settings-file.ts';
 
 const NOTHING: Sources = { flags: {}, environment: {}, file: null };
 type Written = Partial<Omit<Sources, 'file'>> & { readonly file?: string };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Credentials } from 'seedraft/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { startMember } from '../../../packages/seedraft/src/server/start-member.ts';
+import { startMember } from '../../../packages/server/src/start-member.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 
 test('a restart opens the ports of other protocols anew', async () => {

@@ -13,8 +13,8 @@ import {
   combineAnswers,
   levelLine,
   title,
-} from '../../../packages/seedraft/src/server/cluster-view.ts';
-import { reportRows } from '../../../packages/seedraft/src/server/tables-view.ts';
+} from '../../../packages/server/src/cluster-view.ts';
+import { reportRows } from '../../../packages/server/src/tables-view.ts';
 
 function member(id: number, more: Partial<Member> = {}): Member {
   return {

@@ -17,7 +17,7 @@ import {
   writeBackup,
 } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { restoreMember } from '../../../packages/seedraft/src/server/restore.ts';
+import { restoreMember } from '../../../packages/server/src/restore.ts';
 import { freePort } from '../../node/free-ports.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { startAgain } from '../../tools/members.ts';

@@ -19,7 +19,7 @@ import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
+} from '../../../packages/server/src/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
 import { runInProcess } from '../../tools/in-process.ts';

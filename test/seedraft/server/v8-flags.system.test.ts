@@ -7,10 +7,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
-import { MEMBER_FLAGS } from '../../../packages/seedraft/src/server/serve/v8-flags.ts';
-import { SIMULATOR_FLAGS } from '../../../packages/seedraft/src/support/simulator-flags.ts';
-import { flagsFor } from '../../../packages/seedraft/src/support/v8-flags.ts';
+import { ProcessMember } from '../../../packages/server/src/local-cluster/process-member.ts';
+import { MEMBER_FLAGS } from '../../../packages/server/src/serve/v8-flags.ts';
+import { SIMULATOR_FLAGS } from '../../../packages/support/src/simulator-flags.ts';
+import { flagsFor } from '../../../packages/support/src/v8-flags.ts';
 
 test('every flag is one that this V8 knows; a version that was not tried gets none', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });

@@ -1,6 +1,6 @@
 /** Proves: a position in the user's code is never one of Node's own or of a library. */
 import { expect, test } from 'vitest';
-import { userPositionOf } from '../../../packages/seedraft/src/support/import-bundle.ts';
+import { userPositionOf } from '../../../packages/support/src/import-bundle.ts';
 
 test.each([
   [[], undefined],

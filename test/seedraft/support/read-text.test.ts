@@ -6,11 +6,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { nodeOptions } from '../../../packages/seedraft/src/server/serve/node-options.ts';
-import { mergeSettings } from '../../../packages/seedraft/src/server/serve/settings.ts';
-import { bundleConfig } from '../../../packages/seedraft/src/support/bundle.ts';
-import { readText } from '../../../packages/seedraft/src/support/read-text.ts';
-import { findScenarios, loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
+import { nodeOptions } from '../../../packages/server/src/serve/node-options.ts';
+import { mergeSettings } from '../../../packages/server/src/serve/settings.ts';
+import { bundleConfig } from '../../../packages/support/src/bundle.ts';
+import { readText } from '../../../packages/support/src/read-text.ts';
+import { findScenarios, loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-text-'));
 afterAll(() => rmSync(place, { recursive: true }));

@@ -14,7 +14,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { program } from '../../../packages/seedraft/src/cli/program.ts';
-import { shellWord, shownPath } from '../../../packages/seedraft/src/support/shell.ts';
+import { shellWord, shownPath } from '../../../packages/support/src/shell.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -57,7 +57,7 @@ test.each([
   symlinkSync(TOP, path.join(folder, 'node_modules/seedraft'));
   writeFileSync(path.join(commands, 'seedraft'), '#!/bin/sh\nexec node "$basedir/..." "$@"\n');
   writeFileSync(path.join(folder, lockfile), '');
-  const shell = path.join(TOP, 'packages/seedraft/dist/support/shell.js');
+  const shell = path.join(TOP, 'packages/support/dist/shell.js');
   const script = `import { commandLine, withLocalCommands } from ${JSON.stringify(shell)};
     console.log(commandLine('run', 'calm') + withLocalCommands(': see \`npx seedraft status\`'));`;
   const words = ['--input-type=module', '-e', script];
@@ -79,7 +79,7 @@ test('every message names a command so that it can be pasted', async () => {
   const ownForm = /.*npx seedraft.*/g;
   const found = sources().flatMap((file) => {
     const code = readFileSync(path.join(TOP, file), 'utf8').replaceAll(COMMENTS, '');
-    const isCommand = file.startsWith('packages/seedraft/');
+    const isCommand = /^packages\/(support|server|testbed|chaos|seedraft)\//.test(file);
     const lines = [...(code.match(unusable) ?? []), ...((isCommand && code.match(ownForm)) || [])];
     return lines.map((line) => `${file}: ${line.trim()}`);
   });
@@ -91,7 +91,7 @@ const COMMENTS = /\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm;
 const ELSEWHERE = [
   'init/pipelines.ts',
   'run-folder/read.ts',
-  'support/shell.ts',
+  'support/src/shell.ts',
   'raftify-config.ts',
 ];
 

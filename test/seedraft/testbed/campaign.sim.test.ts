@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type CampaignOptions, runCampaign } from 'seedraft';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { detailFailures } from '../../../packages/seedraft/src/testbed/campaign/failure-detail.ts';
-import { NO_CONFIG } from '../../../packages/seedraft/src/testbed/config/load.ts';
+import { detailFailures } from '../../../packages/testbed/src/campaign/failure-detail.ts';
+import { NO_CONFIG } from '../../../packages/testbed/src/config/load.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 

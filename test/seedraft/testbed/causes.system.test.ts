@@ -16,10 +16,7 @@ import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import {
-  explain,
-  explanationText,
-} from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
+import { explain, explanationText } from '../../../packages/testbed/src/reporters/explanation.ts';
 import { ROOT } from '../../mutants/root.ts';
 import { runProgram, runSeedraft } from '../../tools/command.ts';
 import { runInProcess } from '../../tools/in-process.ts';

@@ -6,7 +6,7 @@ import { defineMachine } from 'seedraft';
 import { counter } from 'seedraft/check';
 import { program } from 'seedraft/programs';
 import { expect, test } from 'vitest';
-import { validateConfig } from '../../../packages/seedraft/src/testbed/config/define.ts';
+import { validateConfig } from '../../../packages/testbed/src/config/define.ts';
 import { blog, rules } from '../../search/blog.ts';
 
 const definition = defineMachine({

@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
-import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import type { UnitResult } from '../../../packages/testbed/src/campaign/unit.ts';
 import {
   BLOCK,
   type CampaignLine,
@@ -18,9 +18,9 @@ import {
   isTorn,
   parseLine,
   type SeedsLine,
-} from '../../../packages/seedraft/src/testbed/corpus/line.ts';
-import { merge, missingFrom } from '../../../packages/seedraft/src/testbed/corpus/merge.ts';
-import { CorpusRecorder } from '../../../packages/seedraft/src/testbed/corpus/recorder.ts';
+} from '../../../packages/testbed/src/corpus/line.ts';
+import { merge, missingFrom } from '../../../packages/testbed/src/corpus/merge.ts';
+import { CorpusRecorder } from '../../../packages/testbed/src/corpus/recorder.ts';
 import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 

@@ -25,7 +25,7 @@ import {
   explain,
   explanationNdjson,
   explanationText,
-} from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
+} from '../../../packages/testbed/src/reporters/explanation.ts';
 import { hastyPlan, hastyProtocol, soundProtocol } from './hasty.ts';
 
 const { result, recording } = record(hastyPlan(), { own: hastyProtocol });

@@ -13,8 +13,8 @@ import {
   explain,
   explanationNdjson,
   explanationText,
-} from '../../../packages/seedraft/src/testbed/reporters/explanation.ts';
-import { SHIVIZ_LINE, shivizLog } from '../../../packages/seedraft/src/testbed/reporters/shiviz.ts';
+} from '../../../packages/testbed/src/reporters/explanation.ts';
+import { SHIVIZ_LINE, shivizLog } from '../../../packages/testbed/src/reporters/shiviz.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { importWithBug } from '../../tools/planted.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert';
 import { violation } from 'seedraft';
 import { expect, test } from 'vitest';
-import { ruleWarnings } from '../../../packages/seedraft/src/testbed/config/idle-rules.ts';
+import { ruleWarnings } from '../../../packages/testbed/src/config/idle-rules.ts';
 
 const named = async (config) => (await ruleWarnings(config)).map((text) => /"(.*)"/.exec(text)[1]);
 const helper = (all) => assert.ok(all);

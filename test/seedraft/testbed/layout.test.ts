@@ -2,14 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sanitize } from '../../../packages/seedraft/src/support/escape.ts';
-import { commandLine } from '../../../packages/seedraft/src/support/shell.ts';
-import {
-  widthOf,
-  withCode,
-  wrap,
-} from '../../../packages/seedraft/src/testbed/reporters/layout.ts';
-import { table } from '../../../packages/seedraft/src/testbed/reporters/table.ts';
+import { sanitize } from '../../../packages/support/src/escape.ts';
+import { commandLine } from '../../../packages/support/src/shell.ts';
+import { widthOf, withCode, wrap } from '../../../packages/testbed/src/reporters/layout.ts';
+import { table } from '../../../packages/testbed/src/reporters/table.ts';
 import { property } from '../../tools/property.ts';
 
 const parts = fc.array(

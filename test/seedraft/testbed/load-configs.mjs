@@ -2,7 +2,7 @@
  * Loads the config of each folder (arguments) as commands do, and asks its machine. Prints a line
  * for each: the class of the error, and what it says.
  */
-import { findConfig } from '../../../packages/seedraft/dist/testbed/config/load.js';
+import { findConfig } from '../../../packages/testbed/dist/config/load.js';
 
 for (const folder of process.argv.slice(2)) {
   process.chdir(folder);

@@ -3,7 +3,7 @@
  */
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { expect, test } from 'vitest';
-import { estimateOf, UnitOrder } from '../../../packages/seedraft/src/testbed/campaign/order.ts';
+import { estimateOf, UnitOrder } from '../../../packages/testbed/src/campaign/order.ts';
 
 /** From 1 to 101, in no order. */
 const cost = (unit: number): number => 1 + ((unit * 37) % 101);

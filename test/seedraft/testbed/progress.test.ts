@@ -1,7 +1,7 @@
 /** Progress of long commands on stderr. */
 import { afterEach, expect, test, vi } from 'vitest';
-import { campaignProgress } from '../../../packages/seedraft/src/testbed/reporters/campaign-text.ts';
-import { statusLine } from '../../../packages/seedraft/src/testbed/reporters/status-line.ts';
+import { campaignProgress } from '../../../packages/testbed/src/reporters/campaign-text.ts';
+import { statusLine } from '../../../packages/testbed/src/reporters/status-line.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();

@@ -11,18 +11,15 @@ import {
   sanitizeBlock,
   sanitizeJson,
   sanitizeLine,
-} from '../../../packages/seedraft/src/support/escape.ts';
-import type { DetailedFailure } from '../../../packages/seedraft/src/testbed/campaign/failure-detail.ts';
-import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
-import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
-import { campaignVerdict } from '../../../packages/seedraft/src/testbed/campaign/verdict.ts';
-import type { CampaignReport } from '../../../packages/seedraft/src/testbed/reporters/campaign-report.ts';
-import { campaignText } from '../../../packages/seedraft/src/testbed/reporters/campaign-text.ts';
-import {
-  annotations,
-  stepSummary,
-} from '../../../packages/seedraft/src/testbed/reporters/github.ts';
-import { junitXml } from '../../../packages/seedraft/src/testbed/reporters/junit.ts';
+} from '../../../packages/support/src/escape.ts';
+import type { DetailedFailure } from '../../../packages/testbed/src/campaign/failure-detail.ts';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import type { UnitResult } from '../../../packages/testbed/src/campaign/unit.ts';
+import { campaignVerdict } from '../../../packages/testbed/src/campaign/verdict.ts';
+import type { CampaignReport } from '../../../packages/testbed/src/reporters/campaign-report.ts';
+import { campaignText } from '../../../packages/testbed/src/reporters/campaign-text.ts';
+import { annotations, stepSummary } from '../../../packages/testbed/src/reporters/github.ts';
+import { junitXml } from '../../../packages/testbed/src/reporters/junit.ts';
 import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 

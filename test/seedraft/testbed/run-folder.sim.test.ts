@@ -17,20 +17,20 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { UsageError } from '../../../packages/seedraft/src/support/exit-codes.ts';
-import { readPlan } from '../../../packages/seedraft/src/testbed/run-folder/plan-file.ts';
-import { readRunFolder } from '../../../packages/seedraft/src/testbed/run-folder/read.ts';
+import { UsageError } from '../../../packages/support/src/exit-codes.ts';
+import { readPlan } from '../../../packages/testbed/src/run-folder/plan-file.ts';
+import { readRunFolder } from '../../../packages/testbed/src/run-folder/read.ts';
 import {
   checksumOf,
   RUN_FILES,
   type RunRecord,
   sha256,
-} from '../../../packages/seedraft/src/testbed/run-folder/record.ts';
+} from '../../../packages/testbed/src/run-folder/record.ts';
 import {
   assertWritable,
   runFolderName,
   writeRunFolder,
-} from '../../../packages/seedraft/src/testbed/run-folder/write.ts';
+} from '../../../packages/testbed/src/run-folder/write.ts';
 import { property } from '../../tools/property.ts';
 
 const scenario = defineScenario({

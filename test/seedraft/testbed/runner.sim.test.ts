@@ -4,8 +4,8 @@
  */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { splitUnit, UnitRunner } from '../../../packages/seedraft/src/testbed/campaign/runner.ts';
-import { loadScenario } from '../../../packages/seedraft/src/testbed/scenarios.ts';
+import { splitUnit, UnitRunner } from '../../../packages/testbed/src/campaign/runner.ts';
+import { loadScenario } from '../../../packages/testbed/src/scenarios.ts';
 
 const scenarios = [
   { file: 'tiny.yaml', text: 'name: tiny\nworkload: { for: 1s }\nliveness: false\n' },

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { UsageError } from '../../../packages/seedraft/src/support/exit-codes.ts';
-import { parseScenario } from '../../../packages/seedraft/src/testbed/scenario-file.ts';
-import { findScenarios } from '../../../packages/seedraft/src/testbed/scenarios.ts';
+import { UsageError } from '../../../packages/support/src/exit-codes.ts';
+import { parseScenario } from '../../../packages/testbed/src/scenario-file.ts';
+import { findScenarios } from '../../../packages/testbed/src/scenarios.ts';
 import { property } from '../../tools/property.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-scenarios-'));

@@ -9,8 +9,8 @@ import {
   Scheduler,
   type SchedulerEvent,
   type SchedulerSettings,
-} from '../../../packages/seedraft/src/testbed/campaign/scheduler.ts';
-import type { UnitVerdict } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+} from '../../../packages/testbed/src/campaign/scheduler.ts';
+import type { UnitVerdict } from '../../../packages/testbed/src/campaign/unit.ts';
 import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 

@@ -10,7 +10,7 @@ import {
   seedsIn,
   seedText,
   shardOf,
-} from '../../../packages/seedraft/src/testbed/campaign/seeds.ts';
+} from '../../../packages/testbed/src/campaign/seeds.ts';
 import { property } from '../../tools/property.ts';
 
 describe('a seed range', () => {

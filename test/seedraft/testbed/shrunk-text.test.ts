@@ -1,6 +1,6 @@
 /** Proves: `shrink` says "Shrunk" only of a run that has become shorter. */
 import { expect, test } from 'vitest';
-import { shrunkText } from '../../../packages/seedraft/src/testbed/reporters/shrunk.ts';
+import { shrunkText } from '../../../packages/testbed/src/reporters/shrunk.ts';
 
 test.each([
   [9, /^Shrunk: {5}\S/m],

@@ -7,10 +7,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import { coverageOf } from '../../../packages/seedraft/src/testbed/campaign/coverage.ts';
-import { Learner } from '../../../packages/seedraft/src/testbed/steering/learner.ts';
-import { newSeedsOf } from '../../../packages/seedraft/src/testbed/steering/new-seeds.ts';
-import { ranked } from '../../../packages/seedraft/src/testbed/steering/ranking.ts';
+import { coverageOf } from '../../../packages/testbed/src/campaign/coverage.ts';
+import { Learner } from '../../../packages/testbed/src/steering/learner.ts';
+import { newSeedsOf } from '../../../packages/testbed/src/steering/new-seeds.ts';
+import { ranked } from '../../../packages/testbed/src/steering/ranking.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({

@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
-import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import type { UnitResult } from '../../../packages/testbed/src/campaign/unit.ts';
 import { property } from '../../tools/property.ts';
 import { unitResult } from './unit-results.ts';
 

@@ -1,5 +1,5 @@
 /** Fake run results. */
-import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import type { UnitResult } from '../../../packages/testbed/src/campaign/unit.ts';
 
 export function unitResult(unit: number, over: Partial<UnitResult> = {}): UnitResult {
   return {

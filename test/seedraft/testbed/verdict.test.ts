@@ -12,16 +12,16 @@ import {
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { NO_SUCCESS } from '#simulator';
-import type { CampaignResult } from '../../../packages/seedraft/src/testbed/campaign/campaign.ts';
-import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
-import type { UnitVerdict } from '../../../packages/seedraft/src/testbed/campaign/unit.ts';
+import type { CampaignResult } from '../../../packages/testbed/src/campaign/campaign.ts';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import type { UnitVerdict } from '../../../packages/testbed/src/campaign/unit.ts';
 import {
   checkVacuity,
   expectedFrom,
   isFullyRandom,
   RARE_RUNS,
-} from '../../../packages/seedraft/src/testbed/campaign/vacuity.ts';
-import { campaignVerdict } from '../../../packages/seedraft/src/testbed/campaign/verdict.ts';
+} from '../../../packages/testbed/src/campaign/vacuity.ts';
+import { campaignVerdict } from '../../../packages/testbed/src/campaign/verdict.ts';
 import { unitResult } from './unit-results.ts';
 
 interface Case {

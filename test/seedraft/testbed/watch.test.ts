@@ -3,7 +3,7 @@
  * aborted at its time limit, and that one which seems to hang is told from one that is merely long.
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { UnitWatch } from '../../../packages/seedraft/src/testbed/campaign/watch.ts';
+import { UnitWatch } from '../../../packages/testbed/src/campaign/watch.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

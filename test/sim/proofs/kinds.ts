@@ -2,7 +2,7 @@
 import { defineMachine } from 'seedraft';
 import { defineProtocol, defineScenario, planOptionsOf, run, scenarioToPlan } from 'seedraft/sim';
 import { z } from 'zod';
-import { definedSystem } from '../../../packages/seedraft/src/testbed/machine/system.ts';
+import { definedSystem } from '../../../packages/testbed/src/machine/system.ts';
 import { counters } from '../user-machines.ts';
 
 const name = z.enum(['a', 'b']);

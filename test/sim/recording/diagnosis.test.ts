@@ -9,8 +9,8 @@ import {
   violation,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
-import { checkVacuity } from '../../../packages/seedraft/src/testbed/campaign/vacuity.ts';
+import { CampaignTally } from '../../../packages/testbed/src/campaign/tally.ts';
+import { checkVacuity } from '../../../packages/testbed/src/campaign/vacuity.ts';
 import { differencesOf, pathText } from '../../../sim/src/values/compare.ts';
 import { copyOf } from '../../../sim/src/values/copy.ts';
 import { unitResult } from '../../seedraft/testbed/unit-results.ts';

@@ -3,7 +3,7 @@ import { defineConfig, defineMachine, defineProtocol, violation } from 'seedraft
 import { defineModel } from 'seedraft/check';
 import { defineScenario, planOptionsOf, record, scenarioToPlan } from 'seedraft/sim';
 import { z } from 'zod';
-import { systemOf } from '../../../packages/seedraft/src/testbed/config/define.ts';
+import { systemOf } from '../../../packages/testbed/src/config/define.ts';
 
 const CALM = {
   cluster: { voters: 3 },

@@ -12,7 +12,7 @@ import {
   startNode,
 } from 'seedraft/node';
 import type { ClientReply } from 'seedraft/replica';
-import { probePort } from '../../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
+import { probePort } from '../../../packages/server/src/local-cluster/taken-ports.ts';
 import { MemoryStorage } from '../../node/memory-storage.ts';
 import type { Found } from '../until.ts';
 import { Cluster, planMembers } from './cluster.ts';

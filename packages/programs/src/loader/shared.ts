@@ -75,7 +75,7 @@ function entryOf(names: readonly string[]): NonNullable<BuildOptions['stdin']> {
 
 const SHARED_NAMES = PACKAGES.map((name) => `seedraft/${name}`);
 /** Where seedraft's own modules see themselves. By this name they know that they work here. */
-export const OWN_FOLDER = '/seedraft/dist/support/';
+export const OWN_FOLDER = '/seedraft/support/dist/';
 let sharedBundle: string | null = null;
 /** seedraft's other modules, which each start evaluates again. */
 const unshared = new Map<string, Program>();

@@ -1,9 +1,9 @@
 /** A command of `seedraft`, with examples in its help and an action that returns the exit code. */
 import { Command, type Help } from 'commander';
 import pc from 'picocolors';
-import { commandLine } from '../support/shell.ts';
-import { terminalWidth, wrap } from '../testbed/reporters/layout.ts';
-import { columns } from '../testbed/reporters/table.ts';
+import { commandLine } from '#support/shell';
+import { terminalWidth, wrap } from '#testbed/reporters/layout';
+import { columns } from '#testbed/reporters/table';
 
 export type Example = readonly [command: string, purpose: string];
 

@@ -1,11 +1,11 @@
 /** Runs a command line, and turns any error into a message and an exit code. */
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
-import { S3Failure } from '../server/s3/failure.ts';
-import { environmentFailure } from '../support/environment-failure.ts';
-import { sanitize } from '../support/escape.ts';
-import { EXIT, UsageError } from '../support/exit-codes.ts';
-import { withLocalCommands } from '../support/shell.ts';
+import { S3Failure } from '#server/s3/failure';
+import { environmentFailure } from '#support/environment-failure';
+import { sanitize } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { withLocalCommands } from '#support/shell';
 import { note, outObject, remark } from './output.ts';
 import { program } from './program.ts';
 

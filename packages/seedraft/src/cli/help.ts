@@ -2,10 +2,10 @@
  * `seedraft --help`, which fits on one screen, and `seedraft help`, which has the details by topic.
  */
 import pc from 'picocolors';
-import { EXIT, EXIT_MEANINGS, UsageError } from '../support/exit-codes.ts';
-import { commandLine } from '../support/shell.ts';
-import { wrap } from '../testbed/reporters/layout.ts';
-import { columns } from '../testbed/reporters/table.ts';
+import { EXIT, EXIT_MEANINGS, UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { wrap } from '#testbed/reporters/layout';
+import { columns } from '#testbed/reporters/table';
 import type { CliCommand } from './command.ts';
 import { out } from './output.ts';
 
@@ -25,7 +25,7 @@ const TOPICS: ReadonlyMap<string, (program: CliCommand) => string | Promise<stri
     async () =>
       table(
         'Rules (S: after every event; LIN: over the whole history; L: once all faults are over):',
-        (await import('../testbed/rules.ts')).RULE_DEFINITIONS.map(({ id, name }) => [id, name]),
+        (await import('#testbed/rules')).RULE_DEFINITIONS.map(({ id, name }) => [id, name]),
       ),
   ],
   [

@@ -5,10 +5,10 @@
  */
 import { fstatSync, writeFileSync } from 'node:fs';
 import pc from 'picocolors';
-import { sanitize, sanitizeJson } from '../support/escape.ts';
-import { EXIT } from '../support/exit-codes.ts';
-import { writeProblem } from '../support/write-problem.ts';
-import { terminalWidth, wrap } from '../testbed/reporters/layout.ts';
+import { sanitize, sanitizeJson } from '#support/escape';
+import { EXIT } from '#support/exit-codes';
+import { writeProblem } from '#support/write-problem';
+import { terminalWidth, wrap } from '#testbed/reporters/layout';
 
 const STDOUT = 1;
 

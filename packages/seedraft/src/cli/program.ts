@@ -1,9 +1,9 @@
 /** All commands of `seedraft`, in the groups of --help. */
-import { version } from '../support/installation.ts';
-import { preload } from '../support/preload.ts';
-import { commandLine } from '../support/shell.ts';
-import { SIMULATING, SIMULATOR_FLAGS } from '../support/simulator-flags.ts';
-import { terminalWidth } from '../testbed/reporters/layout.ts';
+import { version } from '#support/installation';
+import { preload } from '#support/preload';
+import { commandLine } from '#support/shell';
+import { SIMULATING, SIMULATOR_FLAGS } from '#support/simulator-flags';
+import { terminalWidth } from '#testbed/reporters/layout';
 import { CliCommand } from './command.ts';
 
 /** Help is no wider than this, even if the terminal is. */
@@ -150,7 +150,7 @@ export async function program(requested: string | undefined): Promise<CliCommand
   }
 
   // After the imports, since a changed flag makes Node compile its own modules anew.
-  if (isSimulating) (await import('../support/v8-flags.ts')).setV8Flags(SIMULATOR_FLAGS);
+  if (isSimulating) (await import('#support/v8-flags')).setV8Flags(SIMULATOR_FLAGS);
 
   for (const command of root.commands) {
     command.allowExcessArguments(false);

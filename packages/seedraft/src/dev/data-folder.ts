@@ -12,9 +12,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { UsageError } from '../support/exit-codes.ts';
-import { replaceFile } from '../support/replace-file.ts';
-import { writeProblem } from '../support/write-problem.ts';
+import { UsageError } from '#support/exit-codes';
+import { replaceFile } from '#support/replace-file';
+import { writeProblem } from '#support/write-problem';
 
 export class DataFolder {
   /** The data directory of the member. */

@@ -5,16 +5,16 @@
 import { stripVTControlCharacters } from 'node:util';
 import pc from 'picocolors';
 import type { NodeEvent } from 'seedraft/node';
+import { eventWriter } from '#server/serve/event-log';
+import { createLogger, type Logger } from '#server/serve/log';
+import { sanitizeBlock } from '#support/escape';
 import type { ReportedEvent } from '#viewer';
-import { eventWriter } from '../server/serve/event-log.ts';
-import { createLogger, type Logger } from '../server/serve/log.ts';
-import { sanitizeBlock } from '../support/escape.ts';
 
 const MAX_EVENTS = 100;
 const MAX_LENGTH = 4000;
 const COLOURS = { info: String, warn: pc.yellow, error: pc.red };
 const OWN_FRAME =
-  /\n +at .*(packages[/\\](machine|replica|node|api|seedraft)[/\\](dist|src)[/\\]|node:|evalmachine).*/g;
+  /\n +at .*(packages[/\\](machine|replica|node|api|support|server|testbed|seedraft)[/\\](dist|src)[/\\]|node:|evalmachine).*/g;
 
 /** Shortens the stacks in a message to the user's code. */
 export const withoutOwnFrames = (message: string): string => message.replace(OWN_FRAME, '');

@@ -13,9 +13,9 @@ import {
   resultOf,
   type Spec,
 } from '#machine';
+import { combineAnswers } from '#server/cluster-view';
+import { reportRows } from '#server/tables-view';
 import type { ReportedEvent, RunningReport } from '#viewer';
-import { combineAnswers } from '../server/cluster-view.ts';
-import { reportRows } from '../server/tables-view.ts';
 import { browse } from './browse.ts';
 import type { PageRoutes } from './page-server.ts';
 import type { Running } from './reloader.ts';

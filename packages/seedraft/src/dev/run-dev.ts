@@ -7,16 +7,16 @@ import {
   CLUSTER_FILE,
   removeClusterFile,
   writeClusterFile,
-} from '../server/local-cluster/cluster-file.ts';
-import { freePorts } from '../server/local-cluster/free-ports.ts';
-import type { Logger } from '../server/serve/log.ts';
-import { nodeOptions } from '../server/serve/node-options.ts';
-import { mergeSettings, type ServeSettings } from '../server/serve/settings.ts';
-import { listenForStop } from '../server/serve/stop-request.ts';
-import { LongRuns } from '../server/serve/user-code/long-runs.ts';
-import { Origins, TOP_LEVEL } from '../server/serve/user-code/origins.ts';
-import { StrayErrors } from '../server/serve/user-code/stray-errors.ts';
-import { UsageError } from '../support/exit-codes.ts';
+} from '#server/local-cluster/cluster-file';
+import { freePorts } from '#server/local-cluster/free-ports';
+import type { Logger } from '#server/serve/log';
+import { nodeOptions } from '#server/serve/node-options';
+import { mergeSettings, type ServeSettings } from '#server/serve/settings';
+import { listenForStop } from '#server/serve/stop-request';
+import { LongRuns } from '#server/serve/user-code/long-runs';
+import { Origins, TOP_LEVEL } from '#server/serve/user-code/origins';
+import { StrayErrors } from '#server/serve/user-code/stray-errors';
+import { UsageError } from '#support/exit-codes';
 import { DataFolder } from './data-folder.ts';
 import { DevLog } from './log.ts';
 import { pageRoutes } from './page-routes.ts';

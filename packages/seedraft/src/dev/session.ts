@@ -1,12 +1,12 @@
 /** Takes each save from its bundle to the member and the search, and reports what stops it. */
 import { createInterface, type Interface } from 'node:readline';
+import { machineFrom } from '#server/load-machine';
+import type { Logger } from '#server/serve/log';
+import { type Origins, TOP_LEVEL } from '#server/serve/user-code/origins';
+import { UsageError } from '#support/exit-codes';
+import { importDefault } from '#support/import-bundle';
+import { commandLine } from '#support/shell';
 import type { Choice, FuzzReport } from '#viewer';
-import { machineFrom } from '../server/load-machine.ts';
-import type { Logger } from '../server/serve/log.ts';
-import { type Origins, TOP_LEVEL } from '../server/serve/user-code/origins.ts';
-import { UsageError } from '../support/exit-codes.ts';
-import { importDefault } from '../support/import-bundle.ts';
-import { commandLine } from '../support/shell.ts';
 import { loadProblem, type Problem } from './problems.ts';
 import type { Definition, Reloader, Running } from './reloader.ts';
 import type { Source } from './source.ts';
@@ -83,7 +83,7 @@ export class Session {
     const { file } = this;
     const bundle = { file, module: await source.build() };
     // This loads the simulator, so it is imported while the first trial's process starts.
-    const { findDefaultConfig } = await import('../testbed/config/load.ts');
+    const { findDefaultConfig } = await import('#testbed/config/load');
     const configFile = findDefaultConfig(false);
     if (configFile !== undefined) source.watch(configFile);
     await trials.load({ configFile, ...bundle });

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
-import { bundleModule } from '../support/bundle.ts';
+import { bundleModule } from '#support/bundle';
 
 /** Polling also sees an editor's atomic rename, and the files of a container's host. In ms. */
 const POLL_INTERVAL = 50;

@@ -1,8 +1,8 @@
 /** The process that trials.ts starts. It loads one save, and then fuzzes it. */
 import { once } from 'node:events';
-import { preload } from '../support/preload.ts';
-import { SIMULATOR_FLAGS } from '../support/simulator-flags.ts';
-import { setV8Flags } from '../support/v8-flags.ts';
+import { preload } from '#support/preload';
+import { SIMULATOR_FLAGS } from '#support/simulator-flags';
+import { setV8Flags } from '#support/v8-flags';
 import type { SavedCode } from './trials.ts';
 
 process.on('disconnect', () => process.exit());

@@ -3,10 +3,10 @@
  * exits while it loads never reaches the member. The next process is started ahead of its save.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import type { Logger } from '#server/serve/log';
+import type { Bundle } from '#support/bundle';
+import { UsageError } from '#support/exit-codes';
 import type { FuzzReport } from '#viewer';
-import type { Logger } from '../server/serve/log.ts';
-import type { Bundle } from '../support/bundle.ts';
-import { UsageError } from '../support/exit-codes.ts';
 
 export interface SavedCode extends Pick<Bundle, 'file' | 'module'> {
   /** The project's config, which may test another machine. */

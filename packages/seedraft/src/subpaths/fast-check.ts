@@ -3,10 +3,10 @@
  *
  * @module seedraft/fast-check
  */
-export { type ScenarioConstraints, scenarios } from '../testbed/testing/arbitraries.ts';
+export { type ScenarioConstraints, scenarios } from '#testbed/testing/arbitraries';
 export {
   type CommandConstraints,
   type MachineCommand,
   machineCommands,
   runCommands,
-} from '../testbed/testing/machine-commands.ts';
+} from '#testbed/testing/machine-commands';

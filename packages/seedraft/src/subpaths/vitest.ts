@@ -5,7 +5,7 @@
  * @module seedraft/vitest
  */
 import { expect } from 'vitest';
-import { matchers, type SimulationMatchers } from '../testbed/testing/matchers.ts';
+import { matchers, type SimulationMatchers } from '#testbed/testing/matchers';
 
 expect.extend(matchers);
 
@@ -21,6 +21,6 @@ export {
   type FailureDetails,
   type FailureDetails as Told,
   SimulationFailure,
-} from '../testbed/testing/failure-message.ts';
-export { matchers, type SimulationMatchers } from '../testbed/testing/matchers.ts';
-export { type ScenarioTestOptions, testScenario } from '../testbed/testing/vitest-tests.ts';
+} from '#testbed/testing/failure-message';
+export { matchers, type SimulationMatchers } from '#testbed/testing/matchers';
+export { type ScenarioTestOptions, testScenario } from '#testbed/testing/vitest-tests';

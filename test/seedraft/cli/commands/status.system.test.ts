@@ -7,7 +7,7 @@ import { Client } from '../../../../packages/client/src/client.ts';
 import {
   claimDirectory,
   writeClusterFile,
-} from '../../../../packages/seedraft/src/server/local-cluster/cluster-file.ts';
+} from '../../../../packages/server/src/local-cluster/cluster-file.ts';
 import { freeAddress } from '../../../tools/members.ts';
 import { spyOn, terminalWithMember, terminalWithoutLeader } from './terminal.ts';
 

@@ -3,9 +3,9 @@
  * reads it back before it reports success.
  */
 import type { BackupAbout, CheckedBackup } from 'seedraft/store';
-import { isInvalidBackup, lineageOf } from '../../server/s3/backups.ts';
-import type { S3Failure } from '../../server/s3/failure.ts';
-import { UsageError } from '../../support/exit-codes.ts';
+import { isInvalidBackup, lineageOf } from '#server/s3/backups';
+import type { S3Failure } from '#server/s3/failure';
+import { UsageError } from '#support/exit-codes';
 import { note } from '../output.ts';
 import { openLocation, type S3Flags, selectBackup } from '../shared/s3-flags.ts';
 

@@ -16,12 +16,12 @@ import {
   UnstorableError,
   withToken,
 } from '#machine';
-import { machineLabel } from '../../server/cluster-view.ts';
-import { sanitize, sanitizeJson, sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { didYouMean } from '../../support/nearest-names.ts';
-import { readText } from '../../support/read-text.ts';
-import { commandLine } from '../../support/shell.ts';
+import { machineLabel } from '#server/cluster-view';
+import { sanitize, sanitizeJson, sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
+import { readText } from '#support/read-text';
+import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -7,30 +7,30 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import pc from 'picocolors';
 import type { NetworkKnobs, Plan, Scenario } from 'seedraft/sim';
-import { UserMistake } from '#simulator';
-import { CHAOS_APIS, type ChaosApi } from '../../chaos/apis.ts';
+import { CHAOS_APIS, type ChaosApi } from '#chaos/apis';
 import {
   CHAOS_CLASS_NAMES,
   CHAOS_CLASSES,
   type ChaosClassName,
   drawSchedule,
-} from '../../chaos/classes.ts';
-import { ChaosFolder } from '../../chaos/folder.ts';
-import { type ChaosMachine, chaosMachineOf } from '../../chaos/machine.ts';
-import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '../../chaos/report.ts';
-import { type ChaosResult, runChaos } from '../../chaos/run.ts';
-import { chaosPlan, flagScenario, refusalsOf } from '../../chaos/scenario.ts';
-import { SLOW_CLASS, SLOW_SUMMARY } from '../../chaos/slow-callers.ts';
-import type { LoadedMachine } from '../../server/load-machine.ts';
-import { sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { didYouMean } from '../../support/nearest-names.ts';
-import { shownPath } from '../../support/shell.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
-import { statusLine } from '../../testbed/reporters/status-line.ts';
-import { columns } from '../../testbed/reporters/table.ts';
-import { assertWritable } from '../../testbed/run-folder/write.ts';
-import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
+} from '#chaos/classes';
+import { ChaosFolder } from '#chaos/folder';
+import { type ChaosMachine, chaosMachineOf } from '#chaos/machine';
+import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '#chaos/report';
+import { type ChaosResult, runChaos } from '#chaos/run';
+import { chaosPlan, flagScenario, refusalsOf } from '#chaos/scenario';
+import { SLOW_CLASS, SLOW_SUMMARY } from '#chaos/slow-callers';
+import type { LoadedMachine } from '#server/load-machine';
+import { UserMistake } from '#simulator';
+import { sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
+import { shownPath } from '#support/shell';
+import { wholeNumber } from '#support/whole-number';
+import { statusLine } from '#testbed/reporters/status-line';
+import { columns } from '#testbed/reporters/table';
+import { assertWritable } from '#testbed/run-folder/write';
+import { findScenarios, loadScenario } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out } from '../output.ts';

@@ -3,12 +3,12 @@
 import { Option } from 'commander';
 import pc from 'picocolors';
 import { explain, plain, readEdn, type Verdict } from 'seedraft/check';
-import { sanitize } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { type Assumptions, checkHistory } from '../../testbed/histories/check.ts';
-import { findHistory } from '../../testbed/histories/find.ts';
-import { chooseModel, MODEL_CHOICES } from '../../testbed/histories/models.ts';
-import { readHistory } from '../../testbed/histories/read.ts';
+import { sanitize } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { type Assumptions, checkHistory } from '#testbed/histories/check';
+import { findHistory } from '#testbed/histories/find';
+import { chooseModel, MODEL_CHOICES } from '#testbed/histories/models';
+import { readHistory } from '#testbed/histories/read';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 

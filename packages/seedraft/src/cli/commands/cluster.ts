@@ -8,29 +8,29 @@ import pc from 'picocolors';
 import { quorumSize } from 'seedraft/core';
 import { parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
-import type { LoadedMachine } from '../../server/load-machine.ts';
+import type { LoadedMachine } from '#server/load-machine';
 import {
   CLUSTER_FILE,
   claimDirectory,
   removeClusterFile,
   writeClusterFile,
-} from '../../server/local-cluster/cluster-file.ts';
-import { freePorts } from '../../server/local-cluster/free-ports.ts';
-import { LocalCluster, type LocalMember } from '../../server/local-cluster/local-cluster.ts';
-import type { Exit } from '../../server/local-cluster/process-member.ts';
+} from '#server/local-cluster/cluster-file';
+import { freePorts } from '#server/local-cluster/free-ports';
+import { LocalCluster, type LocalMember } from '#server/local-cluster/local-cluster';
+import type { Exit } from '#server/local-cluster/process-member';
 import {
   readSavedCluster,
   type SavedCluster,
   writeSavedCluster,
-} from '../../server/local-cluster/saved-cluster.ts';
-import { probePort } from '../../server/local-cluster/taken-ports.ts';
-import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
-import { API_NAMES, unfitApi } from '../../server/serve/api-names.ts';
-import { type ApiSetting, parseApi } from '../../server/serve/setting-kinds.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
-import { writeProblem } from '../../support/write-problem.ts';
+} from '#server/local-cluster/saved-cluster';
+import { probePort } from '#server/local-cluster/taken-ports';
+import { assertOpens, needsDisk, restoredClusterId, restoreMember } from '#server/restore';
+import { API_NAMES, unfitApi } from '#server/serve/api-names';
+import { type ApiSetting, parseApi } from '#server/serve/setting-kinds';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import { wholeNumber } from '#support/whole-number';
+import { writeProblem } from '#support/write-problem';
 import type { CliCommand } from '../command.ts';
 import { STOP_SIGNALS } from '../interrupt.ts';
 import { note, out } from '../output.ts';

@@ -3,11 +3,11 @@
  * interprets the arguments.
  */
 import { Option } from 'commander';
-import { distraftLaunch } from '../../server/compat/distraft.ts';
-import { launch } from '../../server/compat/launch.ts';
-import { type RaftifyFlags, raftifyLaunch } from '../../server/compat/raftify.ts';
-import { type RaftnodeFlags, raftnodeLaunch } from '../../server/compat/raftnode.ts';
-import { type UringFlags, uringLaunch } from '../../server/compat/uring.ts';
+import { distraftLaunch } from '#server/compat/distraft';
+import { launch } from '#server/compat/launch';
+import { type RaftifyFlags, raftifyLaunch } from '#server/compat/raftify';
+import { type RaftnodeFlags, raftnodeLaunch } from '#server/compat/raftnode';
+import { type UringFlags, uringLaunch } from '#server/compat/uring';
 import type { CliCommand } from '../command.ts';
 
 export function addCompat(program: CliCommand): void {

@@ -3,9 +3,9 @@
  */
 
 import type { MemberStatus } from 'seedraft/wire';
-import { problemsOf } from '../../server/problems-of.ts';
-import { withLocalCommands } from '../../support/shell.ts';
-import { facts, table } from '../../testbed/reporters/table.ts';
+import { problemsOf } from '#server/problems-of';
+import { withLocalCommands } from '#support/shell';
+import { facts, table } from '#testbed/reporters/table';
 import type { CliCommand } from '../command.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { Option } from 'commander';
 import pc from 'picocolors';
-import { claimDirectory } from '../../server/local-cluster/cluster-file.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { readText } from '../../support/read-text.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
+import { claimDirectory } from '#server/local-cluster/cluster-file';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { readText } from '#support/read-text';
+import { commandLine, shownPath } from '#support/shell';
+import { wholeNumber } from '#support/whole-number';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 

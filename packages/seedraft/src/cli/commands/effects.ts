@@ -10,8 +10,8 @@ import {
   sendUntilRun,
   toJson,
 } from '#machine';
-import { sanitizeJson, sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { sanitizeJson, sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

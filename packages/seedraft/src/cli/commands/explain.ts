@@ -2,18 +2,18 @@
 
 import { printHistory } from 'seedraft/check';
 import { type RunResult, record } from 'seedraft/sim';
-import { sanitize } from '../../support/escape.ts';
-import { UsageError } from '../../support/exit-codes.ts';
-import { systemOf } from '../../testbed/config/define.ts';
-import { historyEvents } from '../../testbed/history-file.ts';
+import { sanitize } from '#support/escape';
+import { UsageError } from '#support/exit-codes';
+import { systemOf } from '#testbed/config/define';
+import { historyEvents } from '#testbed/history-file';
 import {
   type Explanation,
   explain,
   explanationJson,
   explanationNdjson,
   explanationText,
-} from '../../testbed/reporters/explanation.ts';
-import { shivizLog } from '../../testbed/reporters/shiviz.ts';
+} from '#testbed/reporters/explanation';
+import { shivizLog } from '#testbed/reporters/shiviz';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { addScenarioFlags, addVerboseFlag } from '../shared/scenario-flags.ts';

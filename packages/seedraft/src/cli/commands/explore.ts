@@ -10,15 +10,15 @@ import {
   Exploration,
   validateBounds,
 } from 'seedraft/sim';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { wholeNumber } from '#support/whole-number';
 import {
   type Explored,
   exploreJson,
   exploreProgress,
   exploreText,
-} from '../../testbed/reporters/explore.ts';
-import { statusLine } from '../../testbed/reporters/status-line.ts';
+} from '#testbed/reporters/explore';
+import { statusLine } from '#testbed/reporters/status-line';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out, outObject } from '../output.ts';

@@ -10,9 +10,9 @@ import {
   forceConfiguration,
   readMachineMark,
 } from 'seedraft/store/level';
-import { forcedClusterId } from '../../server/restore.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
+import { forcedClusterId } from '#server/restore';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { note, out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';

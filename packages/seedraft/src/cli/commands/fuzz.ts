@@ -4,46 +4,46 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { type UserSystem, vacuityGaps } from 'seedraft/sim';
-import { sanitizeLine } from '../../support/escape.ts';
-import { EXIT } from '../../support/exit-codes.ts';
-import { TOP } from '../../support/installation.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
+import { sanitizeLine } from '#support/escape';
+import { EXIT } from '#support/exit-codes';
+import { TOP } from '#support/installation';
+import { commandLine, shownPath } from '#support/shell';
+import { type CampaignResult, runCampaign } from '#testbed/campaign/campaign';
 import {
   DETAILED_FAILURES,
   type DetailedFailure,
   detailFailures,
-} from '../../testbed/campaign/failure-detail.ts';
-import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
-import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
-import { searchWithoutCluster } from '../../testbed/campaign/solo.ts';
-import type { ScenarioSource } from '../../testbed/campaign/task.ts';
+} from '#testbed/campaign/failure-detail';
+import { seedOf, splitUnit } from '#testbed/campaign/runner';
+import { formatSeeds, type SeedRange, seedsIn } from '#testbed/campaign/seeds';
+import { searchWithoutCluster } from '#testbed/campaign/solo';
+import type { ScenarioSource } from '#testbed/campaign/task';
 import {
   isFinding,
   isFoundBySearch,
   type UnitResult,
   withoutRepeatsOfSearch,
-} from '../../testbed/campaign/unit.ts';
-import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
-import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
-import { planOptions, systemOf } from '../../testbed/config/define.ts';
+} from '#testbed/campaign/unit';
+import { checkVacuity, expectedFrom, isFullyRandom } from '#testbed/campaign/vacuity';
+import { campaignVerdict } from '#testbed/campaign/verdict';
+import { planOptions, systemOf } from '#testbed/config/define';
 import {
   type ActiveConfig,
   findConfig,
   runBundle,
   subjectOf,
   warningsOf,
-} from '../../testbed/config/load.ts';
-import { campaignLine } from '../../testbed/corpus/line.ts';
-import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
-import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
-import { brokenText, campaignProgress } from '../../testbed/reporters/campaign-text.ts';
-import { plural } from '../../testbed/reporters/layout.ts';
-import { statusLine } from '../../testbed/reporters/status-line.ts';
-import { assertWritable } from '../../testbed/run-folder/write.ts';
-import { findScenarios, loadScenario, prefersSwarm } from '../../testbed/scenarios.ts';
-import { Learning } from '../../testbed/steering/learning.ts';
-import { Steering } from '../../testbed/steering/steering.ts';
+} from '#testbed/config/load';
+import { campaignLine } from '#testbed/corpus/line';
+import { CorpusRecorder } from '#testbed/corpus/recorder';
+import type { CampaignReport } from '#testbed/reporters/campaign-report';
+import { brokenText, campaignProgress } from '#testbed/reporters/campaign-text';
+import { plural } from '#testbed/reporters/layout';
+import { statusLine } from '#testbed/reporters/status-line';
+import { assertWritable } from '#testbed/run-folder/write';
+import { findScenarios, loadScenario, prefersSwarm } from '#testbed/scenarios';
+import { Learning } from '#testbed/steering/learning';
+import { Steering } from '#testbed/steering/steering';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, remark, warn } from '../output.ts';
@@ -151,7 +151,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   assertNoConflicts(flags);
   const isMembers = given[0] === MEMBERS && !existsSync(MEMBERS);
   const names = isMembers ? given.slice(1) : given;
-  const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
+  const members = path.join(TOP, 'packages/chaos/dist/members/config.js');
   const isOpenEnded = flags.seeds === undefined;
   const activeConfig = await findConfig(isMembers ? shownPath(members) : flags.config);
   activeConfig.bundle?.attachments?.prepareServers();

@@ -14,12 +14,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
-import { writeProblem } from '../../support/write-problem.ts';
-import { detectLayout } from '../../testbed/init/layout.ts';
-import { type Template, templates } from '../../testbed/init/templates.ts';
-import { columns } from '../../testbed/reporters/table.ts';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { writeProblem } from '#support/write-problem';
+import { detectLayout } from '#testbed/init/layout';
+import { type Template, templates } from '#testbed/init/templates';
+import { columns } from '#testbed/reporters/table';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 

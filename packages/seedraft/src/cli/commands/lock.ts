@@ -5,7 +5,7 @@
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import type { KvValue } from 'seedraft/kv';
 import { holderOf } from 'seedraft/kv/lock';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { EXIT, UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';

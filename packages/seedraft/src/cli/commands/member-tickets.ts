@@ -5,8 +5,8 @@
 
 import type { Client } from 'seedraft/client';
 import { formatAddress, parseAddress } from 'seedraft/node/address';
-import { UsageError } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
+import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';

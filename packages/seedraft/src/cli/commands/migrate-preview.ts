@@ -9,9 +9,9 @@ import {
   type TableMachine,
   toJson,
 } from '#machine';
-import { sanitizeLine } from '../../support/escape.ts';
-import { timeLimit } from '../../support/time-limit.ts';
-import { plural } from '../../testbed/reporters/layout.ts';
+import { sanitizeLine } from '#support/escape';
+import { timeLimit } from '#support/time-limit';
+import { plural } from '#testbed/reporters/layout';
 import { warn } from '../output.ts';
 
 /** In ms. */

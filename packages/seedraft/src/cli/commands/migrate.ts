@@ -14,14 +14,14 @@ import {
   type TableMachine,
   tryMigration,
 } from '#machine';
-import { convertBackup } from '../../server/convert-backup.ts';
-import { machineOfBackup, partsOf, whyUnrestorable } from '../../server/restore.ts';
-import { isS3 } from '../../server/s3/location.ts';
-import { sanitize, sanitizeBlock } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { ROW_TIMEOUT, timeLimit } from '../../support/time-limit.ts';
-import { plural } from '../../testbed/reporters/layout.ts';
+import { convertBackup } from '#server/convert-backup';
+import { machineOfBackup, partsOf, whyUnrestorable } from '#server/restore';
+import { isS3 } from '#server/s3/location';
+import { sanitize, sanitizeBlock } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
+import { plural } from '#testbed/reporters/layout';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { holdBackup } from '../shared/local-backup.ts';

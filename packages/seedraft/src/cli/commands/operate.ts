@@ -1,9 +1,9 @@
 /** Commands for operators: `member`, `leader`, `snapshot`, `level`. */
 
 import type { Client } from 'seedraft/client';
-import { UsageError } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
-import { table } from '../../testbed/reporters/table.ts';
+import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { table } from '#testbed/reporters/table';
 import type { CliCommand } from '../command.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { assertValidAddresses, type MemberAddresses } from '../shared/member-addresses.ts';

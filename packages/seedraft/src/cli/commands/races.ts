@@ -2,18 +2,18 @@
 
 import pc from 'picocolors';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
-import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
-import { UsageError } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
-import { planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ActiveConfig, CONFIG_FILE, findConfig } from '../../testbed/config/load.ts';
-import { type SavedRace, saveRace } from '../../testbed/programs/saved-races.ts';
-import { annotation } from '../../testbed/reporters/github.ts';
-import { plural, wrap } from '../../testbed/reporters/layout.ts';
-import { allowingLine, raceText, searchLines } from '../../testbed/reporters/races.ts';
-import { statusLine } from '../../testbed/reporters/status-line.ts';
-import { assertWritable } from '../../testbed/run-folder/write.ts';
-import { loadScenario, RACES } from '../../testbed/scenarios.ts';
+import { sanitizeBlock, sanitizeLine } from '#support/escape';
+import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { planOptions, systemOf } from '#testbed/config/define';
+import { type ActiveConfig, CONFIG_FILE, findConfig } from '#testbed/config/load';
+import { type SavedRace, saveRace } from '#testbed/programs/saved-races';
+import { annotation } from '#testbed/reporters/github';
+import { plural, wrap } from '#testbed/reporters/layout';
+import { allowingLine, raceText, searchLines } from '#testbed/reporters/races';
+import { statusLine } from '#testbed/reporters/status-line';
+import { assertWritable } from '#testbed/run-folder/write';
+import { loadScenario, RACES } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 import { prepareJunit, writeJunit } from '../shared/publish.ts';
@@ -73,7 +73,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   }
 
   const { racesXml } =
-    flags.junit === undefined ? {} : await import('../../testbed/reporters/races-junit.ts');
+    flags.junit === undefined ? {} : await import('#testbed/reporters/races-junit');
   const problem = racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved));
   if (problem !== null) warn(problem);
   return exitWith(verdictExit(result), problem !== null);

@@ -5,16 +5,16 @@
 
 import pc from 'picocolors';
 import type { RunResult } from 'seedraft/sim';
-import { EXIT } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { systemOf } from '../../testbed/config/define.ts';
-import { findConfig, subjectOf } from '../../testbed/config/load.ts';
-import { recordFailure } from '../../testbed/report/record-run.ts';
-import { wrap } from '../../testbed/reporters/layout.ts';
-import { runWithStory } from '../../testbed/reporters/recent-events.ts';
-import { runJson, runText } from '../../testbed/reporters/run.ts';
-import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
-import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
+import { EXIT } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import { systemOf } from '#testbed/config/define';
+import { findConfig, subjectOf } from '#testbed/config/load';
+import { recordFailure } from '#testbed/report/record-run';
+import { wrap } from '#testbed/reporters/layout';
+import { runWithStory } from '#testbed/reporters/recent-events';
+import { runJson, runText } from '#testbed/reporters/run';
+import { type RunFolder, readRunFolder } from '#testbed/run-folder/read';
+import { CHOICE_BYTES, choiceBytes } from '#testbed/run-folder/record';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { addScenarioFlags, addVerboseFlag, type ScenarioFlags } from '../shared/scenario-flags.ts';

@@ -1,16 +1,16 @@
 /** `seedraft report`: draws a run as a page for a browser. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { EXIT } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import { systemOf } from '#testbed/config/define';
+import type { ActiveConfig } from '#testbed/config/load';
+import { recordRun } from '#testbed/report/record-run';
+import { REPORT_FILE, type Written, writeReport } from '#testbed/report/write';
+import { readRecordedRun } from '#testbed/run-folder/read';
+import { RECORD_FILE } from '#testbed/run-folder/record';
+import { runFolderName, SHRUNK } from '#testbed/run-folder/write';
 import type { ReportedRun } from '#viewer';
-import { EXIT } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { systemOf } from '../../testbed/config/define.ts';
-import type { ActiveConfig } from '../../testbed/config/load.ts';
-import { recordRun } from '../../testbed/report/record-run.ts';
-import { REPORT_FILE, type Written, writeReport } from '../../testbed/report/write.ts';
-import { readRecordedRun } from '../../testbed/run-folder/read.ts';
-import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
-import { runFolderName, SHRUNK } from '../../testbed/run-folder/write.ts';
 import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';

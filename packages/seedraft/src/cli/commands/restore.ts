@@ -5,17 +5,17 @@
 
 import { type FirstMember, parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
-import type { LoadedMachine } from '../../server/load-machine.ts';
+import type { LoadedMachine } from '#server/load-machine';
 import {
   assertOpens,
   machineOfBackup,
   needsDisk,
   restoredClusterId,
   restoreMember,
-} from '../../server/restore.ts';
-import { parseFirstMember } from '../../server/serve/setting-kinds.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
+} from '#server/restore';
+import { parseFirstMember } from '#server/serve/setting-kinds';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';

@@ -1,9 +1,9 @@
 /** `seedraft rows drop`: deletes a table that the definition no longer declares. */
 import type { Client } from 'seedraft/client';
 import { type DroppedRows, dropRequest, RejectedError, resultOf, sendUntilRun } from '#machine';
-import { ask } from '../../server/cluster-view.ts';
-import { sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { ask } from '#server/cluster-view';
+import { sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 import { remark } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { openBackup, SeedraftError } from 'seedraft/client';
 import { MACHINE, PieceReader } from 'seedraft/replica';
 import { SnapshotError, TableReader, toJson } from '#machine';
-import { partsOf } from '../../server/restore.ts';
-import { sanitizeJson, sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { ROW_TIMEOUT, timeLimit } from '../../support/time-limit.ts';
+import { partsOf } from '#server/restore';
+import { sanitizeJson, sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
 import type { CliCommand } from '../command.ts';
 import { note, out, outputClosed } from '../output.ts';
 import {

@@ -1,9 +1,9 @@
 /** Reads the JSON lines that `rows import` takes. */
 import { parseJson } from 'seedraft/api';
 import { assertStorable, fromJson, isKey, type Key } from '#machine';
-import { sanitizeLine } from '../../support/escape.ts';
-import { UsageError } from '../../support/exit-codes.ts';
-import { readLines } from '../../support/read-lines.ts';
+import { sanitizeLine } from '#support/escape';
+import { UsageError } from '#support/exit-codes';
+import { readLines } from '#support/read-lines';
 
 export interface FileRow {
   readonly line: number;

@@ -2,10 +2,10 @@
 import { statSync } from 'node:fs';
 import { type Client, SeedraftError } from 'seedraft/client';
 import { encodeImport, encodeKey, RejectedError, resultOf, sendUntilRun } from '#machine';
-import { sanitizeLine } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { didYouMean } from '../../support/nearest-names.ts';
-import { SeenTexts } from '../../support/seen-texts.ts';
+import { sanitizeLine } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
+import { SeenTexts } from '#support/seen-texts';
 import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';

@@ -2,20 +2,20 @@
 
 import { type Plan, type RunResult, scenarioToPlan } from 'seedraft/sim';
 import { withCalls } from '#simulator';
-import { sanitizeBlock } from '../../support/escape.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import type { ScenarioSource } from '../../testbed/campaign/task.ts';
-import { withUntested } from '../../testbed/campaign/untested.ts';
-import { planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '../../testbed/config/load.ts';
-import { withWatchdog } from '../../testbed/endless/main-thread.ts';
-import { recordFailure } from '../../testbed/report/record-run.ts';
-import { drawFailure } from '../../testbed/report/write.ts';
-import { runWithStory } from '../../testbed/reporters/recent-events.ts';
-import { runJson, runText } from '../../testbed/reporters/run.ts';
-import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-folder/write.ts';
-import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
+import { sanitizeBlock } from '#support/escape';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import type { ScenarioSource } from '#testbed/campaign/task';
+import { withUntested } from '#testbed/campaign/untested';
+import { planOptions, systemOf } from '#testbed/config/define';
+import { type ActiveConfig, findConfig, subjectOf, warningsOf } from '#testbed/config/load';
+import { withWatchdog } from '#testbed/endless/main-thread';
+import { recordFailure } from '#testbed/report/record-run';
+import { drawFailure } from '#testbed/report/write';
+import { runWithStory } from '#testbed/reporters/recent-events';
+import { runJson, runText } from '#testbed/reporters/run';
+import { assertWritable, type KeptRun, writeRunFolder } from '#testbed/run-folder/write';
+import { findScenarios, loadScenario } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
 import {

@@ -3,16 +3,13 @@
  * store or a user's machine.
  */
 import { Option } from 'commander';
-import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
-import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
-import {
-  startWithConvertedCluster,
-  withConvertedPaths,
-} from '../../server/serve/converted-settings.ts';
-import { eventWriter } from '../../server/serve/event-log.ts';
-import { createLogger, type Logger } from '../../server/serve/log.ts';
-import { nodeOptions } from '../../server/serve/node-options.ts';
-import { reloadOnSignal } from '../../server/serve/reload.ts';
+import type { ReadyMessage } from '#server/local-cluster/process-member';
+import type { BackupSchedule } from '#server/serve/backup-schedule';
+import { startWithConvertedCluster, withConvertedPaths } from '#server/serve/converted-settings';
+import { eventWriter } from '#server/serve/event-log';
+import { createLogger, type Logger } from '#server/serve/log';
+import { nodeOptions } from '#server/serve/node-options';
+import { reloadOnSignal } from '#server/serve/reload';
 import {
   BACKUP_SETTINGS,
   mergeSettings,
@@ -20,14 +17,14 @@ import {
   type ServeSettings,
   type SettingName,
   type SettingsFile,
-} from '../../server/serve/settings.ts';
-import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
-import type { TracedMachine } from '../../server/serve/user-code/traced-machine.ts';
-import { MEMBER_FLAGS } from '../../server/serve/v8-flags.ts';
-import type { Member, Refusal } from '../../server/start-member.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { readText } from '../../support/read-text.ts';
-import { setV8Flags } from '../../support/v8-flags.ts';
+} from '#server/serve/settings';
+import { listenForStop, type StopRequest } from '#server/serve/stop-request';
+import type { TracedMachine } from '#server/serve/user-code/traced-machine';
+import { MEMBER_FLAGS } from '#server/serve/v8-flags';
+import type { Member, Refusal } from '#server/start-member';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { readText } from '#support/read-text';
+import { setV8Flags } from '#support/v8-flags';
 import type { CliCommand } from '../command.ts';
 
 /** Error codes of `startNode` that mean wrong arguments. */
@@ -129,7 +126,7 @@ async function serve(command: CliCommand): Promise<number> {
 
 async function machineOf(settings: ServeSettings, logger: Logger): Promise<TracedMachine | null> {
   if (settings.machine === '') return null;
-  const { loadTraced } = await import('../../server/serve/user-code/traced-machine.ts');
+  const { loadTraced } = await import('#server/serve/user-code/traced-machine');
   return loadTraced(settings, logger);
 }
 
@@ -139,7 +136,7 @@ async function scheduleOf(
   logger: Logger,
 ): Promise<BackupSchedule | null> {
   if (!BACKUP_SETTINGS.some((name) => given.has(name))) return null;
-  const { openSchedule } = await import('../../server/serve/open-schedule.ts');
+  const { openSchedule } = await import('#server/serve/open-schedule');
   return openSchedule(settings, given, logger);
 }
 
@@ -219,6 +216,6 @@ async function configFile(command: CliCommand): Promise<SettingsFile | null> {
     (command.getOptionValue('config') as string | undefined) ?? process.env.SEEDRAFT_CONFIG;
   if (name === undefined) return null;
   const text = readText(name, { name: `--config ${name}` });
-  const { readSettingsFile } = await import('../../server/serve/settings-file.ts');
+  const { readSettingsFile } = await import('#server/serve/settings-file');
   return readSettingsFile(name, text);
 }

@@ -3,30 +3,27 @@
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
 import { withCalls } from '#simulator';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { commandLine, shownPath } from '../../support/shell.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
-import { systemOf } from '../../testbed/config/define.ts';
-import type { ActiveConfig } from '../../testbed/config/load.ts';
-import { recordFailure } from '../../testbed/report/record-run.ts';
-import { drawFailure } from '../../testbed/report/write.ts';
-import { plural } from '../../testbed/reporters/layout.ts';
-import { importPath } from '../../testbed/reporters/search.ts';
-import { type ShrunkReport, shrunkJson, shrunkText } from '../../testbed/reporters/shrunk.ts';
-import { statusLine } from '../../testbed/reporters/status-line.ts';
-import { readRunFolder } from '../../testbed/run-folder/read.ts';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { commandLine, shownPath } from '#support/shell';
+import { wholeNumber } from '#support/whole-number';
+import { systemOf } from '#testbed/config/define';
+import type { ActiveConfig } from '#testbed/config/load';
+import { recordFailure } from '#testbed/report/record-run';
+import { drawFailure } from '#testbed/report/write';
+import { plural } from '#testbed/reporters/layout';
+import { importPath } from '#testbed/reporters/search';
+import { type ShrunkReport, shrunkJson, shrunkText } from '#testbed/reporters/shrunk';
+import { statusLine } from '#testbed/reporters/status-line';
+import { readRunFolder } from '#testbed/run-folder/read';
 import {
   assertWritable,
   SHRUNK,
   unwritable,
   writeRunFolder,
   writeShrunkFolder,
-} from '../../testbed/run-folder/write.ts';
-import {
-  type ShrinkInWorkerOptions,
-  shrinkInWorker,
-} from '../../testbed/shrink/shrink-in-worker.ts';
-import { type ShrunkRun, shrunkRunOf } from '../../testbed/shrink/shrink-run.ts';
+} from '#testbed/run-folder/write';
+import { type ShrinkInWorkerOptions, shrinkInWorker } from '#testbed/shrink/shrink-in-worker';
+import { type ShrunkRun, shrunkRunOf } from '#testbed/shrink/shrink-run';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out, outObject, warn } from '../output.ts';

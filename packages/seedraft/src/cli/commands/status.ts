@@ -17,14 +17,14 @@ import {
   machineLine,
   nameOf,
   title,
-} from '../../server/cluster-view.ts';
-import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
-import { reportRows } from '../../server/tables-view.ts';
-import { sanitize, sanitizeLine } from '../../support/escape.ts';
-import { EXIT } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
-import { wrap } from '../../testbed/reporters/layout.ts';
-import { table } from '../../testbed/reporters/table.ts';
+} from '#server/cluster-view';
+import { readClusterFile } from '#server/local-cluster/cluster-file';
+import { reportRows } from '#server/tables-view';
+import { sanitize, sanitizeLine } from '#support/escape';
+import { EXIT } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { wrap } from '#testbed/reporters/layout';
+import { table } from '#testbed/reporters/table';
 import type { CliCommand } from '../command.ts';
 import {
   addConnectOptions,

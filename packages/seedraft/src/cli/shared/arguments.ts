@@ -1,8 +1,8 @@
 /** Parses values of flags. Errors name the flag and the expected values. */
 
-import { UsageError } from '../../support/exit-codes.ts';
-import { wholeNumber } from '../../support/whole-number.ts';
-import { defaultWorkers } from '../../testbed/campaign/campaign.ts';
+import { UsageError } from '#support/exit-codes';
+import { wholeNumber } from '#support/whole-number';
+import { defaultWorkers } from '#testbed/campaign/campaign';
 import {
   formatSeeds,
   HIGHEST_SEED,
@@ -10,7 +10,7 @@ import {
   type SeedRange,
   seedsIn,
   shardOf,
-} from '../../testbed/campaign/seeds.ts';
+} from '#testbed/campaign/seeds';
 
 export function parseWorkers(text: string | undefined): number {
   return text === undefined ? defaultWorkers() : wholeNumber('--workers', text, 1, 256);

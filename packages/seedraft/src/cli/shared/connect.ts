@@ -1,9 +1,9 @@
 /** Connects commands to a running cluster, and explains failures. */
 import { type Client, type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
-import { CLUSTER_FILE, isAlive, readClusterFile } from '../../server/local-cluster/cluster-file.ts';
-import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { readText } from '../../support/read-text.ts';
-import { commandLine } from '../../support/shell.ts';
+import { CLUSTER_FILE, isAlive, readClusterFile } from '#server/local-cluster/cluster-file';
+import { EXIT, UsageError } from '#support/exit-codes';
+import { readText } from '#support/read-text';
+import { commandLine } from '#support/shell';
 import type { CliCommand } from '../command.ts';
 import { jsonText, note, out } from '../output.ts';
 import { parseTime } from './time.ts';

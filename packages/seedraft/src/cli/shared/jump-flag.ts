@@ -1,6 +1,6 @@
 /** `--jump` of the commands that begin a new cluster from the data of an old one. */
 import { MIN_JUMP } from 'seedraft/replica';
-import { UsageError } from '../../support/exit-codes.ts';
+import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 
 export interface JumpFlag {

@@ -1,7 +1,7 @@
 /** Connects the commands that need the key-value store. */
 import { type Client, SeedraftError } from 'seedraft/client';
-import { UsageError } from '../../support/exit-codes.ts';
-import { commandLine } from '../../support/shell.ts';
+import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
 import { withClient } from './connect.ts';
 
 /** Like `withClient`, but sends no command to another machine, whose `apply` might throw on it. */

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { HIGHEST_LEVEL, levelOfSnapshot } from 'seedraft/replica';
 import { type BackupFile, readBackup } from 'seedraft/store/level';
-import { isS3 } from '../../server/s3/location.ts';
-import { UsageError } from '../../support/exit-codes.ts';
+import { isS3 } from '#server/s3/location';
+import { UsageError } from '#support/exit-codes';
 import { fetchFromS3 } from '../commands/backup-s3.ts';
 import type { S3Flags } from './s3-flags.ts';
 

@@ -1,7 +1,7 @@
 /** `--machine FILE`, for the commands that start members or make their directories. */
 import type { TableMachine } from '#machine';
-import type { LoadedMachine } from '../../server/load-machine.ts';
-import { UsageError } from '../../support/exit-codes.ts';
+import type { LoadedMachine } from '#server/load-machine';
+import { UsageError } from '#support/exit-codes';
 
 export interface MachineFlag {
   readonly machine?: string;
@@ -11,7 +11,7 @@ export interface MachineFlag {
 export async function givenMachine(flags: MachineFlag): Promise<LoadedMachine | null> {
   const file = flags.machine ?? process.env.SEEDRAFT_MACHINE;
   if (file === undefined) return null;
-  const { loadMachine } = await import('../../server/load-machine.ts');
+  const { loadMachine } = await import('#server/load-machine');
   return loadMachine(file);
 }
 

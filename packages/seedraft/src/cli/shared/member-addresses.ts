@@ -1,5 +1,5 @@
 import { parseAddress } from 'seedraft/node/address';
-import { UsageError } from '../../support/exit-codes.ts';
+import { UsageError } from '#support/exit-codes';
 
 /** Addresses of a member, as given by flags. */
 export interface MemberAddresses {

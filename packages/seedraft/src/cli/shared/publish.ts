@@ -2,12 +2,12 @@
  * Publishes the result of a campaign: on stdout, as `--junit`, and to GitHub if this runs there.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
-import { UsageError } from '../../support/exit-codes.ts';
-import { removePartialFile, writeProblem } from '../../support/write-problem.ts';
-import { campaignJson } from '../../testbed/reporters/campaign-json.ts';
-import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
-import { campaignText } from '../../testbed/reporters/campaign-text.ts';
-import { annotations, stepSummary } from '../../testbed/reporters/github.ts';
+import { UsageError } from '#support/exit-codes';
+import { removePartialFile, writeProblem } from '#support/write-problem';
+import { campaignJson } from '#testbed/reporters/campaign-json';
+import type { CampaignReport } from '#testbed/reporters/campaign-report';
+import { campaignText } from '#testbed/reporters/campaign-text';
+import { annotations, stepSummary } from '#testbed/reporters/github';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 
 export interface PublishFlags {
@@ -53,7 +53,7 @@ export async function publish(
 
   const problems = [...lost];
   if (flags.junit !== undefined) {
-    const { junitXml } = await import('../../testbed/reporters/junit.ts');
+    const { junitXml } = await import('#testbed/reporters/junit');
     const problem = writeJunit(flags.junit, junitXml(report));
     if (problem !== null) problems.push(problem);
   }

@@ -3,11 +3,11 @@
  * selecting a backup.
  */
 
-import { S3Backups } from '../../server/s3/backups.ts';
-import { S3Bucket } from '../../server/s3/bucket.ts';
-import { ENCRYPTION_FORM, parseEncryption } from '../../server/s3/encryption.ts';
-import { parseLocation, type S3Location, urlOf } from '../../server/s3/location.ts';
-import { UsageError } from '../../support/exit-codes.ts';
+import { S3Backups } from '#server/s3/backups';
+import { S3Bucket } from '#server/s3/bucket';
+import { ENCRYPTION_FORM, parseEncryption } from '#server/s3/encryption';
+import { parseLocation, type S3Location, urlOf } from '#server/s3/location';
+import { UsageError } from '#support/exit-codes';
 import type { CliCommand } from '../command.ts';
 
 export interface S3Flags {

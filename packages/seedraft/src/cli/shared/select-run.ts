@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan, RunResult } from 'seedraft/sim';
-import { sanitizeBlock } from '../../support/escape.ts';
-import { UsageError } from '../../support/exit-codes.ts';
-import { type ActiveConfig, findConfig } from '../../testbed/config/load.ts';
-import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
-import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
+import { sanitizeBlock } from '#support/escape';
+import { UsageError } from '#support/exit-codes';
+import { type ActiveConfig, findConfig } from '#testbed/config/load';
+import { type RecordedRun, readRecordedRun } from '#testbed/run-folder/read';
+import { RECORD_FILE } from '#testbed/run-folder/record';
 import type { CliCommand } from '../command.ts';
 import { assertNoMistake, planFor, verdictExit } from '../commands/run.ts';
 import { note } from '../output.ts';

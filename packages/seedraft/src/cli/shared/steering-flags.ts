@@ -1,10 +1,10 @@
 /** `--learn` and `--steer` of `fuzz`. */
 import path from 'node:path';
 import type { PlanOptions } from 'seedraft/sim';
-import { UsageError } from '../../support/exit-codes.ts';
-import type { CampaignWork } from '../../testbed/campaign/task.ts';
-import { Learning } from '../../testbed/steering/learning.ts';
-import { Steering } from '../../testbed/steering/steering.ts';
+import { UsageError } from '#support/exit-codes';
+import type { CampaignWork } from '#testbed/campaign/task';
+import { Learning } from '#testbed/steering/learning';
+import { Steering } from '#testbed/steering/steering';
 import type { CliCommand } from '../command.ts';
 import { warn } from '../output.ts';
 

@@ -1,6 +1,6 @@
 /** Parses durations in flags. */
 import { microsOf } from 'seedraft/codec';
-import { UsageError } from '../../support/exit-codes.ts';
+import { UsageError } from '#support/exit-codes';
 
 /** The least default duration of a campaign when neither --seeds nor --for is given. */
 export const CAMPAIGN_SECONDS = 45;

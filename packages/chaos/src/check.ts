@@ -1,0 +1,135 @@
+/**
+ * Determines the verdict of a run from its evidence. These are pure functions, so that tests can
+ * pass false evidence. A run passes only if everything was decided: a history that could not be
+ * checked, or a cluster that did not converge, is never a pass.
+ */
+import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from 'seedraft/check';
+import { EXIT } from '#support/exit-codes';
+import type { Convergence } from './converge.ts';
+import { checkMachineHistory, type MachineEvidence } from './machine-history.ts';
+import { checkTablesHistory } from './tables-history.ts';
+
+export interface Evidence {
+  readonly events: readonly HistoryEvent[];
+  /** Default: the key-value store. */
+  readonly machine?: MachineEvidence | undefined;
+  /** Keys that were written once, with their acknowledged values. */
+  readonly acknowledged: ReadonlyMap<string, string>;
+  /** The values of those keys at the end, or null if no member answered. */
+  readonly readBack: ReadonlyMap<string, unknown> | null;
+  readonly convergence: Convergence;
+  /** A message for each member that exited unexpectedly and each answer that broke its protocol. */
+  readonly findings: readonly string[];
+  /** Answered operations by protocol. A protocol with none was not tested. */
+  readonly answered: ReadonlyMap<string, number>;
+  readonly isInterrupted: boolean;
+}
+
+export interface CheckResult {
+  readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'interrupted';
+  readonly exit: number;
+  /** Why the run did not pass, or null if it did. */
+  readonly sentence: string | null;
+  /** Whether the history is linearizable. Null if the check was inconclusive. */
+  readonly linearizable: boolean | null;
+  /** With tables: how far the answers could be checked. */
+  readonly checked?: string;
+  readonly acknowledgedWrites: number;
+  readonly lostWrites: number;
+}
+
+const LOST_SHOWN = 5;
+
+/**
+ * Operations on the ring; all others are on the store. The two are checked separately, since a
+ * history is linearizable if that of each object is.
+ */
+const RING_OPERATIONS: ReadonlySet<string> = new Set(['size', 'add', 'remove', 'nodes']);
+
+export function splitHistory(events: readonly HistoryEvent[]): {
+  readonly store: readonly HistoryEvent[];
+  readonly ring: readonly HistoryEvent[];
+} {
+  const isOfRing = ({ f }: HistoryEvent): boolean => RING_OPERATIONS.has(f);
+  return { store: events.filter((event) => !isOfRing(event)), ring: events.filter(isOfRing) };
+}
+
+export interface HistoryVerdict {
+  readonly verdict: 'ok' | 'illegal' | 'unknown';
+  readonly explained: string;
+  readonly checked?: string;
+}
+
+/** Checks both histories, and returns the worst result: illegal, then undecided, then legal. */
+function checkHistories(events: readonly HistoryEvent[]): HistoryVerdict {
+  const parts = splitHistory(events);
+  const all = [checkOne(parts.store, kv()), checkOne(parts.ring, ring())];
+  const withVerdict = (verdict: HistoryVerdict['verdict']) =>
+    all.find((one) => one.verdict === verdict);
+  return withVerdict('illegal') ?? withVerdict('unknown') ?? all[0]!;
+}
+
+function checkOne<S>(events: readonly HistoryEvent[], model: Model<S>): HistoryVerdict {
+  const found = checkHistory(events, model);
+  return { verdict: found.verdict, explained: explain(found, model) };
+}
+
+/** Reports the most serious problem: a wrong answer before a missing one. */
+export function checkRun(evidence: Evidence): CheckResult {
+  const { events, machine } = evidence;
+  const check = machine?.system.hasTables ? checkTablesHistory : checkMachineHistory;
+  const history = machine === undefined ? checkHistories(events) : check(events, machine);
+  const lost = lostWrites(evidence);
+  const shared = {
+    linearizable: history.verdict === 'unknown' ? null : history.verdict === 'ok',
+    ...(history.checked !== undefined && { checked: history.checked }),
+    acknowledgedWrites: evidence.acknowledged.size,
+    lostWrites: lost.length,
+  };
+  const violation = (message: string): CheckResult => ({
+    ...shared,
+    verdict: 'violation',
+    exit: EXIT.safety,
+    sentence: message,
+  });
+
+  if (history.verdict === 'illegal') return violation(history.explained);
+  if (lost.length > 0) {
+    const shown = lost.slice(0, LOST_SHOWN).join('; ');
+    return violation(`${lost.length} acknowledged writes are lost: ${shown}`);
+  }
+  if (evidence.convergence.isDiverged) return violation(evidence.convergence.message);
+  if (evidence.findings.length > 0) return violation(evidence.findings.join('\n'));
+
+  if (evidence.isInterrupted) {
+    const message = 'interrupted: the history up to that point is legal';
+    return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence: message };
+  }
+  const stuck = whyNotLive(evidence);
+  if (stuck !== null) {
+    return { ...shared, verdict: 'liveness', exit: EXIT.liveness, sentence: stuck };
+  }
+
+  if (history.verdict === 'unknown') {
+    const message = history.explained;
+    return { ...shared, verdict: 'inconclusive', exit: EXIT.inconclusive, sentence: message };
+  }
+  return { ...shared, verdict: 'pass', exit: EXIT.pass, sentence: null };
+}
+
+function lostWrites({ acknowledged, readBack }: Evidence): string[] {
+  if (readBack === null) return [];
+  const lost: string[] = [];
+  for (const [key, value] of acknowledged) {
+    const found = readBack.get(key);
+    if (found !== value) lost.push(`${key} was ${value}, and is ${JSON.stringify(found ?? null)}`);
+  }
+  return lost;
+}
+
+function whyNotLive({ convergence, readBack, answered }: Evidence): string | null {
+  if (!convergence.converged) return convergence.message;
+  if (readBack === null) return 'no member answered when the writes were read back';
+  const silent = [...answered].filter(([, count]) => count === 0).map(([api]) => api);
+  return silent.length > 0 ? `no operation was answered through ${silent.join(', ')}` : null;
+}

@@ -1,0 +1,72 @@
+/**
+ * The folder of a run against real processes. It always contains the plan and the clients' history,
+ * so that anyone can check it again; logs and data directories (with the members' last-stop
+ * reports) are kept after a failure, or on request.
+ */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type HistoryEvent, printHistory } from 'seedraft/check';
+import type { Plan } from 'seedraft/sim';
+import { UsageError } from '#support/exit-codes';
+import { writeProblem } from '#support/write-problem';
+import { createFolder, runFolderName } from '#testbed/run-folder/write';
+import { splitHistory } from './check.ts';
+
+export class ChaosFolder {
+  readonly path: string;
+  readonly data: string;
+  /** The history files that were written, each with the model that checks it. */
+  readonly histories: { readonly file: string; readonly model: 'kv' | 'ring' }[] = [];
+  readonly #ownsData: boolean;
+
+  /**
+   * Creates the folder, or throws UsageError. `data` is the parent of the members' data
+   * directories, if they are to be outside this folder.
+   */
+  constructor(parent: string, plan: Plan, data: string | null) {
+    try {
+      this.path = createFolder(parent, runFolderName(plan.scenario, plan.seed));
+      this.data = data ?? path.join(this.path, 'data');
+      this.#ownsData = data === null;
+      mkdirSync(this.data, { recursive: true });
+      this.#write('plan.json', `${JSON.stringify(plan, null, 1)}\n`);
+    } catch (error) {
+      throw new UsageError(`the run folder below ${parent} ${writeProblem(error)}.`);
+    }
+  }
+
+  get logs(): string {
+    return path.join(this.path, 'logs');
+  }
+
+  writeHistory(events: readonly HistoryEvent[]): void {
+    const { store, ring } = splitHistory(events);
+    this.#writeOne('history', store, 'kv');
+    if (ring.length > 0) this.#writeOne('ring-history', ring, 'ring');
+  }
+
+  writeEvents(name: string, events: readonly HistoryEvent[]): void {
+    this.#write(`${name}.json`, printHistory(events, 'json'));
+    this.#write(`${name}.edn`, printHistory(events, 'edn'));
+  }
+
+  #writeOne(name: string, events: readonly HistoryEvent[], model: 'kv' | 'ring'): void {
+    this.writeEvents(name, events);
+    this.histories.push({ file: path.join(this.path, `${name}.json`), model });
+  }
+
+  writeEnd(result: Record<string, unknown>, story: readonly string[]): void {
+    this.#write('story.txt', `${story.join('\n')}\n`);
+    this.#write('result.json', `${JSON.stringify(result, null, 1)}\n`);
+  }
+
+  /** Deletes logs and data, which a run that passed does not need. */
+  dropEvidence(): void {
+    rmSync(this.logs, { recursive: true, force: true });
+    if (this.#ownsData) rmSync(this.data, { recursive: true, force: true });
+  }
+
+  #write(name: string, text: string): void {
+    writeFileSync(path.join(this.path, name), text);
+  }
+}

@@ -1,4 +1,0 @@
-/** What `seedraft` resolves to in programs on simulated machines: members, but no simulator. */
-export { defineMachine, RejectedError, reject } from '#machine';
-export { raftifyConfig } from '../../server/compat/raftify-config.ts';
-export { createNode, NodeStartError } from '../../server/create-node.ts';

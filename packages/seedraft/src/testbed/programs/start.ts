@@ -1,4 +1,0 @@
-/** The entry point of the thread in which programs run. */
-import { importCached } from '../../support/import-cached.ts';
-
-await importCached(new URL('./thread.js', import.meta.url));

@@ -1,0 +1,51 @@
+/** Converts the backup of a definition without tables. Its sessions and cluster time stay. */
+import { defaultConfig } from 'seedraft/core';
+import {
+  Capture,
+  ClusterTime,
+  EVALUATION_LEVEL,
+  ReplicatedState,
+  type StateMachine,
+} from 'seedraft/replica';
+import { type BackupFile, encodeBackup } from 'seedraft/store/level';
+import { type Conversion, convertToTables, type TableMachine } from '#machine';
+import { version } from '#support/installation';
+import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
+import { partsOf } from './restore.ts';
+
+export interface ConvertedBackup extends Conversion {
+  /** The bytes of its file. */
+  encode(): AsyncIterable<Uint8Array>;
+}
+
+/** `machine` must be new. Throws SnapshotError. */
+export function convertBackup(backup: BackupFile, machine: TableMachine): ConvertedBackup {
+  const { index, term, configuration, configurationIndex, takenAt, clusterTime } = backup.about;
+  const { maxEntryBytes: maxBytes, snapshotChunkBytes } = defaultConfig;
+  let conversion!: Conversion;
+  const converting: StateMachine = {
+    apply: () => machine.apply(),
+    query: (query, context) => machine.query(query, context),
+    snapshot: () => machine.snapshot(),
+    digest: () => machine.digest(),
+    restore(chunks) {
+      const origin = takenAt - clusterTime;
+      const limit = timeLimit(ROW_TIMEOUT);
+      conversion = convertToTables(machine, chunks, { index, origin, maxBytes, limit });
+    },
+  };
+
+  const state = new ReplicatedState(converting, new ClusterTime(0), configuration, undefined);
+  const place = { lastIncludedIndex: index, lastIncludedTerm: term, configurationIndex };
+  state.restore({ ...state.metadata, ...place }, Buffer.concat([...partsOf(backup)]), 0);
+  state.level = EVALUATION_LEVEL;
+
+  function encode(): AsyncIterable<Uint8Array> {
+    const capture = new Capture(state, snapshotChunkBytes);
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      for (let chunk = capture.next(); chunk; chunk = capture.next()) yield chunk;
+    }
+    return encodeBackup({ ...backup.about, ...capture.about, version: version() }, chunks());
+  }
+  return { ...conversion, encode };
+}

@@ -1,0 +1,68 @@
+/** Loads the state machine of `--machine FILE`, with the loader of configs. */
+import { rmSync } from 'node:fs';
+import path from 'node:path';
+import type { StateMachine } from 'seedraft/replica';
+import { bundleConfig } from '#support/bundle';
+import { UsageError } from '#support/exit-codes';
+import { describeWithLocation, importDefault } from '#support/import-bundle';
+
+export interface LoadedMachine {
+  /** The path, as shown to the user. */
+  readonly file: string;
+  /** The file's default export. */
+  readonly exported: unknown;
+  readonly create: () => StateMachine;
+  readonly form: 'tables' | 'replayed' | 'class';
+}
+
+const METHODS = ['apply', 'query', 'snapshot', 'restore'] as const;
+
+/**
+ * The default export may be a definition, a class, a function that creates the machine, or a config
+ * with `machine`. Throws UsageError, also if the first machine cannot be created.
+ */
+export async function loadMachine(written: string): Promise<LoadedMachine> {
+  const bundle = await bundleConfig(written, '--machine');
+  const { file } = bundle;
+  const exported = await importDefault(bundle);
+  // A member runs for months, and may be killed: it keeps neither the compiler nor its output.
+  await (await import('esbuild')).stop();
+  rmSync(path.dirname(bundle.module), { recursive: true, force: true });
+  return machineFrom(file, exported);
+}
+
+/** Like `loadMachine`, for the default export of a file that is already imported. */
+export function machineFrom(file: string, exported: unknown): LoadedMachine {
+  const source = typeof exported === 'function' ? exported : Object(exported).machine;
+  if (typeof source !== 'function') {
+    throw new UsageError(
+      `${file} exports no state machine: write \`export default defineMachine({ ... })\`, or export a class, a function that creates the machine, or a config with machine.`,
+    );
+  }
+  const isClass = /^class\b/.test(String(source)) || source.prototype?.apply !== undefined;
+  const create = (): StateMachine => (isClass ? new source() : source());
+  const { evaluation, definedMachine } = createChecked(file, create);
+  const form = evaluation ? 'tables' : definedMachine ? 'replayed' : 'class';
+  return { file, exported, create, form };
+}
+
+function createChecked(file: string, create: () => StateMachine): StateMachine {
+  let machine: Partial<StateMachine> | undefined;
+  try {
+    machine = create();
+  } catch (error) {
+    throw new UsageError(
+      `${file}: the machine cannot be created: ${describeWithLocation(error, file)}`,
+    );
+  }
+
+  if (machine instanceof Promise) {
+    machine.catch(() => {});
+    throw new UsageError(`${file}: return the state machine itself, not a promise: remove async.`);
+  }
+  const missing = METHODS.filter((method) => typeof machine?.[method] !== 'function');
+  if (missing.length > 0) {
+    throw new UsageError(`${file}: the state machine lacks the methods ${missing.join(', ')}.`);
+  }
+  return machine as StateMachine;
+}

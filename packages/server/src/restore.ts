@@ -1,0 +1,141 @@
+/**
+ * Creates a new cluster from a backup: its name, its initial members, and their data directories.
+ * The new name always differs from the old one. Every handshake contains it, so members of the two
+ * clusters can never connect. They must not, since the old cluster knows of writes that the backup
+ * lacks.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { firstConfiguration } from 'seedraft/core';
+import { KvMachine } from 'seedraft/kv';
+import {
+  describeMachine,
+  type FirstMember,
+  mayContinue,
+  stateLimits,
+  tablesMismatch,
+} from 'seedraft/node';
+import { machineChunksIn, type StateMachine, snapshotFits } from 'seedraft/replica';
+import { type BackupFile, restoreDirectory, writeMachineMark } from 'seedraft/store/level';
+import { assertRestorable, writerOf } from '#machine';
+import { UsageError } from '#support/exit-codes';
+import type { LoadedMachine } from './load-machine.ts';
+
+/** The suffix of a restored cluster; it is replaced if that cluster is restored again. */
+const SUFFIX = /-(restored|forced)-[0-9a-f]{8}$/;
+
+/**
+ * The name of a restored cluster. It depends only on the backup and the `occasion`, so hosts that
+ * restore separately with the same command get the same name.
+ */
+export function restoredClusterId({ about, chunks }: BackupFile, occasion: string): string {
+  const { clusterId, index, term, takenAt } = about;
+  const what = JSON.stringify([clusterId, index, term, takenAt, chunks.checksum, occasion]);
+  const hash = createHash('sha256').update(what).digest('hex').slice(0, 8);
+  return `${clusterId.replace(SUFFIX, '')}-restored-${hash}`;
+}
+
+export function forcedClusterId(clusterId: string): string {
+  return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
+}
+
+export function* partsOf(backup: BackupFile): Generator<Uint8Array> {
+  for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
+}
+
+/** Name and version of the machine that wrote the backup, or null if it is not of defineMachine. */
+export function machineOfBackup(backup: BackupFile): ReturnType<typeof writerOf> {
+  const [head] = machineChunksIn(partsOf(backup));
+  return writerOf(head);
+}
+
+/** Why the state of a definition in this backup cannot be restored, or null if it can. */
+export function whyUnrestorable(backup: BackupFile): string | null {
+  try {
+    if (machineOfBackup(backup) !== null) assertRestorable(machineChunksIn(partsOf(backup)));
+    return null;
+  } catch (error) {
+    return `the state in ${backup.file} cannot be restored: ${(error as Error).message}`;
+  }
+}
+
+function fitsInMemory(backup: BackupFile, machine: StateMachine): boolean {
+  const { maxStateBytes: bytes, maxHeapBytes: heapBytes } = stateLimits();
+  return (
+    backup.chunks.size <= bytes && snapshotFits(partsOf(backup), machine, { bytes, heapBytes })
+  );
+}
+
+/** Whether the state exceeds the memory of a process like this one, and can be kept on disk. */
+export function needsDisk(backup: BackupFile, loaded: LoadedMachine | null = null): boolean {
+  if (machineOfBackup(backup) !== null) return false;
+  const machine: StateMachine = loaded?.create() ?? new KvMachine();
+  return machine.disk !== undefined && !fitsInMemory(backup, machine);
+}
+
+/** Throws UsageError unless the machine opens the backup. Null is the key-value store. */
+export function assertOpens(backup: BackupFile, loaded: LoadedMachine | null): void {
+  const machine = loaded?.create();
+  const [owner, own] = [machineOfBackup(backup), machine?.machineInfo ?? null];
+  const ofTables = tablesMismatch(owner, own);
+  if (ofTables !== null) throw new UsageError(`IDENTITY_MISMATCH: the backup ${ofTables}.`);
+  if (!mayContinue(owner, own)) {
+    const remedy =
+      owner === null
+        ? 'Leave out --machine, or give its class'
+        : 'Give --machine FILE with its definition';
+    throw new UsageError(
+      `IDENTITY_MISMATCH: the backup is of ${describeMachine(owner)}, not of ${describeMachine(own)}. ${remedy}.`,
+    );
+  }
+
+  // Tables may be larger than the memory, and members migrate them by themselves.
+  if (owner?.hasTables) {
+    if (owner.version <= own!.version) return;
+    throw new UsageError(
+      `${loaded!.file} has version ${own!.version}, and the rows in the backup version ${owner.version}: give that version or a later one.`,
+    );
+  }
+
+  try {
+    if (machine !== undefined && fitsInMemory(backup, machine)) {
+      machine.restore(machineChunksIn(partsOf(backup)));
+    }
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new UsageError(`${loaded!.file} cannot open the backup: ${reason}.`);
+  }
+}
+
+/**
+ * Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves
+ * nothing behind.
+ */
+export async function restoreMember(
+  backup: BackupFile,
+  directory: string,
+  clusterId: string,
+  id: number,
+  members: readonly FirstMember[],
+  jump?: number,
+): Promise<void> {
+  const { name } = members.find((member) => member.id === id)!;
+  const incarnation = randomBytes(16).toString('hex');
+  const configuration = firstConfiguration(
+    members.map(({ id: of, name: called, peerAddress, clientAddress }) => ({
+      id: of,
+      incarnation: '',
+      name: called,
+      peerAddress,
+      clientAddress,
+      role: 'voter' as const,
+      priority: 0,
+    })),
+  );
+  const identity = { clusterId, id, incarnation, name };
+  const made = await restoreDirectory(directory, identity, configuration, backup, undefined, jump);
+  if (made.outcome === 'refused') throw new UsageError(`${made.code}: ${made.sentence}.`);
+
+  const machine = machineOfBackup(backup);
+  const refusal = machine && writeMachineMark(directory, machine);
+  if (refusal) throw new UsageError(`${refusal.code}: ${refusal.sentence}.`);
+}

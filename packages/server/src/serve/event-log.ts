@@ -1,0 +1,143 @@
+/** The events of a member as lines of a log. */
+import type { NodeEvent } from 'seedraft/node';
+import { sanitizeBlock } from '#support/escape';
+import { withLocalCommands } from '#support/shell';
+import { LogThrottle } from './log-throttle.ts';
+
+type EventLogger = Readonly<Record<NodeEvent['level'], (fields: object, message: string) => void>>;
+
+/** A stack takes several lines. */
+const STACKS_PER_WINDOW = 2;
+
+/** The default log of `createNode`: warnings and errors on stderr. */
+export function warningWriter(name: string): (event: NodeEvent) => void {
+  const print = (_: object, message: string): void =>
+    console.warn('%s', sanitizeBlock(`seedraft (${name}): ${withLocalCommands(message)}`));
+  const ignore = (): void => {};
+  return eventWriter({ debug: ignore, info: ignore, warn: print, error: print });
+}
+
+/** Events that unauthenticated clients can cause, and that are rare otherwise. */
+export const UNAUTHENTICATED_EVENTS: ReadonlySet<NodeEvent['type']> = new Set([
+  'BadFrame',
+  'ConnectionRefused',
+  'PeerRefused',
+]);
+
+/** Returns a function that logs the events of a member. */
+export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
+  const throttle = new LogThrottle();
+  let id = 0;
+  return (event) => {
+    const { level, ...fields } = event;
+    if (event.type === 'Started') id = event.id;
+    if (isOwnLeadership(event, id)) {
+      logger[level](fields, 'leads the cluster');
+      return;
+    }
+    // A client can repeat a failing command or query at will.
+    if (!UNAUTHENTICATED_EVENTS.has(event.type) && event.type !== 'MachineFailed') {
+      logger[level](fields, describeEvent(event));
+      return;
+    }
+
+    // Each handler has its own share, so that one cannot hide the errors of a timer or a migration.
+    const handler = event.type === 'MachineFailed' ? event.handler : undefined;
+    const withheld =
+      handler === undefined
+        ? throttle.admit(event.type, performance.now())
+        : throttle.admit(handler, performance.now(), STACKS_PER_WINDOW);
+    if (withheld === null) return;
+    const message = describeEvent(event);
+    if (withheld === 0) logger[level](fields, message);
+    else {
+      const noted = message.replace(/$/m, ` (and ${withheld} similar ones before)`);
+      logger[level]({ ...fields, withheld }, noted);
+    }
+  };
+}
+
+/** Whether member `id` reports itself as the leader, which it does not follow. */
+export function isOwnLeadership(event: NodeEvent, id: number): boolean {
+  return event.type === 'Raft' && event.event.type === 'LeaderKnown' && event.event.leader === id;
+}
+
+/** The log message for an event. Its implied subject is this member. */
+export function describeEvent(event: NodeEvent): string {
+  switch (event.type) {
+    case 'Started':
+      return `started as member ${event.id} of ${event.clusterId}; members at ${event.peerAddress}, clients at ${event.clientAddress || 'no port'}`;
+    case 'ApiWarning':
+    case 'StorageWarning':
+    case 'NameUnresolved':
+    case 'StateMove':
+    case 'Migration':
+    case 'MachineFailed':
+      return event.sentence;
+    case 'ProblemRaised':
+      return event.sentence;
+    case 'ProblemCleared':
+      return `resolved: ${event.sentence}`;
+    case 'Raft':
+      return describeRaft(event.event);
+    case 'PeerConnected':
+      return `connected with member ${event.id} at ${event.address}`;
+    case 'PeerDisconnected':
+      return `lost member ${event.id} at ${event.address}: ${event.reason}`;
+    case 'PeerRefused':
+      return event.by === 'us'
+        ? `refused ${event.id === 0 ? 'an unknown peer' : `member ${event.id}`} at ${event.address}: ${event.sentence}`
+        : `was refused by ${event.address}: ${event.sentence}`;
+    case 'PeerSlow':
+      return `disconnected member ${event.id}, which reads too slowly (${event.waitingBytes} bytes waited)`;
+    case 'BadFrame':
+      return `closed a ${event.from}'s connection from ${event.address}: ${event.reason} (${event.code})`;
+    case 'ConnectionRefused':
+      return `refused a ${event.from}'s connection from ${event.address}: ${event.reason}`;
+    case 'ClientConnected':
+      return `client ${event.client} connected from ${event.address}`;
+    case 'ClientDisconnected':
+      return `client ${event.client} at ${event.address} disconnected: ${event.reason}`;
+    case 'Founding':
+      return event.sentence;
+    case 'Founded':
+      return 'all initial members have answered: bootstrap is complete';
+    case 'Joining':
+      return `joining: ${event.step}`;
+    case 'Stopping':
+      return `stopping: ${event.step}`;
+    case 'Stopped':
+      return `stopped (${event.code}): ${event.sentence}${event.report === '' ? '' : ` Details: ${event.report}`}`;
+  }
+}
+
+type RaftEvent = Extract<NodeEvent, { type: 'Raft' }>['event'];
+
+function describeRaft(event: RaftEvent): string {
+  switch (event.type) {
+    case 'BecameRole':
+      return `is ${event.role} in term ${event.term} (${event.reason})`;
+    case 'LeaderKnown':
+      return `follows member ${event.leader}, leader of term ${event.term}`;
+    case 'ConfigurationInForce': {
+      const { members, outgoing } = event.configuration;
+      const who = members.map(({ id, role }) => (role === 'voter' ? `${id}` : `${id} (${role})`));
+      return `members as of entry ${event.index}: ${who.join(', ')}${outgoing === null ? '' : `; leaving ${outgoing.join(', ')}`}`;
+    }
+    case 'Truncated':
+      return `drops its uncommitted entries from ${event.fromIndex} on: those of another leader replace them`;
+    case 'FollowerLost':
+      return (
+        `member ${event.id} has lost entries ${event.fromIndex} to ${event.toIndex}, which it had acknowledged, and receives them again: was its data directory restored from a copy, or ` +
+        "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/disaster-recovery.md"
+      );
+    case 'SnapshotInstalled':
+      return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;
+    case 'SnapshotNeeded':
+      return `needs a snapshot (${event.reason})`;
+    case 'HighWater':
+      return `refuses writes until fewer bytes are uncommitted: now ${event.uncommittedBytes}`;
+    case 'LowWater':
+      return 'accepts writes again';
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * The HTTP port of a member for monitoring: /metrics (Prometheus), /healthz, /readyz, /status, and
+ * a status page with its data (/cluster). It changes nothing. It is open from the start of the
+ * process, since opening a large directory or joining a cluster may take long, which must not look
+ * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
+ */
+import { Worker } from 'node:worker_threads';
+import {
+  type Address,
+  formatAddress,
+  type NameRetry,
+  type RunningNode,
+  retryUnresolved,
+} from 'seedraft/node';
+import { withLocalCommands } from '#support/shell';
+import type { ClusterReport } from '#viewer';
+import { describeLag } from '../lag.ts';
+import type { BackupMetrics } from './backup-schedule.ts';
+import type { Answer, FromThread, ToThread } from './http-thread.ts';
+import type { MonitoredMember } from './monitored-member.ts';
+
+export interface HttpListener {
+  readonly address: string;
+  /** Reports that the member runs. From now on, a missing answer means that it hangs. */
+  started(): void;
+  close(): Promise<void>;
+}
+
+/** Opens the port. Rejects if it is in use. */
+export async function openHttpListener(
+  address: Address,
+  member: MonitoredMember,
+  retry: NameRetry = { warn: () => {} },
+): Promise<HttpListener> {
+  try {
+    return await retryUnresolved(address.host, () => startThread(address, member), retry);
+  } catch (thrown) {
+    const error = thrown as NodeJS.ErrnoException;
+    throw Object.assign(error, {
+      code: error.code === 'EADDRINUSE' ? 'PORT_TAKEN' : 'LISTEN_FAILED',
+    });
+  }
+}
+
+async function startThread(address: Address, member: MonitoredMember): Promise<HttpListener> {
+  const thread = new Worker(new URL('./http-thread.js', import.meta.url), {
+    workerData: address,
+    // Some flags of a user's program, such as --input-type, would keep the thread from starting.
+    execArgv: [],
+  });
+  const post = (message: ToThread): void => thread.postMessage(message);
+  member.onStuck = (isStuck) => post({ isStuck });
+  let onClosed = (): void => {};
+  const port = await new Promise<number>((resolve, reject) => {
+    thread.on('error', reject);
+    thread.on('message', (message: FromThread) => {
+      if ('port' in message) resolve(message.port);
+      else if ('failure' in message)
+        reject(Object.assign(new Error(message.failure), { code: message.code }));
+      else if ('closed' in message) onClosed();
+      else
+        void answerOrFailure(message.ask, member).then((a) => post({ id: message.id, answer: a }));
+    });
+  }).catch(async (error: unknown) => {
+    await thread.terminate();
+    throw error;
+  });
+
+  return {
+    address: formatAddress({ host: address.host, port }),
+    started: () => post({ started: true }),
+    close: async () => {
+      await new Promise<void>((resolve) => {
+        onClosed = resolve;
+        thread.once('exit', resolve);
+        post({ close: true });
+      });
+      await thread.terminate();
+    },
+  };
+}
+
+async function answerOrFailure(path: string, member: MonitoredMember): Promise<Answer> {
+  try {
+    return await answer(path, member);
+  } catch (error) {
+    return text(500, error instanceof Error ? error.message : String(error));
+  }
+}
+
+function text(status: number, line: string): Answer {
+  return { status, type: 'text/plain', body: `${withLocalCommands(line)}\n` };
+}
+
+function json(status: number, value: unknown): Answer {
+  return { status, type: 'application/json', body: `${JSON.stringify(value, null, 2)}\n` };
+}
+
+async function answer(path: string, member: MonitoredMember): Promise<Answer> {
+  const { node, backups, starting } = member;
+  switch (path) {
+    case '/metrics': {
+      const metrics = node === null ? null : await node.metrics();
+      // Loaded here because it needs prom-client, which members without monitoring do not.
+      const { metricsText } = await import('./metrics.ts');
+      const body = await metricsText(metrics, backups, node?.status({ digest: false }));
+      return { status: 200, type: 'text/plain; version=0.0.4', body };
+    }
+    case '/readyz': {
+      const why = node === null ? starting : whyNotReady(node);
+      const problems =
+        node?.status({ digest: false }).problems?.map((problem) => problem.sentence) ?? [];
+      const lines = new Set([why ?? 'ready', ...problems]);
+      return text(why === null ? 200 : 503, [...lines].join('\n'));
+    }
+    case '/status': {
+      const status = node === null ? { starting } : statusOf(node, backups);
+      return json(node === null ? 503 : 200, status);
+    }
+    case '/cluster':
+      return json(200, await member.report());
+    case '/':
+      return text(200, pageText(await member.report()));
+    default:
+      return text(404, `Not found. ${PATHS}`);
+  }
+}
+
+const PATHS = 'Paths: /metrics /healthz /readyz /status';
+
+/** The status page for clients that do not ask for HTML, such as curl. */
+function pageText({ title, members, advice }: ClusterReport): string {
+  const rows = members.map(({ name, role, clientAddress }) => `${name}  ${role}  ${clientAddress}`);
+  return [title, ...rows, ...advice, PATHS].join('\n');
+}
+
+function statusOf(node: RunningNode, backups: BackupMetrics | null) {
+  if (backups === null) return node.status();
+  const { lastSuccess, ...rest } = backups;
+  const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();
+  return { ...node.status(), backup: { lastSuccess: last, ...rest } };
+}
+
+/**
+ * Returns why the member cannot serve clients, or null if it can. Without a leader, or with
+ * committed entries that it lacks or has not applied, it would refuse them or keep them waiting.
+ */
+export function whyNotReady(node: RunningNode): string | null {
+  const status = node.status({ digest: false });
+  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding, rows } = status;
+  if (damaged !== null) return damaged;
+  if (founding !== null) return founding;
+  if (leader === 0) return 'no leader is known';
+  if (!configuration.members.some((member) => member.id === id)) {
+    return 'this member is not yet in the configuration of the cluster';
+  }
+  const lag = describeLag(status);
+  if (lag !== null) return `catching up: ${lag}`;
+  if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
+  if (appliedIndex < commitIndex)
+    return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
+  // Until it has the rows, it cannot tell whether its version fits them.
+  if (rows?.version === 0) return 'waiting for the tables from the leader';
+  return rows?.whyNoQueries ?? null;
+}

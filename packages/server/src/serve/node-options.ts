@@ -1,0 +1,260 @@
+/**
+ * Converts the settings of `serve` to the options of a member: reads files and checks combinations.
+ * Does not access the data directory or the network.
+ */
+import {
+  type ClientRole,
+  type ClientSecurity,
+  Credentials,
+  formatAddress,
+  type JoinRequest,
+  type PeerSecurity,
+  type Renewal,
+  type Security,
+  type Start,
+  type TlsMaterial,
+  validateTls,
+} from 'seedraft/node';
+import { UsageError } from '#support/exit-codes';
+import { readInput } from '#support/read-input';
+import { readText } from '#support/read-text';
+import type { MemberOptions, SettingNames } from '../member-options.ts';
+import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
+import type { ServeSettings, SettingName } from './settings.ts';
+
+type Given = ReadonlySet<SettingName>;
+
+const FLAG_NAMES: SettingNames = {
+  peerListen: '--peer-listen',
+  clientListen: '--client-listen',
+  apis: '--api',
+  api: (protocol, address) => `--api ${protocol}=${address}`,
+  secret: '--secret-file (or --peer-cert, --peer-key and --peer-ca)',
+  tokens: '--tokens-file',
+  insecure: 'give --insecure',
+};
+
+/** Throws UsageError for contradictory settings and unreadable files. */
+export function nodeOptions(settings: ServeSettings, given: Given): Omit<MemberOptions, 'log'> {
+  const security = securityOf(settings);
+  if (settings['api-tls-only'] && settings.api.length > 0 && security.clients.tls === undefined) {
+    throw new UsageError(
+      '--api-tls-only needs a certificate. Give --client-cert, --client-key and --client-ca, or leave it out.',
+    );
+  }
+
+  const advertise = {
+    ...(settings['peer-advertise'] !== '' && { peer: settings['peer-advertise'] }),
+    ...(settings['client-advertise'] !== '' && { client: settings['client-advertise'] }),
+  };
+  return {
+    directory: settings.data,
+    durability: settings.durability,
+    ...(given.has('state') && { state: settings.state }),
+    stateCacheBytes: settings['state-cache'],
+    peerListen: settings['peer-listen'],
+    clientListen: settings['client-listen'],
+    httpListen: settings['http-listen'],
+    apis: settings.api.map((one) => parseApi(one)!),
+    isTlsOnly: settings['api-tls-only'],
+    origins: settings['api-origin'],
+    hasTesting: settings['api-testing'],
+    advertise,
+    ...(settings.name !== '' && { name: settings.name }),
+    peers: settings.peers.map((one) => parsePeer(one)!),
+    start: startOf(settings, given),
+    raft: {
+      electionTimeoutMin: settings['election-timeout'],
+      electionTimeoutMax: 2 * settings['election-timeout'],
+      heartbeatInterval: settings['heartbeat-interval'],
+      leaseReads: settings['lease-reads'],
+    },
+    snapshot: {
+      everyEntries: settings['snapshot-entries'],
+      everyBytes: settings['snapshot-bytes'],
+      mostBytes: settings['snapshot-bytes-max'],
+    },
+    ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
+    ...(given.has('raise-level-after') && { raiseLevelAfter: settings['raise-level-after'] }),
+    ...(given.has('skip-entries') && { skipEntries: settings['skip-entries'] }),
+    credentials: new Credentials(security),
+    insecure: settings.insecure,
+    names: FLAG_NAMES,
+  };
+}
+
+/**
+ * The same flags serve the first start and all later ones: a member in the directory is started,
+ * and only an empty directory needs the flags for its creation.
+ */
+function startOf(settings: ServeSettings, given: Given): Start {
+  for (const name of ['cluster', 'members'] as const) {
+    if (given.has(name) && !settings.bootstrap) {
+      throw new UsageError(
+        `--${name} is used only when a cluster is created: add --bootstrap, or leave it out.`,
+      );
+    }
+  }
+  if (given.has('id') && !settings.bootstrap && settings.join.length === 0) {
+    throw new UsageError(
+      '--id needs --bootstrap or --join; a member that exists has its id in its data directory. Leave it out.',
+    );
+  }
+
+  if (settings.bootstrap) return bootstrap(settings);
+  const request = joinRequest(settings);
+  if (request === null) return { how: 'existing' };
+  return { how: 'join', ...request, ...(settings.id !== 0 && { id: settings.id }) };
+}
+
+function joinRequest(settings: ServeSettings): JoinRequest | null {
+  if (settings.join.length === 0) return null;
+  return {
+    endpoints: settings.join,
+    promote: !settings.learner,
+    ...(settings.name !== '' && { name: settings.name }),
+    ...(process.env.SEEDRAFT_TOKEN !== undefined && { token: process.env.SEEDRAFT_TOKEN }),
+  };
+}
+
+function bootstrap(settings: ServeSettings): Start {
+  if (settings.cluster === '') {
+    throw new UsageError('--bootstrap needs --cluster NAME, the same on every first member.');
+  }
+  const listed = settings.members.map((one) => parseFirstMember(one)!);
+  const members = listed.length > 0 ? listed : [onlyMember(settings)];
+  const ids = members.map(({ id }) => id);
+  if (new Set(ids).size < ids.length)
+    throw new UsageError('--members: two members have the same id. Give each its own.');
+
+  const id = settings.id === 0 && members.length === 1 ? ids[0]! : settings.id;
+  const request = joinRequest(settings);
+  if (!ids.includes(id)) {
+    // A member that joins with a reserved id.
+    if (request !== null && settings.id !== 0) return { how: 'join', ...request };
+    throw new UsageError(
+      `--id: give the id that this member has in --members (${ids.join(', ')}).`,
+    );
+  }
+
+  const named = members.map((member) => {
+    const isSelf = member.id === id && settings.name !== '';
+    return { ...member, name: isSelf ? settings.name : `n${member.id}` };
+  });
+  const begin = { how: 'bootstrap', clusterId: settings.cluster, id, members: named } as const;
+  return request === null ? begin : { ...begin, unlessBegun: request };
+}
+
+/** Without --members, --bootstrap creates a cluster of one, which others can join. */
+function onlyMember(settings: ServeSettings) {
+  const peerAddress = settings['peer-advertise'] || formatAddress(settings['peer-listen']);
+  const client = settings['client-listen'];
+  const clientAddress =
+    settings['client-advertise'] || (client === null ? '' : formatAddress(client));
+  return { id: settings.id === 0 ? 1 : settings.id, peerAddress, clientAddress };
+}
+
+// --- authentication
+
+/** Reads the current files. Throws UsageError with the name of the file. */
+function securityOf(settings: ServeSettings): Required<Security> {
+  const peers = peerSecurity(settings);
+  const clients = clientSecurity(settings);
+  if (peers.kind === 'tls') checkTls(settings, 'peer', peers);
+  if (clients.tls !== undefined) checkTls(settings, 'client', clients.tls);
+  return { peers, clients };
+}
+
+/**
+ * The credentials that SIGHUP reads again. The secret is not among them, since all members must
+ * change it at once.
+ */
+export function renewalOf(settings: ServeSettings): Renewal {
+  const { peers, clients } = securityOf({ ...settings, 'secret-file': '' });
+  return {
+    ...(peers.kind === 'tls' && { peers }),
+    ...(clients.tls && { clients: clients.tls }),
+    ...(clients.tokens && { tokens: clients.tokens }),
+  };
+}
+
+function checkTls(settings: ServeSettings, side: 'peer' | 'client', tls: TlsMaterial): void {
+  const error = validateTls(tls);
+  if (error === null) return;
+  const name = `${side}-${error.part}` as const;
+  throw new UsageError(`${settings[name]} (--${name}) ${error.sentence}.`);
+}
+
+function peerSecurity(settings: ServeSettings): PeerSecurity {
+  const [cert, key, ca] = [settings['peer-cert'], settings['peer-key'], settings['peer-ca']];
+  const tls = [cert, key, ca].filter((file) => file !== '').length;
+  if (tls > 0 && settings['secret-file'] !== '') {
+    throw new UsageError(
+      '--secret-file and --peer-cert are two ways to authenticate members: give one of them.',
+    );
+  }
+  if (tls > 0 && tls < 3) {
+    throw new UsageError('Mutual TLS needs all of --peer-cert, --peer-key and --peer-ca.');
+  }
+
+  if (tls === 3) {
+    return {
+      kind: 'tls',
+      cert: read('peer-cert', cert),
+      key: read('peer-key', key),
+      ca: read('peer-ca', ca),
+    };
+  }
+
+  const file = settings['secret-file'];
+  if (file === '') return { kind: 'open' };
+  // The bytes are not decoded by their byte-order mark, because members of every version must get
+  // the same secret from the same file.
+  const bytes = readInput(file, MAX_SECRET_MEBIBYTES, `--secret-file ${file}`);
+  return { kind: 'secret', secret: bytes.toString('utf8').trim() };
+}
+
+const MAX_SECRET_MEBIBYTES = 1;
+const ROLES: readonly ClientRole[] = ['read', 'write', 'admin'];
+
+function clientSecurity(settings: ServeSettings): ClientSecurity {
+  const names = ['client-cert', 'client-key', 'client-ca'] as const;
+  const files = names.map((name) => settings[name]);
+  const named = files.filter((file) => file !== '').length;
+  if (named > 0 && named < 3) {
+    throw new UsageError(
+      'TLS for clients needs all of --client-cert, --client-key and --client-ca.',
+    );
+  }
+  const [cert, key, ca] = named === 0 ? [] : names.map((name, at) => read(name, files[at]!));
+  const tls = cert === undefined ? null : { cert, key: key!, ca: ca! };
+
+  const file = settings['tokens-file'];
+  const tokens = file === '' ? [] : parseTokens(file, read('tokens-file', file));
+  return { ...(tokens.length > 0 && { tokens }), ...(tls !== null && { tls }) };
+}
+
+function parseTokens(file: string, text: string) {
+  const tokens: { token: string; role: ClientRole }[] = [];
+  for (const [at, line] of text.split('\n').entries()) {
+    if (line.trim() === '' || line.startsWith('#')) continue;
+    const [role, token, ...rest] = line.trim().split(/\s+/);
+    const known = ROLES.find((one) => one === role);
+    if (known === undefined || token === undefined || rest.length > 0) {
+      throw new UsageError(
+        `${file}, line ${at + 1}: a line must hold a role (${ROLES.join(', ')}) and a token.`,
+      );
+    }
+    tokens.push({ token, role: known });
+  }
+  if (tokens.length === 0)
+    throw new UsageError(
+      `${file} holds no token: add a line with a role (${ROLES.join(', ')}) and a token.`,
+    );
+  return tokens;
+}
+
+/** Reads a credentials file. PEM files need not be UTF-8, since their comments may be anything. */
+function read(name: SettingName, file: string): string {
+  return readText(file, { name: `--${name} ${file}`, isLenient: name !== 'tokens-file' });
+}

@@ -1,0 +1,54 @@
+/**
+ * Reads the file of `serve --config`. It is a separate module, so that members without a file do
+ * not load the YAML parser.
+ */
+import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
+import { UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
+import { yamlProblem } from '#support/yaml-problem';
+import { SETTINGS, type SettingsFile } from './settings.ts';
+
+/** Values are taken as they are written. Throws UsageError with the position of the error. */
+export function readSettingsFile(name: string, written: string): SettingsFile {
+  const lineCounter = new LineCounter();
+  const document = parseDocument(written, { lineCounter, prettyErrors: false, logLevel: 'error' });
+  const errorAt = (offset: number, problem: (line: string) => string): UsageError => {
+    const { line, col } = lineCounter.linePos(offset);
+    const text = written.split('\n')[line - 1] ?? '';
+    return new UsageError(`${name}:${line}:${col}: ${problem(text)}.`);
+  };
+  const [error] = document.errors;
+  if (error !== undefined) throw errorAt(error.pos[0], (line) => yamlProblem(error.message, line));
+
+  const keys = new Map<string, string>();
+  const converted = new Map<string, string>();
+  const { contents } = document;
+  if (contents === null || (isScalar(contents) && contents.value === null)) return { name, keys };
+  if (!isMap(contents)) {
+    throw new UsageError(`${name}: write settings as "name: value", one per line.`);
+  }
+
+  const resolve = (node: unknown): unknown => {
+    if (!isAlias(node)) return node;
+    const target = node.resolve(document as Document);
+    if (target !== undefined) return target;
+    throw errorAt(node.range![0], (line) => yamlProblem(`Unresolved alias ${node.source}`, line));
+  };
+  const known = SETTINGS.map((one) => one.name);
+  for (const pair of contents.items) {
+    const key = String(resolve(pair.key));
+    if (!known.includes(key)) {
+      throw new UsageError(`${name}: there is no setting ${key}.${didYouMean(key, known)}`);
+    }
+    const content = resolve(pair.value);
+    const items = (isSeq(content) ? content.items.map(resolve) : [content]).map((item) => {
+      if (isScalar(item) && ['string', 'number', 'boolean'].includes(typeof item.value))
+        return item;
+      throw new UsageError(`${name}, ${key}: give a plain value, or a list of them.`);
+    });
+    keys.set(key, items.map(({ source }) => source).join(','));
+    const typed = items.map(({ value }) => value).join(',');
+    if (typed !== keys.get(key)) converted.set(key, typed);
+  }
+  return { name, keys, converted };
+}

@@ -1,0 +1,337 @@
+/**
+ * The settings of `serve`, as one table. Each is a flag, an environment variable and a key of the
+ * YAML file (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`), in that order of precedence.
+ * An unknown name is an error with a suggestion, so that a misspelt setting never silently leaves
+ * the default.
+ */
+import type { Address } from 'seedraft/node';
+import { UsageError } from '#support/exit-codes';
+import { didYouMean } from '#support/nearest-names';
+import { ENCRYPTION_FORM } from '../s3/encryption.ts';
+import {
+  address,
+  addresses,
+  addressOrOff,
+  apis,
+  bucket,
+  duration,
+  encryption,
+  endpoint,
+  entries,
+  type Kind,
+  members,
+  oneOf,
+  origins,
+  path,
+  peers,
+  type SettingValue,
+  size,
+  text,
+  toggle,
+  whole,
+  wholeOrZero,
+} from './setting-kinds.ts';
+
+export interface Setting<T extends SettingValue = SettingValue> {
+  readonly name: string;
+  readonly kind: Kind<T>;
+  readonly fallback: T;
+  readonly help: string;
+}
+
+const DAY = 86_400_000;
+
+function setting<T extends SettingValue>(kind: Kind<T>, fallback: T, help: string) {
+  return { kind, fallback, help };
+}
+
+const TABLE = {
+  data: setting(path, 'seedraft-data', 'the data directory of this member'),
+  name: setting(text, '', 'name of this member (default: n<id>)'),
+  machine: setting(
+    path,
+    '',
+    'TypeScript or JavaScript file that exports your state machine, or a config with it (default: the key-value store)',
+  ),
+  bootstrap: setting(
+    toggle,
+    false,
+    'create a new cluster; give this to each initial member. With --join: only if it does not exist yet',
+  ),
+  cluster: setting(
+    text,
+    '',
+    'with --bootstrap: the name of the cluster; use the same on each member',
+  ),
+  id: setting(
+    whole,
+    0,
+    'with --bootstrap: the id of this member in --members; with --join: the id that `member add` printed',
+  ),
+  members: setting(members, [], 'with --bootstrap: all initial members; use the same list on each'),
+  join: setting(addresses, [], 'join the cluster with these client addresses'),
+  peers: setting(
+    peers,
+    [],
+    'new addresses of the other members, if all addresses have changed; one member with this setting is enough',
+  ),
+  learner: setting(
+    toggle,
+    false,
+    'with --join: stay a learner, which replicates the log and does not vote',
+  ),
+  // With `Address` inferred, the published declarations would import the node's source.
+  'peer-listen': setting<Address>(
+    address,
+    { host: '127.0.0.1', port: 7400 },
+    'address for other members',
+  ),
+  'client-listen': setting(addressOrOff, { host: '127.0.0.1', port: 7401 }, 'address for clients'),
+  'http-listen': setting(
+    addressOrOff,
+    { host: '127.0.0.1', port: 7402 },
+    'address for /metrics, /healthz, /readyz and /status',
+  ),
+  'peer-advertise': setting(
+    text,
+    '',
+    'address that other members dial, if it differs from --peer-listen',
+  ),
+  'client-advertise': setting(
+    text,
+    '',
+    'address that clients dial, if it differs from --client-listen',
+  ),
+  api: setting(
+    apis,
+    [],
+    "also serve other systems' client protocols, each on its own port; with --machine, http=PORT serves its operations as JSON",
+  ),
+  'api-testing': setting(
+    toggle,
+    false,
+    'with --api: enable routes that disconnect and reconnect this member',
+  ),
+  'api-tls-only': setting(
+    toggle,
+    false,
+    'with --api and --client-cert: refuse clients without TLS on those ports',
+  ),
+  'api-origin': setting(
+    origins,
+    [],
+    'with --api: allowed CORS origins for HTTP and WebSocket on those ports',
+  ),
+  'election-timeout': setting(
+    duration,
+    1000,
+    'time without a leader before an election; each wait is 1 to 2 times this',
+  ),
+  'heartbeat-interval': setting(duration, 200, 'time between two heartbeats of the leader'),
+  'lease-reads': setting(
+    toggle,
+    false,
+    'serve `lease` reads without asking other members, if a majority enables this; like --election-timeout, it can be changed one member at a time',
+  ),
+  durability: setting(
+    oneOf('default', 'paranoid'),
+    'default',
+    'paranoid: one more fsync per commit',
+  ),
+  state: setting(
+    oneOf('memory', 'disk'),
+    'memory',
+    'where the state is kept; on disk it may exceed memory. Members may differ, and may change this at a restart. Tables are on disk unless you give memory',
+  ),
+  'state-cache': setting(
+    size,
+    128 << 20,
+    'with --state disk: size of the cache for recently used state',
+  ),
+  'snapshot-entries': setting(whole, 200_000, 'take a snapshot after this many entries'),
+  'snapshot-bytes': setting(
+    size,
+    16 << 20,
+    'take a snapshot after this many bytes of entries, or the size of the state if that is larger',
+  ),
+  'snapshot-bytes-max': setting(
+    size,
+    64 << 20,
+    'take a snapshot after this many bytes of entries, whatever the size of the state',
+  ),
+  'max-state': setting(
+    size,
+    0,
+    'refuse writes above this size of the state (default: what fits into the memory of the host or container, and at most the limit of the JavaScript heap; with --state disk no limit)',
+  ),
+  'raise-level-after': setting(
+    duration,
+    0,
+    'raise the feature level automatically when all members have supported it for this long (default: only `level raise` does)',
+  ),
+  'skip-entries': setting(
+    entries,
+    [],
+    'do not run the commands of these entries, at which the state machine throws or hangs; give every member the same',
+  ),
+  backup: setting(
+    bucket,
+    '',
+    'the leader writes backups there (credentials and region come from the environment, as for the AWS tools)',
+  ),
+  'backup-every': setting(duration, DAY, 'with --backup: time between two backups'),
+  'backup-keep': setting(
+    wholeOrZero,
+    0,
+    'with --backup: keep the newest n complete backups of this cluster and delete older ones (default, or 0: keep all)',
+  ),
+  's3-endpoint': setting(
+    endpoint,
+    '',
+    'with --backup: URL of the store, if it is not AWS (or AWS_ENDPOINT_URL_S3)',
+  ),
+  's3-encryption': setting(
+    encryption,
+    '',
+    `with --backup: encryption headers, if the bucket's policy requires them: ${ENCRYPTION_FORM}`,
+  ),
+  'secret-file': setting(
+    path,
+    '',
+    'file with a secret that all members share and prove to each other',
+  ),
+  'peer-cert': setting(path, '', 'mutual TLS between members: certificate (PEM)'),
+  'peer-key': setting(path, '', 'private key for --peer-cert'),
+  'peer-ca': setting(path, '', "CA of the members' certificates (PEM)"),
+  'client-cert': setting(path, '', 'TLS for clients: certificate (PEM)'),
+  'client-key': setting(path, '', 'private key for --client-cert'),
+  'client-ca': setting(path, '', 'CA of that certificate, for requests between members (PEM)'),
+  'tokens-file': setting(
+    path,
+    '',
+    'file with one client token per line: role (read, write or admin), token',
+  ),
+  insecure: setting(toggle, false, 'listen beyond loopback without secret, tokens or TLS'),
+  'log-level': setting(
+    oneOf('debug', 'info', 'warn', 'error', 'silent'),
+    'info',
+    'lowest level that is logged',
+  ),
+  'log-format': setting(oneOf('text', 'json'), 'text', 'json: one object per line'),
+} as const;
+
+export type SettingName = keyof typeof TABLE;
+export type ServeSettings = {
+  readonly [Name in SettingName]: (typeof TABLE)[Name] extends { kind: Kind<infer T> } ? T : never;
+};
+
+export const SETTINGS: readonly Setting[] = Object.entries(TABLE).map(
+  ([name, one]) => ({ name, ...one }) as unknown as Setting,
+);
+
+/** The settings of scheduled backups. The others need `backup`. */
+export const BACKUP_SETTINGS = [
+  'backup',
+  'backup-every',
+  'backup-keep',
+  's3-endpoint',
+  's3-encryption',
+] as const;
+
+export const environmentName = (name: string): string =>
+  `SEEDRAFT_${name.toUpperCase().replaceAll('-', '_')}`;
+
+/** SEEDRAFT_* variables that other commands read, and that are therefore not misspelt settings. */
+const OTHER_VARIABLES = [
+  'SEEDRAFT_ENDPOINTS',
+  'SEEDRAFT_TOKEN',
+  'SEEDRAFT_TLS_CA',
+  'SEEDRAFT_CONFIG',
+  'SEEDRAFT_REQUIRE',
+  'SEEDRAFT_PROPERTIES',
+  'SEEDRAFT_LOCK_TOKEN',
+  'SEEDRAFT_JOB',
+];
+
+export interface Sources {
+  /** The flags that were given, by setting. The values of a list are joined by commas. */
+  readonly flags: Readonly<Record<string, string>>;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly file: SettingsFile | null;
+}
+
+/** A settings file, as settings-file.ts reads it. */
+export interface SettingsFile {
+  readonly name: string;
+  /** Its keys, and their values as a flag would give them. */
+  readonly keys: ReadonlyMap<string, string>;
+  /** The values that YAML's typing would change, after that change: `7` for `007`. */
+  readonly converted?: ReadonlyMap<string, string>;
+}
+
+export interface MergedSettings {
+  readonly settings: ServeSettings;
+  readonly given: ReadonlySet<SettingName>;
+  /** As in SettingsFile, for the settings that come from the file. */
+  readonly converted: ReadonlyMap<string, string>;
+}
+
+/**
+ * Returns the value of every setting, and which ones were given. Throws UsageError with the source
+ * of an invalid value.
+ */
+export function mergeSettings(sources: Sources): MergedSettings {
+  refuseUnknownVariables(sources.environment);
+
+  const values: Record<string, SettingValue> = {};
+  const given = new Set<SettingName>();
+  const converted = new Map<string, string>();
+  for (const { name, kind, fallback } of SETTINGS) {
+    const found = find(name, sources);
+    if (found === null) {
+      values[name] = fallback;
+      continue;
+    }
+
+    let value = kind.read(found.text);
+    if (found.converted !== undefined) {
+      converted.set(name, found.converted);
+      if (value === undefined) value = kind.read(found.converted);
+    }
+    if (value === undefined) {
+      // Credentials in a URL are not echoed.
+      const shown = JSON.stringify(found.text.replace(/\/\/.*@/, '//...@'));
+      throw new UsageError(`${found.source}: ${shown} is not ${kind.expected}.`);
+    }
+    values[name] = value;
+    given.add(name as SettingName);
+  }
+  return { settings: values as ServeSettings, given, converted };
+}
+
+/** Reads only these settings from the environment, for commands that have no flags for them. */
+export function settingsOfEnvironment(names: readonly SettingName[]): MergedSettings {
+  const variables = names.map((name) => environmentName(name));
+  const environment = Object.fromEntries(variables.map((name) => [name, process.env[name]]));
+  return mergeSettings({ flags: {}, environment, file: null });
+}
+
+function find(name: string, { flags, environment, file }: Sources) {
+  const flag = flags[name];
+  if (flag !== undefined) return { text: flag, source: `--${name}` };
+  const variable = environment[environmentName(name)];
+  if (variable !== undefined) return { text: variable, source: environmentName(name) };
+  const key = file?.keys.get(name);
+  if (key === undefined) return null;
+  return { text: key, source: `${file!.name}, ${name}`, converted: file!.converted?.get(name) };
+}
+
+function refuseUnknownVariables(environment: Sources['environment']): void {
+  const known = [...SETTINGS.map(({ name }) => environmentName(name)), ...OTHER_VARIABLES];
+  for (const name of Object.keys(environment)) {
+    if (!name.startsWith('SEEDRAFT_') || known.includes(name)) continue;
+    throw new UsageError(
+      `${name} (environment): there is no such setting.${didYouMean(name, known)}`,
+    );
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * The result of a campaign as an exit code and a message. The worst outcome wins: an internal error
+ * is never reported as a violation, and an interruption or inconclusive runs never hide one.
+ */
+import { NO_SUCCESS } from '#simulator';
+import { EXIT } from '#support/exit-codes';
+import { compareRules } from '../rules.ts';
+import type { CampaignResult } from './campaign.ts';
+import { ENDLESS, type UnitResult, type UnitVerdict } from './unit.ts';
+import type { Vacuity } from './vacuity.ts';
+
+export interface CampaignVerdict {
+  readonly exit: number;
+  readonly message: string;
+}
+
+/** With a higher share of inconclusive runs, a campaign has not shown much. */
+const MAX_INCONCLUSIVE_SHARE = 0.05;
+
+/** Faults can keep all operations of a run from succeeding, so more such runs are allowed. */
+const MAX_SHARE_WITHOUT_SUCCESS = 0.5;
+
+const FINDINGS: readonly [UnitVerdict, number, string][] = [
+  ['error', EXIT.internal, 'seedraft itself failed in'],
+  ['mistake', EXIT.usage, 'the code of your config made a mistake in'],
+  ['violation', EXIT.safety, 'safety was violated in'],
+  ['liveness', EXIT.liveness, 'liveness was violated in'],
+  ['nondeterminism', EXIT.nondeterminism, 'the same seed did not give the same run in'],
+  ['unfinished', EXIT.unfinished, '--unit-timeout was exceeded by'],
+];
+
+export function campaignVerdict(
+  result: Pick<CampaignResult, 'tally' | 'interrupted'>,
+  failures: readonly UnitResult[],
+  { isEnforced, gaps }: Vacuity,
+  failOnUntested = false,
+): CampaignVerdict {
+  for (const [verdict, exit, prefix] of FINDINGS) {
+    const matching = failures.filter((failure) => failure.verdict === verdict);
+    if (matching.length === 0) continue;
+    const what = matching[0]!.culprit === ENDLESS ? `${ENDLESS} in` : prefix;
+    return { exit, message: `${what} ${runsAndRules(matching)}` };
+  }
+
+  const { units, reasons } = result.tally;
+  const withoutSuccess = reasons[NO_SUCCESS] ?? 0;
+  const inconclusive = result.tally.inconclusive - withoutSuccess;
+  if (result.interrupted) {
+    return { exit: EXIT.interrupted, message: 'interrupted: this covers only what had finished' };
+  }
+  if (units === 0) {
+    const message = 'no seed was completed for every scenario';
+    return { exit: EXIT.inconclusive, message };
+  }
+  if (withoutSuccess > MAX_SHARE_WITHOUT_SUCCESS * units) {
+    const where = withoutSuccess === units ? '' : ` in ${withoutSuccess} of ${units} runs`;
+    return { exit: EXIT.inconclusive, message: `inconclusive: ${NO_SUCCESS}${where}` };
+  }
+  if (inconclusive > MAX_INCONCLUSIVE_SHARE * units) {
+    const share = ((100 * inconclusive) / units).toFixed(1);
+    const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
+    return { exit: EXIT.inconclusive, message };
+  }
+  if (isEnforced && gaps.length > 0) {
+    const message = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
+    return { exit: EXIT.vacuity, message };
+  }
+  const { length } = result.tally.untested;
+  if (failOnUntested && length > 0) return { exit: EXIT.vacuity, message: untestedMessage(length) };
+  return { exit: EXIT.pass, message: 'no rule was violated' };
+}
+
+export const untestedMessage = (count: number): string =>
+  `no rule was violated, but ${count} ${count === 1 ? 'part was' : 'parts were'} not tested`;
+
+/** Returns text like `3 runs (S1, S5)`. */
+function runsAndRules(failures: readonly UnitResult[]): string {
+  const rules = new Set(failures.flatMap(({ rule }) => (rule === null ? [] : [rule])));
+  const named = rules.size === 0 ? '' : ` (${[...rules].sort(compareRules).join(', ')})`;
+  return `${failures.length} run${failures.length === 1 ? '' : 's'}${named}`;
+}

@@ -1,0 +1,219 @@
+/**
+ * The contents of seedraft.config.ts: scenarios, and the system under test. That is a state machine
+ * (the same one that members run) with its workload and model, a protocol, or programs.
+ */
+
+import type { Model } from 'seedraft/check';
+import type { ProgramsConfig } from 'seedraft/programs';
+import type { StateMachine } from 'seedraft/replica';
+import {
+  type PlanOptions,
+  type Protocol,
+  planOptionsOf,
+  type RunOptions,
+  type ScenarioInput,
+  type SimulatedPrograms,
+  type UserClient,
+  type UserDraw,
+  type UserOperation,
+  type UserSystem,
+  validateProtocol,
+} from 'seedraft/sim';
+import { isMachineDefinition } from '#machine';
+import { UsageError } from '#support/exit-codes';
+import type { AnyDefinition, DefinitionConfig } from '../machine/config.ts';
+import { definedSystem } from '../machine/system.ts';
+
+interface Scenarios {
+  /**
+   * The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of
+   * shipped scenarios. Default: `swarm`.
+   */
+  readonly scenarios?: readonly (string | ScenarioInput)[];
+}
+
+/** An operation whose command or query fits the methods of the class. */
+type OperationOf<Machine extends StateMachine> = UserOperation &
+  (
+    | { readonly command: Parameters<Machine['apply']>[0] }
+    | { readonly query: Parameters<Machine['query']>[0] }
+  );
+
+/**
+ * The configuration that tests a state machine class. With the class as its type argument, the
+ * workload's commands and queries are typed.
+ */
+export interface MachineConfig<Machine extends StateMachine = StateMachine>
+  extends Pick<UserSystem, 'timed' | 'settles'>,
+    Scenarios {
+  /** Creates a new state machine in its initial state at each call. */
+  readonly machine: () => Machine;
+  /** Creates a new client for each number, since a client's state must not outlive a run. */
+  readonly workload: (
+    client: number,
+  ) => StateMachine extends Machine
+    ? UserClient
+    : Omit<UserClient, 'next'> & { next(draw: UserDraw): OperationOf<Machine> };
+  /** Checks the state machine once it has settled. Throws `violation(...)` if it is wrong. */
+  settled?(machine: Machine): void;
+  /** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
+  // biome-ignore lint/suspicious/noExplicitAny: the state type is private to the model.
+  readonly model: Model<any>;
+}
+
+/** The configuration that tests your own protocol, in place of Raft. */
+export interface ProtocolConfig extends Scenarios {
+  /** The result of `defineProtocol`. */
+  // biome-ignore lint/suspicious/noExplicitAny: message and state types are private to it.
+  readonly protocol: Protocol<any, any>;
+}
+
+/** The default export of seedraft.config.ts. */
+export type Config = DefinitionConfig | MachineConfig | ProtocolConfig | LoadedProgramsConfig;
+
+/** A configuration that tests programs, as `loadConfig` returns it. `system` runs them. */
+export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, Scenarios {
+  readonly system: SimulatedPrograms;
+}
+
+/**
+ * Defines the system under test, as the default export of `seedraft.config.ts`. Returns its
+ * argument, and gives it the right type.
+ *
+ * @example
+ * ```ts
+ * import machine from './machine.ts';
+ *
+ * export default defineConfig({ machine, scenarios: ['machine', 'swarm'] });
+ * ```
+ */
+export function defineConfig<State extends object, Commands, Queries, ModelState>(
+  config: DefinitionConfig<State, Commands, Queries, ModelState>,
+): DefinitionConfig;
+export function defineConfig<Machine extends StateMachine = StateMachine>(
+  config: MachineConfig<NoInfer<Machine>>,
+): MachineConfig;
+export function defineConfig(config: ProtocolConfig): ProtocolConfig;
+export function defineConfig(config: object): Config {
+  return config as Config;
+}
+
+const configs = new WeakMap<AnyDefinition, DefinitionConfig>();
+
+/** A definition alone stands for `{ machine }`. */
+export function configOf<Given>(given: Given | AnyDefinition): Given | DefinitionConfig {
+  if (!isMachineDefinition(given)) return given as Given;
+  if (!configs.has(given)) configs.set(given, { machine: given });
+  return configs.get(given)!;
+}
+
+export function hasDefinition(config: object): config is DefinitionConfig {
+  return 'machine' in config && isMachineDefinition(config.machine);
+}
+
+/** Returns a state machine with its workload and model. Throws UsageError. */
+export function machineSystemOf(
+  given: MachineConfig | DefinitionConfig | AnyDefinition,
+): UserSystem {
+  const config = configOf(given);
+  return hasDefinition(config) ? definedSystem(config) : config;
+}
+
+/** Returns the system under test, or undefined for the built-in key-value store. */
+export function systemOf(config: Config | null | undefined): RunOptions['own'] {
+  if (config === null || config === undefined) return undefined;
+  if ('programs' in config) {
+    if (config.system !== undefined) return config.system;
+    throw new UsageError(
+      "a config with programs must be loaded from its file: const config = await loadConfig('seedraft.config.ts');",
+    );
+  }
+  return 'protocol' in config ? config.protocol : machineSystemOf(config);
+}
+
+/** Returns the names of the members, or undefined if the scenarios decide their number. */
+export function fixedMembers(config: Config | null): readonly string[] | undefined {
+  if (config === null) return undefined;
+  if ('programs' in config) return config.system.machines;
+  const count = 'protocol' in config ? config.protocol?.members : undefined;
+  if (typeof count !== 'number') return undefined;
+  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
+}
+
+/** Returns what the planner needs to know about a config. */
+export function planOptions(config: Config | null | undefined): PlanOptions {
+  return planOptionsOf(systemOf(config));
+}
+
+const PROTOCOL_KEYS: Record<keyof ProtocolConfig, true> = { protocol: true, scenarios: true };
+const MACHINE_KEYS: Record<keyof MachineConfig | keyof DefinitionConfig, true> = {
+  machine: true,
+  workload: true,
+  model: true,
+  timed: true,
+  settles: true,
+  settled: true,
+  scenarios: true,
+  before: true,
+  rules: true,
+  callers: true,
+};
+
+/** Checks the shape of a config. Returns an error message, or null if it is valid. */
+export async function validateConfig(value: unknown): Promise<string | null> {
+  if (typeof value !== 'object' || value === null) {
+    return 'has no default export: write `export default defineMachine({ ... })`, or `defineConfig`';
+  }
+
+  const config = value as Record<string, unknown>;
+  const { scenarios } = config;
+  if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
+  if ('programs' in config) return (await import('#programs/config')).validatePrograms(config);
+  const problem =
+    'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
+  if (problem !== null) return problem;
+
+  const known = Object.keys('protocol' in config ? PROTOCOL_KEYS : MACHINE_KEYS);
+  const unknownKey = Object.keys(config).find((key) => !known.includes(key));
+  return unknownKey === undefined
+    ? null
+    : `${unknownKey} is not a config key; the keys are ${known.join(', ')}`;
+}
+
+function validateMachine(config: Readonly<Record<string, unknown>>): string | null {
+  const problem = hasDefinition(config) ? validateDefinition(config) : validateClass(config);
+  if (problem !== null) return problem;
+
+  const { settles, settled } = config;
+  if (settled === undefined && settles === undefined) return null;
+  if (typeof settled === 'function' && (settles === undefined || Number(settles) >= 0)) return null;
+  return 'settles is a number of milliseconds, after which settled checks the machine: settles: 2000, settled(machine) { ... }';
+}
+
+function validateDefinition(config: DefinitionConfig): string | null {
+  try {
+    definedSystem(config);
+    return null;
+  } catch (thrown) {
+    if (thrown instanceof UsageError) return thrown.message;
+    throw thrown;
+  }
+}
+
+function validateClass(config: Readonly<Record<string, unknown>>): string | null {
+  for (const name of ['machine', 'workload'] as const) {
+    if (typeof config[name] !== 'function') return `${name} must be a function${SHAPE[name]}`;
+  }
+  if (typeof (config.model as Model | undefined)?.step !== 'function') {
+    return 'model must be a model of seedraft/check: model: defineModel({ ... })';
+  }
+  const misplaced = ['before', 'rules', 'callers'].find((key) => config[key] !== undefined);
+  return misplaced === undefined
+    ? null
+    : `${misplaced} needs a machine of defineMachine, not a class`;
+}
+
+const SHAPE = {
+  machine: ' that creates a machine: the result of defineMachine, or machine: () => new Counter()',
+  workload: ' that creates a client: workload: (client) => ({ next: (draw) => ... })',
+} as const;

@@ -1,0 +1,157 @@
+/**
+ * Checks a history file. A file may leave open the order of its events, whether values contain
+ * keys, and the initial state. Any assumption that affects the verdict is reported in a note.
+ */
+import {
+  type CheckOptions,
+  checkLinearizability,
+  type Model,
+  ModelError,
+  type Operation,
+  partitionOf,
+  type Verdict,
+} from 'seedraft/check';
+import { UsageError } from '#support/exit-codes';
+import { arrange } from './arrange.ts';
+import { modelWithInitial } from './initial-state.ts';
+import { otherInterpretations } from './interpretations.ts';
+import { type ModelChoice, modelsWith } from './models.ts';
+import type { ReadHistory } from './read.ts';
+
+export interface Assumptions {
+  readonly order?: 'lines' | 'time';
+  /** Whether each value is `[key value]`. Default: inferred from the reads. */
+  readonly keyed?: boolean;
+  /** The initial state. Default: the model's own. */
+  readonly initial?: unknown;
+  readonly maxSteps?: number;
+}
+
+export interface CheckResult {
+  readonly verdict: Verdict;
+  readonly model: Model;
+  /** Notes on what was assumed, and on the verdict under other assumptions. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Checks a parsed history. Throws UsageError if an assumption does not fit or the model is faulty.
+ */
+export function checkHistory(
+  parsed: ReadHistory,
+  choice: ModelChoice,
+  assumed: Assumptions,
+): CheckResult {
+  try {
+    const { byTime, order } = parsed;
+    if (assumed.order === 'time') return checkOrder(orderedByTime(parsed), choice, assumed);
+
+    const result = checkOrder(parsed.operations, choice, assumed);
+    if (order === 'time') {
+      const note =
+        'The order of the lines is not a valid history, so the order of the times was used.';
+      return { ...result, notes: [note, ...result.notes] };
+    }
+
+    if (byTime === null || assumed.order === 'lines') return withClockNote(result, parsed, assumed);
+    const other = search(byTime.operations, choice, assumed, NO_WINDOW).verdict;
+    return combineOrders(result, other, byTime.events);
+  } catch (error) {
+    if (error instanceof ModelError) throw new UsageError(`${error.message}.`);
+    throw error;
+  }
+}
+
+function orderedByTime({ byTime, operations, untimed }: ReadHistory): readonly Operation[] {
+  if (untimed === null) return byTime?.operations ?? operations;
+  throw new UsageError(
+    `--order time: line ${untimed.line} has no time that can be compared with the others. Give each event a number, or each a date such as 2026-01-31T12:00:00.123Z, or each a time of day such as 12:00:00.123.`,
+  );
+}
+
+function withClockNote(
+  result: CheckResult,
+  { untimed, hasTimes }: ReadHistory,
+  { order }: Assumptions,
+): CheckResult {
+  if (!hasTimes || untimed === null || order !== undefined) return result;
+  const note = `Line ${untimed.line} has no time that can be compared with the others, so only the order of the lines counts.`;
+  return { ...result, notes: [note, ...result.notes] };
+}
+
+/** Skips the search for a minimal counterexample, where only the verdict matters. */
+const NO_WINDOW: CheckOptions = { windowSteps: 0 };
+const VERDICT_TEXT = { ok: 'linearizable', illegal: 'not linearizable', unknown: 'undecided' };
+
+/** Combines the verdicts of both orders. If they differ, the history is undecided. */
+function combineOrders(
+  byLines: CheckResult,
+  times: Verdict,
+  [first, second]: NonNullable<ReadHistory['byTime']>['events'],
+): CheckResult {
+  const contradiction = `Lines and times contradict each other: line ${first.line} comes before line ${second.line}, but has the later time.`;
+  const lines = byLines.verdict;
+  if (lines.verdict === times.verdict) {
+    return {
+      ...byLines,
+      notes: [`${contradiction} The verdict is the same in both orders.`, ...byLines.notes],
+    };
+  }
+
+  const reason =
+    `${contradiction} In the order of the lines it is ${VERDICT_TEXT[lines.verdict]}, in that of the times ${VERDICT_TEXT[times.verdict]}. ` +
+    'Give --order time if all clients share one clock, or --order lines if one program wrote the lines as the events happened';
+  return {
+    model: byLines.model,
+    verdict: { verdict: 'unknown', steps: lines.steps + times.steps, reason },
+    notes: [],
+  };
+}
+
+function search(
+  operations: readonly Operation[],
+  choice: ModelChoice,
+  assumed: Assumptions,
+  options: CheckOptions = {},
+) {
+  const arranged = arrange(operations, choice, assumed.keyed);
+  const isKeyed = choice.keys === 'inside' || arranged[0]?.key !== undefined;
+  const model = modelWithInitial(choice, assumed.initial, isKeyed);
+  const verdict = checkLinearizability(arranged, model, { ...assumed, ...options });
+  return { arranged, model, verdict };
+}
+
+function checkOrder(
+  operations: readonly Operation[],
+  choice: ModelChoice,
+  assumed: Assumptions,
+): CheckResult {
+  const { arranged, model, verdict } = search(operations, choice, assumed);
+  const notes: string[] = [];
+  if (arranged !== operations && choice.keys === 'beside') {
+    const keys = new Set(arranged.map((operation) => partitionOf(operation, model))).size;
+    notes.push(`Each value is [key value]; checked by key (${keys}).`);
+  }
+
+  if (verdict.verdict === 'unknown') notes.push(...otherModels(operations, model));
+  if (verdict.verdict !== 'illegal') return { verdict, model, notes };
+  notes.push(...otherInterpretations(operations, choice, assumed));
+  if (choice.keys === 'many') {
+    notes.push(
+      'Transactions are checked as single steps (strict serializability); for weaker levels of isolation use Elle.',
+    );
+  }
+  return { verdict, model, notes };
+}
+
+function otherModels(operations: readonly Operation[], { operations: known }: Model): string[] {
+  const names = new Set(operations.map(({ f }) => f));
+  if (known === undefined || [...names].every((f) => known.includes(f))) return [];
+  const fitting = modelsWith(names);
+  if (fitting.length === 0) {
+    return [
+      'No model here has all these operations; write one (see docs/histories.md in the package) and give its file: --model ./lock.ts.',
+    ];
+  }
+  return [`Models with all these operations: ${fitting.join(', ')}. Choose one with --model.`];
+}

@@ -1,0 +1,32 @@
+/** Reads and parses a history file. */
+import { type ParsedOperations, parseOperations } from 'seedraft/check';
+import { UsageError } from '#support/exit-codes';
+import { readText } from '#support/read-text';
+import { foreignFormat } from './foreign-formats.ts';
+
+export type ReadHistory = ParsedOperations & { readonly ok: true };
+
+/** Reads a history. Throws UsageError if the file is not one, or has no operation to check. */
+export function readHistory(file: string): ReadHistory {
+  const text = readText(file);
+  const parsed = parseOperations(text);
+  if (!parsed.ok) {
+    const foreign = foreignFormat(text);
+    if (foreign !== null) throw new UsageError(`${file}: ${foreign}`);
+    const lines = parsed.errors.slice(0, 20).map(({ line, column, position, sentence }) => {
+      const event = position === null ? '' : ` event ${position}:`;
+      return `${file}:${line ?? 1}:${column ?? 1}:${event} ${sentence}`;
+    });
+    throw new UsageError(lines.join('\n'));
+  }
+  if (parsed.operations.length > 0) return parsed;
+
+  // An empty history is always legal, so a verdict would only hide that the file was cut off.
+  const { 'operations that failed': failed = 0, ...others } = parsed.leftOut;
+  const events = Object.entries(others).map(([what, count]) => `${what} (${count})`);
+  if (failed === 0 && events.length === 0) throw new UsageError(`${file} holds no operations.`);
+  const failures =
+    failed === 1 ? '1 operation, and it failed' : `${failed} operations, and all failed`;
+  const found = failed === 0 ? `nothing but ${events.join(', ')}` : failures;
+  throw new UsageError(`${file} holds ${found}: there is nothing to check.`);
+}

@@ -1,0 +1,96 @@
+/** Detects the repository around the project, its package manager, Node version and CI service. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import {
+  type FoundManager,
+  foldersUp,
+  isRepository,
+  packageManager,
+} from '#support/package-manager';
+import { isCommonJs } from '../config/project.ts';
+
+export interface Layout {
+  readonly isCommonJs: boolean;
+  /** From the working directory to the top of the repository: '' or '../../'. */
+  readonly top: string;
+  /** From the top of the repository to the working directory: '.' or 'apps/shop'. */
+  readonly folder: string;
+  readonly manager: FoundManager;
+  /** From the top of the repository to the lockfile's folder. */
+  readonly lockfileFolder: string;
+  /** The major version of Node. */
+  readonly node: string;
+  /** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
+  readonly gitlab: string | null;
+  /** Path of the installed JSON Schema for scenarios, or null if none was found. */
+  readonly schema: string | null;
+  /** Which of `.gitignore` and `runs/.gitignore` exist. */
+  readonly ignoreFiles: readonly string[];
+  /** Whether the project can import zod. npm installs it with seedraft, and pnpm does not. */
+  readonly hasZod: boolean;
+}
+
+const DEFAULT_NODE = '24';
+
+export function detectLayout(): Layout {
+  const here = process.cwd();
+  const top = foldersUp().find(isRepository) ?? here;
+  const manager = packageManager();
+  const up = path.relative(here, top);
+  return {
+    isCommonJs: isCommonJs(),
+    top: up === '' ? '' : `${posix(up)}/`,
+    folder: posix(path.relative(top, here)) || '.',
+    manager,
+    lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
+    node: nodeVersion(top) ?? DEFAULT_NODE,
+    gitlab: gitlabFile(top),
+    schema: schemaFile(),
+    ignoreFiles: ['.gitignore', 'runs/.gitignore'].filter(isTaken),
+    hasZod: foldersUp().some((folder) => existsSync(path.join(folder, 'node_modules/zod'))),
+  };
+}
+
+const posix = (file: string): string => file.replaceAll(path.sep, '/');
+
+/** Unlike `existsSync`, this also sees a broken link. */
+function isTaken(file: string): boolean {
+  try {
+    return readdirSync(path.dirname(file)).includes(path.basename(file));
+  } catch {
+    return false;
+  }
+}
+
+function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+/**
+ * Returns the major version from `.nvmrc` or `.node-version`, or the lowest that `engines` allows.
+ */
+function nodeVersion(top: string): string | undefined {
+  const folders = foldersUp();
+  for (const folder of folders.slice(0, folders.indexOf(top) + 1)) {
+    const named = textOf(path.join(folder, '.nvmrc')) || textOf(path.join(folder, '.node-version'));
+    const [, engines = ''] =
+      /"engines"[^}]*"node":\s*"([^"]*)"/.exec(textOf(path.join(folder, 'package.json'))) ?? [];
+    const version = /\d+/.exec(named || engines)?.[0];
+    if (version !== undefined) return version;
+  }
+  return undefined;
+}
+
+function gitlabFile(top: string): string | null {
+  const usual = '.gitlab-ci.yml';
+  if (existsSync(path.join(top, usual))) return '.gitlab/seedraft.yml';
+  return /url = .*gitlab/.test(textOf(path.join(top, '.git', 'config'))) ? usual : null;
+}
+
+function schemaFile(): string | null {
+  const schema = 'node_modules/seedraft/scenarios/schema.json';
+  const folder = foldersUp().find((one) => existsSync(path.join(one, schema)));
+  return folder === undefined
+    ? null
+    : posix(path.join(path.relative(process.cwd(), folder), schema));
+}

@@ -1,0 +1,148 @@
+/** Valid inputs for an operation: its examples, or values that are drawn from its schema. */
+import {
+  assertStorable,
+  encodeRequest,
+  type Operation,
+  parseInput,
+  type Schema,
+  UnstorableError,
+} from '#machine';
+import { shown, withoutAmbient } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import { Dice, type Draw, type Sources } from './dice.ts';
+import { DeadEnd, type Generate, generatorOf, type JsonSchema } from './json-schema.ts';
+import { fixedRandom } from './pools.ts';
+import { type ZodSchema, zodGenerator } from './zod.ts';
+
+export type Inputs = (draw: Draw, sources?: Sources) => unknown;
+
+/** Attempts at the start, to see whether the schema can be drawn, and later for each input. */
+const FIRST_ATTEMPTS = 300;
+const ATTEMPTS = 20;
+/** One input in this many nests deeply, if its schema allows that; up to what a member accepts. */
+const DIVE_EVERY = 100;
+const DIVES = [40, 40, 120, 250, 480];
+
+/** Throws UsageError if there are none. `path` names the operation: `commands.book`. */
+export function inputsOf(
+  path: string,
+  { input: schema, examples }: Pick<Operation, 'input' | 'examples'>,
+): Inputs {
+  if (examples !== undefined) {
+    for (const [at, example] of examples.entries()) {
+      assertValid(`${path}.examples[${at}]`, schema, example);
+    }
+    return (draw) => examples[draw.integer(0, examples.length - 1)];
+  }
+  if (schema === undefined) return () => undefined;
+
+  const generate = generatorFor(path, schema);
+  const samples = samplesOf(path, schema, generate);
+  const nests = canNest(schema, generate);
+  return (draw, sources) => {
+    for (let left = ATTEMPTS; left > 0; left -= 1) {
+      const dice = new Dice(draw, sources);
+      if (nests && dice.below(DIVE_EVERY) === DIVE_EVERY - 1)
+        dice.dive = DIVES[dice.below(DIVES.length)]!;
+      const drawn = attempt(schema, generate, dice);
+      if (drawn.ok) return drawn.input;
+    }
+    return samples[draw.integer(0, samples.length - 1)];
+  };
+}
+
+const prepared = new WeakMap<object, Inputs>();
+
+/** Like `inputsOf`, but each operation is prepared once. */
+export function inputsFor(path: string, operation: Pick<Operation, 'input' | 'examples'>): Inputs {
+  if (!prepared.has(operation)) prepared.set(operation, inputsOf(path, operation));
+  return prepared.get(operation)!;
+}
+
+/** A source of draws that depends only on `seed`. */
+export function fixedDraw(seed = 1): Draw {
+  const below = fixedRandom(seed);
+  return { integer: (least, most) => least + below(most - least + 1), key: () => `k${below(30)}` };
+}
+
+function canNest(schema: Schema, generate: Generate): boolean {
+  const dice = new Dice(fixedDraw());
+  dice.dive = DIVES[0]!;
+  attempt(schema, generate, dice);
+  return dice.dive === 0;
+}
+
+function generatorFor(path: string, schema: Schema): Generate {
+  const { jsonSchema } = (schema as unknown as ZodSchema)['~standard'];
+  try {
+    if ('_zod' in schema) return zodGenerator(schema as unknown as ZodSchema);
+    // Valibot would throw for a step such as trim(). What is drawn is validated anyway.
+    const libraryOptions = { errorMode: 'ignore' };
+    const json = jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
+    if (json !== undefined) return generatorOf(json as JsonSchema);
+  } catch (thrown) {
+    throw notDrawn(path, `it has no JSON Schema (${(thrown as Error).message?.split('\n')[0]})`);
+  }
+  const { vendor = '' } = schema['~standard'] as { readonly vendor?: string };
+  throw notDrawn(path, 'its library offers no Standard JSON Schema', REMEDIES.get(vendor));
+}
+
+const REMEDIES = new Map([
+  ['valibot', 'wrap the schema in toStandardJsonSchema() of @valibot/to-json-schema'],
+  ['zod', "use zod 4, which zod 3.25 has too: import { z } from 'zod/v4'"],
+]);
+
+function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] {
+  const draw = fixedDraw();
+  const samples: unknown[] = [];
+  let refusal = '';
+  for (let left = FIRST_ATTEMPTS; left > 0 && samples.length < ATTEMPTS; left -= 1) {
+    const drawn = attempt(schema, generate, new Dice(draw));
+    if (drawn.ok) samples.push(drawn.input);
+    else refusal = drawn.message;
+  }
+
+  if (samples.length === 0) throw notDrawn(path, `it refuses what was drawn (${refusal})`);
+  for (const sample of samples) assertValid(`${path}.input`, schema, sample);
+  return samples;
+}
+
+function attempt(
+  schema: Schema,
+  generate: Generate,
+  dice: Dice,
+): { readonly ok: true; readonly input: unknown } | { readonly ok: false; message: string } {
+  try {
+    const isDeep = dice.dive > 0;
+    const input = generate(dice, 0);
+    if (isDeep || dice.isOdd) encodeRequest('', input);
+    const parsed = parseInput(schema, input);
+    return parsed.ok ? { ok: true, input } : parsed;
+  } catch (thrown) {
+    if (thrown instanceof UnstorableError) return { ok: false, message: thrown.message };
+    if (!(thrown instanceof DeadEnd)) throw thrown;
+    return { ok: false, message: 'no small value fits' };
+  }
+}
+
+function assertValid(path: string, schema: Schema | undefined, input: unknown): void {
+  const parsed = parseInput(schema, input);
+  if (!parsed.ok) throw new UsageError(`${path} is not valid: ${parsed.message}`);
+  try {
+    assertStorable(input, path);
+  } catch (thrown) {
+    throw new UsageError((thrown as Error).message);
+  }
+
+  if (withoutAmbient(() => parseInput(schema, input), true).ok) return;
+  throw new UsageError(
+    `${path}: the schema uses the clock or randomness for ${shown(input)}, so each member would get another input. Let the caller set that value, or use the time that run gets`,
+  );
+}
+
+function notDrawn(path: string, reason: string, remedy?: string): UsageError {
+  const other = remedy === undefined ? '' : `, or ${remedy}`;
+  return new UsageError(
+    `no input can be drawn for ${path}, since ${reason}. Give some beside its input: examples: [...]${other}`,
+  );
+}

@@ -1,0 +1,128 @@
+/** Completes the config of a machine of `defineMachine` to a system for the simulator. */
+import type { UserSystem } from 'seedraft/sim';
+import { isMachineDefinition, type Spec } from '#machine';
+import { UsageError } from '#support/exit-codes';
+import { commandLine } from '#support/shell';
+import { Checker } from './checks/checker.ts';
+import { MACHINE_CHECKS } from './checks/checks.ts';
+import { Watch } from './checks/watch.ts';
+import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
+import {
+  adaptedModel,
+  copyModel,
+  inPlaceModel,
+  isModel,
+  isTransactional,
+  specificationOf,
+} from './model.ts';
+import { Progress } from './progress.ts';
+import { DateProbe } from './replayed/date-probe.ts';
+import { MemberMachine, ReplayingMachine, type Shared } from './replayed/member.ts';
+import { Reference } from './replayed/reference.ts';
+import { Sampler } from './replayed/sampler.ts';
+import { Outcomes } from './step.ts';
+import { TableApplication } from './tables/application.ts';
+import type { TableMember } from './tables/member.ts';
+import { tableRuns } from './tables/run.ts';
+import { viewOf } from './view.ts';
+import { RunsWithoutCluster } from './without-cluster.ts';
+import { drawnWorkload, userWorkload } from './workload.ts';
+
+/** Preparing the schemas takes longer than a short run. */
+const systems = new WeakMap<object, UserSystem>();
+
+/** Throws UsageError if the config is not valid, or if inputs cannot be drawn. */
+export function definedSystem(config: DefinitionConfig): UserSystem {
+  if (!systems.has(config)) systems.set(config, complete(config));
+  return systems.get(config)!;
+}
+
+function complete(config: DefinitionConfig): UserSystem {
+  const { machine, before, workload: create, settles, settled } = config;
+  if (before !== undefined && !isMachineDefinition(before)) {
+    throw new UsageError(
+      "before must be the earlier definition itself: import before from './machine.v1.ts'",
+    );
+  }
+  if (create !== undefined && typeof create !== 'function') {
+    throw new UsageError(
+      'workload must be a function that creates a client: workload: () => ({ next: (draw) => ({ f, input }) })',
+    );
+  }
+
+  const { spec } = machine;
+  const earlier = before?.spec;
+  const kinds = new Set([spec, earlier ?? spec].map(isTransactional));
+  const workload =
+    create === undefined
+      ? drawnWorkload(spec, earlier, kinds.has(true))
+      : userWorkload(spec, earlier, create as (client: number) => AnyClient);
+
+  const common = {
+    machine,
+    workload: (client: number) => workload(() => true)(client),
+    timed: true,
+    ...(settles !== undefined && { settles }),
+    view: viewOf(spec),
+  };
+  if (kinds.has(true) && kinds.has(false)) {
+    throw new UsageError(
+      `before and machine must both have tables, or both have none: data gets from one kind to the other by \`${commandLine('migrate')}\`, not by a rolling upgrade. Remove before`,
+    );
+  }
+  if (kinds.has(true)) {
+    const application = new TableApplication(config);
+    application.assertDrawable();
+    return {
+      ...common,
+      hasTables: true,
+      view: { ...common.view, entry: (one, index) => (one as TableMember).ranAt(index) },
+      model: application.model,
+      ...(settled !== undefined && {
+        settled: (one) => (one as TableMember).inspect((state) => settled({ state })),
+      }),
+      forRun: tableRuns(application, workload),
+      withoutCluster: new RunsWithoutCluster(application, workload),
+    };
+  }
+  const misplaced = (['rules', 'callers'] as const).find((key) => config[key] !== undefined);
+  if (misplaced !== undefined && kinds.has(false))
+    throw new UsageError(
+      `${misplaced} needs a definition with tables: add a table() to its state, or remove ${misplaced}`,
+    );
+
+  return {
+    ...common,
+    ...modelsOf(spec, config),
+    ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
+    forRun({ isUpgraded, sampling }) {
+      const checker = new Checker(MACHINE_CHECKS);
+      const { watch } = checker;
+      const before = earlier && watch.of(earlier);
+      const outcomes = new Outcomes(earlier !== undefined);
+      const reference = new Reference(spec, checker, outcomes);
+      const sampled = sampling ? { sampling, sampler: new Sampler(reference, checker) } : null;
+      const progress = new Progress(spec);
+      const dates = new DateProbe(watch);
+      const shared: Shared = { checker, outcomes, reference, progress, dates, sampled };
+      return {
+        machine: () => new MemberMachine(shared),
+        replay: () => new ReplayingMachine(shared),
+        workload: workload(isUpgraded, progress),
+        observed: () => ({ handlers: progress.handlers, warnings: watch.warnings }),
+        ...(earlier !== undefined && { before: () => new MemberMachine(shared, before) }),
+      };
+    },
+  };
+}
+
+function modelsOf(
+  spec: Spec,
+  { model, timed = false }: DefinitionConfig,
+): Pick<UserSystem, 'model' | 'inPlaceModel'> {
+  if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
+  // Members have run the machine itself before, but not a model, which may change built-in objects.
+  const copied =
+    model === undefined ? spec : new Watch().of(specificationOf(spec, model as AnySpecification));
+  return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };
+}

@@ -1,0 +1,91 @@
+/** A config with tables, as all its runs use it: in a cluster, in a search and in unit tests. */
+import type { Model } from 'seedraft/check';
+import type { Spec } from '#machine';
+import { isRecord } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import { candidatesOf, type SimulatedCaller } from '../callers.ts';
+import { Checker } from '../checks/checker.ts';
+import { MACHINE_CHECKS } from '../checks/checks.ts';
+import type { AnyClient, DefinitionConfig } from '../config.ts';
+import { Progress } from '../progress.ts';
+import { DrawnEffects } from './endings.ts';
+import { hasNotRunWith, tableModelOf, withEntries } from './model.ts';
+import type { Rules } from './step-rules.ts';
+import { Version } from './version.ts';
+
+/** The parts that each run creates for itself. */
+export interface RunParts {
+  readonly checker: Checker;
+  readonly current: Version;
+  readonly before: Version | undefined;
+  readonly progress: Progress;
+  readonly rules: Rules;
+}
+
+export class TableApplication {
+  readonly config: DefinitionConfig;
+  readonly spec: Spec;
+  readonly earlier: Spec | undefined;
+  /** Without a model of the user's, it only compares each answer with its entry. */
+  readonly model: Model;
+  readonly workload: ((client: number) => AnyClient) | undefined;
+  readonly #effects: readonly [current: DrawnEffects, earlier: DrawnEffects | undefined];
+  #callers: readonly SimulatedCaller[] | undefined;
+
+  /** Throws UsageError if the config is not valid. */
+  constructor(config: DefinitionConfig) {
+    const [spec, earlier] = [config.machine.spec, config.before?.spec];
+    assertValid(config, spec, earlier);
+    this.config = config;
+    this.spec = spec;
+    this.earlier = earlier;
+    this.model = withEntries(spec, tableModelOf(spec, config), hasNotRunWith(earlier));
+    this.workload = config.workload as TableApplication['workload'];
+    this.#effects = [new DrawnEffects(spec, ''), earlier && new DrawnEffects(earlier, 'before.')];
+  }
+
+  /** The callers that were drawn from the schema, or its examples. */
+  get drawnCallers(): readonly SimulatedCaller[] {
+    this.#callers ??= candidatesOf(this.spec);
+    return this.#callers;
+  }
+
+  /** Throws UsageError if the results of an effect cannot be drawn. Unit tests need none. */
+  assertDrawable(): void {
+    for (const effects of this.#effects) effects?.assertDrawable();
+  }
+
+  forRun(): RunParts {
+    const { spec, earlier } = this;
+    const checker = new Checker(MACHINE_CHECKS);
+    const isSwitch = earlier !== undefined && earlier.version < spec.version;
+    return {
+      checker,
+      current: new Version(spec, false, checker.watch, this.#effects[0]),
+      before: earlier && new Version(earlier, true, checker.watch, this.#effects[1]!),
+      progress: new Progress(spec, isSwitch ? spec.migrations.keys() : []),
+      rules: new Map(Object.entries(this.config.rules ?? {})) as Rules,
+    };
+  }
+}
+
+function assertValid({ rules = {}, callers }: DefinitionConfig, spec: Spec, earlier?: Spec): void {
+  if (earlier !== undefined && earlier.version > spec.version) {
+    throw new UsageError(
+      `before has version ${earlier.version}, and machine ${spec.version}: swap them, or raise version of machine`,
+    );
+  }
+  if (!isRecord(rules) || Object.values(rules).some((rule) => typeof rule !== 'function')) {
+    throw new UsageError(
+      "rules must have a function for each name: rules: { 'a name': ({ f, caller, before, after }) => true }",
+    );
+  }
+  if (callers === undefined) return;
+  if (spec.caller === undefined)
+    throw new UsageError('callers needs a definition with caller: add that, or remove callers');
+  if (typeof callers !== 'function') {
+    throw new UsageError(
+      'callers must be a function of the state: callers: ({ users }) => [...users.keys()].map((id) => ({ id }))',
+    );
+  }
+}

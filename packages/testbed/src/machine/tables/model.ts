@@ -1,0 +1,196 @@
+/**
+ * The models of a definition with tables. The inputs of its histories are those of timeline.ts, or
+ * on real members `{ input, time }`.
+ */
+import type { Model, Operation } from 'seedraft/check';
+import {
+  decodeAnswer,
+  decodeState,
+  encodeAnswer,
+  encodeRequest,
+  encodeState,
+  Rejection,
+  type Spec,
+} from '#machine';
+import { shown, withoutAmbient, withSubstitutes } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import { BuiltIns } from '../checks/built-ins.ts';
+import type { AnySpecification, DefinitionConfig } from '../config.ts';
+import { perform } from '../look-ahead.ts';
+import {
+  adaptedModel,
+  agree,
+  describerOf,
+  isModel,
+  isTransactional,
+  specificationOf,
+} from '../model.ts';
+import {
+  callerFromJson,
+  inputFromJson,
+  operationNamed,
+  outputFromJson,
+  outputToJson,
+} from '../view.ts';
+import { seeded } from './seeded.ts';
+import { hadNoTime } from './slow-handlers.ts';
+import type { EntryInput, Moment } from './timeline.ts';
+
+/** A model need not know the messages of these. */
+const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
+/** These say nothing about the state. */
+const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS'];
+/** A model cannot know which version has answered. With one version they are a handler's own. */
+const OF_OTHER_VERSION = ['UNKNOWN_OPERATION', 'INVALID_INPUT'];
+const MAX_TIMER_RUNS = 100_000;
+
+export type HasNotRun = (code: string | undefined) => boolean;
+
+export function hasNotRunWith(earlier: Spec | undefined): HasNotRun {
+  const codes = earlier === undefined ? NOT_RUN : [...NOT_RUN, ...OF_OTHER_VERSION];
+  return (code) => code !== undefined && codes.includes(code);
+}
+
+const inputOf = ({ input }: Operation): Partial<EntryInput> & Pick<EntryInput, 'time'> =>
+  input as EntryInput;
+
+function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, run: () => T): T {
+  return withoutAmbient(
+    () =>
+      withSubstitutes(
+        seeded(seed, () => time),
+        run,
+      ),
+    true,
+  );
+}
+
+/**
+ * Requires that a command got the answer in its entry, which the reference has checked, and then
+ * asks the user's model.
+ */
+export function withEntries(spec: Spec, model: Model | null, hasNotRun: HasNotRun): Model {
+  const isVoid = (operation: Operation): boolean => {
+    const returned = operation.output === undefined ? null : outputFromJson(operation.output);
+    return (
+      inputOf(operation).isVoid ??
+      (returned instanceof Rejection && (hasNotRun(returned.code) || hadNoTime(returned)))
+    );
+  };
+  const isLogged = (operation: Operation): boolean => {
+    const { logged } = inputOf(operation);
+    const { output } = operation;
+    const isOutput = (one: unknown): boolean =>
+      output === undefined || agree(outputFromJson(one), outputFromJson(output));
+    return logged?.some(isOutput) ?? true;
+  };
+
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => true,
+    key: () => '',
+    show: () => 'the committed rows',
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+    describe: describerOf(spec),
+    ...model,
+    step(state, operation) {
+      if (!isLogged(operation)) return null;
+      return model === null || isVoid(operation)
+        ? state
+        : at(inputOf(operation), () => model.step(state, operation));
+    },
+    expects(state, operation) {
+      if (!isLogged(operation)) return inputOf(operation).logged![0];
+      return at(inputOf(operation), () => model?.expects?.(state, operation));
+    },
+  };
+}
+
+/** The user's model, if there is one. Throws UsageError. */
+export function tableModelOf(spec: Spec, { model, timed = false }: DefinitionConfig): Model | null {
+  if (isModel(model)) return adaptedModel(spec, model, timed);
+  if (model === undefined) return null;
+  const simpler = specificationOf(spec, model as AnySpecification);
+  if (!isTransactional(simpler)) return simplerModel(simpler, spec.effects.keys());
+  throw new UsageError('model: its state cannot hold a table. Use a Map');
+}
+
+/**
+ * The user's simpler machine. Its commands are transactions too, and its timers run when the real
+ * ones have. It accepts any result of a query that it does not have.
+ */
+function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> {
+  const builtIns = new BuiltIns();
+  // The results of the real effects come as commands of the history.
+  const emit = Object.fromEntries(Array.from(effects, (name) => [name, (): void => {}]));
+
+  function runTimer(state: object, moment: Moment, preferred = ''): boolean {
+    const due = [...spec.timers]
+      .map(([name, timer]) => ({ name, timer, deadline: timer.at(state) ?? Infinity }))
+      .filter(({ deadline }) => deadline <= moment.time)
+      .sort((one, other) => one.deadline - other.deadline);
+    const next = due.find(({ name }) => name === preferred) ?? due[0];
+    const context = { time: moment.time, emit };
+    if (next !== undefined) at(moment, () => next.timer.run(state, context));
+    return next !== undefined;
+  }
+
+  /** One run of a real timer may do the work of several here. */
+  function catchUp(state: object, moment: Moment): void {
+    for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
+      if (runs > MAX_TIMER_RUNS)
+        throw new Error('a timer stays due: its run must change what its at returns');
+    }
+  }
+
+  function before(bytes: Uint8Array, operation: Operation): object {
+    const state = decodeState(bytes) as object;
+    const { timers = [], time, seed = [0, 0], isBehind = false } = inputOf(operation);
+    for (const [position, run] of timers.entries()) {
+      runTimer(state, run, run.name);
+      if (timers[position + 1]?.time !== run.time) catchUp(state, run);
+    }
+    catchUp(state, { time, seed, isBehind });
+    return state;
+  }
+
+  function run(bytes: Uint8Array, operation: Operation): { state: object; returned: unknown } {
+    const { f } = operation;
+    const { input, time, caller } = inputOf(operation);
+    const context = { caller: callerFromJson(caller), emit };
+    const state = before(bytes, operation);
+    const request = encodeRequest(f, inputFromJson(spec, f, input));
+    try {
+      const returned = at(inputOf(operation), () =>
+        perform(operationNamed(spec, f)!, state, request, time, context),
+      );
+      return { state, returned: decodeAnswer(encodeAnswer(returned)) };
+    } finally {
+      builtIns.restore();
+    }
+  }
+
+  return {
+    name: spec.name ?? 'machine',
+    initial: () => encodeState(spec.state()),
+    step(bytes, operation) {
+      const { f, output } = operation;
+      if (operationNamed(spec, f) === undefined) return bytes;
+      const { state, returned } = run(bytes, operation);
+      if (output !== undefined && !fits(returned, outputFromJson(output))) return null;
+      if (!spec.commands.has(f)) return bytes;
+      return encodeState(returned instanceof Rejection ? before(bytes, operation) : state);
+    },
+    expects: (bytes, operation) => outputToJson(run(bytes, operation).returned),
+    key: (bytes) => Buffer.from(bytes).toString('latin1'),
+    show: (bytes) => shown(decodeState(bytes)),
+    isReadOnly: ({ f }) => !spec.commands.has(f),
+  };
+}
+
+function fits(expected: unknown, actual: unknown): boolean {
+  const isBuiltIn = actual instanceof Rejection && BUILT_IN.includes(actual.code);
+  return isBuiltIn
+    ? expected instanceof Rejection && expected.code === actual.code
+    : agree(expected, actual);
+}

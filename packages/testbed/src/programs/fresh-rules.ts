@@ -1,0 +1,27 @@
+/**
+ * Gives each run its own evaluation of the config. A rule that keeps a variable would otherwise
+ * see what earlier runs left in it, and a failure would not replay.
+ */
+import { readFileSync } from 'node:fs';
+import type { ProgramsConfig } from 'seedraft/programs';
+import { repeatable } from '#programs';
+import { defaultOf } from '#support/import-bundle';
+import { importBundle } from '#support/link-bundle';
+
+/** What `withPrograms` has appended to the module. */
+const ADDED = /\nexport const seedraftLocation = (?![\s\S]*\n\/\/# sourceMappingURL=)[\s\S]*$/;
+
+export async function freshRules(
+  module: string,
+  first: ProgramsConfig,
+): Promise<() => Promise<ProgramsConfig>> {
+  if ((first.always ?? first.eventually ?? first.sometimes ?? first.model) === undefined) {
+    return () => Promise.resolve(first);
+  }
+
+  const text = repeatable(readFileSync(module, 'utf8').replace(ADDED, '\n'));
+  const { default: evaluate } = (await importBundle(module, 'rules', text)) as {
+    readonly default: () => Promise<{ readonly default: unknown }>;
+  };
+  return async () => defaultOf(await evaluate()) as ProgramsConfig;
+}

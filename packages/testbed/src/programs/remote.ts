@@ -1,0 +1,134 @@
+/**
+ * Runs programs in a separate thread and blocks until the result arrives. Programs need an event
+ * loop between two events, while campaigns, replays and shrinking run plans synchronously.
+ */
+import { isMainThread } from 'node:worker_threads';
+import type { ProgramsConfig } from 'seedraft/programs';
+import type {
+  Plan,
+  PlayOptions,
+  Recorded,
+  RecordingPrograms,
+  RunResult,
+  WorldView,
+} from 'seedraft/sim';
+import { impossibleFaults, machinesOf } from '#programs/config';
+import type { Attachments } from '#support/bundle';
+import { UsageError } from '#support/exit-codes';
+import { ProgramsThread } from './programs-thread.ts';
+import type { Answer, Request, RunAnswer, RunRequest, Work } from './work.ts';
+
+type OnProgress = PlayOptions['onProgress'];
+
+export class RemotePrograms implements RecordingPrograms, Attachments {
+  readonly machines: readonly string[];
+  readonly spared: readonly string[];
+  readonly without: readonly string[];
+  readonly hasClient: boolean;
+  readonly rules: readonly string[];
+  readonly sometimes: readonly string[];
+  readonly #bundle: Work['bundle'];
+  /** The recorded replies of real servers, by `keyOf` a plan. */
+  readonly #replies = new Map<string, Uint8Array>();
+  #needsPreparing: boolean;
+  #started: ProgramsThread | null = null;
+
+  constructor(config: ProgramsConfig, bundle: Work['bundle']) {
+    const { always = {}, eventually = {}, sometimes = {} } = config;
+    this.machines = machinesOf(config).map(({ name }) => name);
+    this.spared = machinesOf(config).flatMap(({ name, isSpared }) => (isSpared ? [name] : []));
+    this.without = impossibleFaults(machinesOf(config));
+    this.hasClient = config.client !== undefined;
+    this.#needsPreparing = machinesOf(config).some(({ server }) => server !== undefined);
+    this.rules = Object.keys({ ...always, ...eventually });
+    this.sometimes = Object.keys(sometimes);
+    this.#bundle = bundle;
+  }
+
+  /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
+  play(plan: Plan, { record, stopAt, observers, onProgress }: PlayOptions): RunResult {
+    const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
+    const answer = this.#run({ plan, options, isRecorded: false }, onProgress);
+
+    const view = { now: 0, plan, members: [] };
+    const listeners = observers?.(view as unknown as WorldView) ?? [];
+    for (const { at, fault } of answer.faults) {
+      view.now = at;
+      for (const observer of listeners) observer.onFault?.(...fault);
+    }
+    return answer.result;
+  }
+
+  /** Starts the thread and its servers, without blocking. What fails here fails again in a run. */
+  async load(): Promise<void> {
+    await this.#thread().askLater({ prepare: true });
+  }
+
+  /** Runs a plan of a campaign, without blocking. The campaign reports what there is to warn of. */
+  async playLater(plan: Plan): Promise<RunResult> {
+    const answer = await this.#thread().askLater({ plan, options: {}, isRecorded: false });
+    return unwrap<RunAnswer>(answer).result;
+  }
+
+  /** Ends the thread. The next request starts one that has run nothing. */
+  async close(): Promise<void> {
+    await this.#started?.close();
+  }
+
+  record(plan: Plan): Recorded {
+    const options = { record: { choices: true, history: true } };
+    const { result, recording } = this.#run({ plan, options, isRecorded: true });
+    return { result, recording: recording! };
+  }
+
+  of(plan: Plan): Readonly<Record<string, Uint8Array>> {
+    return this.#request({ attachmentsOf: plan });
+  }
+
+  changedSince(runFolder: string): string | null {
+    return this.#request({ changedSince: runFolder });
+  }
+
+  useReplies(plan: Plan, replies: Uint8Array): void {
+    this.#replies.set(keyOf(plan), replies);
+  }
+
+  prepareServers(): void {
+    if (!this.#needsPreparing) return;
+    for (const warning of this.#request<readonly string[]>({ prepare: true })) warn(warning);
+    this.#needsPreparing = false;
+  }
+
+  #run(request: RunRequest, onProgress?: OnProgress): RunAnswer {
+    const replies = this.#replies.size === 0 ? undefined : this.#replies.get(keyOf(request.plan));
+    if (replies === undefined) this.prepareServers();
+    const answer = this.#request<RunAnswer>(
+      { ...request, replies, wantsProgress: onProgress !== undefined },
+      onProgress,
+    );
+    if (answer.result.unrepeatable !== undefined) warn(answer.result.unrepeatable);
+    return answer;
+  }
+
+  #request<T>(request: Request, onProgress?: OnProgress): T {
+    return unwrap(this.#thread().ask(request, onProgress));
+  }
+
+  #thread(): ProgramsThread {
+    if (this.#started?.isClosed !== false) this.#started = new ProgramsThread(this.#bundle);
+    return this.#started;
+  }
+}
+
+function unwrap<T>(answer: Answer): T {
+  if (!('error' in answer)) return answer.value as T;
+  throw answer.isUsage === true ? new UsageError(answer.error) : new Error(answer.error);
+}
+
+/** What a plan expects changes only the verdict of its run. */
+const keyOf = (plan: Plan): string => JSON.stringify({ ...plan, expect: null });
+
+/** The workers of a campaign would only repeat what its main thread says. */
+function warn(message: string): void {
+  if (isMainThread) process.stderr.write(`Warning: ${message}.\n`);
+}

@@ -1,0 +1,191 @@
+/**
+ * The thread in which programs run. It runs only as compiled code. The caller is in remote.ts.
+ */
+import { fileURLToPath } from 'node:url';
+import { type MessagePort, workerData } from 'node:worker_threads';
+import type { ProgramsConfig } from 'seedraft/programs';
+import type { RecordedEvent, RunResult } from 'seedraft/sim';
+import {
+  drive,
+  MEMBER,
+  Program,
+  ProgramRecorder,
+  ProgramsSystem,
+  type ProgramWorld,
+  ProjectCode,
+  playReplies,
+  RealServers,
+  realPathOf,
+  ScriptCache,
+  ServerError,
+  withProjectPaths,
+} from '#programs';
+import { Run, rangeOf } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import { importBundle } from '#support/link-bundle';
+import { ownCode } from '#support/own-code';
+import { runBundle } from '../config/load.ts';
+import { PROJECT_FILE, REPLIES_FILE, SERVERS_FILE } from '../run-folder/record.ts';
+import type { Added } from './bundle.ts';
+import { freshRules } from './fresh-rules.ts';
+import { encodeSaved, projectOf, readSaved } from './project.ts';
+import {
+  type Answer,
+  type FaultEvent,
+  notify,
+  type Progress,
+  type Request,
+  type RunAnswer,
+  type RunRequest,
+  type Work,
+} from './work.ts';
+
+const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
+
+const OWN_MODULES = {
+  seedraft: fileURLToPath(new URL('./on-machines.js', import.meta.url)),
+  'seedraft/http-thread.js': fileURLToPath(import.meta.resolve('#server/serve/http-thread')),
+};
+
+/** Real servers are checked in the first runs, in one of so many, and in each that may be saved. */
+const VERIFIED_FIRST = 2;
+const VERIFIED_EVERY = 16;
+
+async function load() {
+  const config = (await runBundle(bundle)) as ProgramsConfig;
+  const added = (await importBundle(bundle.module, '')) as Added;
+  const { seedraftPrograms, seedraftFiles: copies, seedraftLayout: layout } = added;
+  const programs = new Map(
+    Object.entries(seedraftPrograms).map(([file, text]) => [
+      file,
+      new Program(text, ['SEEDRAFT', 'MACHINE']),
+    ]),
+  );
+  const hidesMembers = seedraftPrograms[MEMBER]?.includes('MACHINE.runs') === false;
+  if (layout === undefined)
+    return { loaded: { config, programs, copies, hidesMembers }, files: null, servers: null };
+
+  const files = projectOf(added.seedraftLocation, layout);
+  const { replace = {}, addons = [] } = config;
+  const packages = { replace, addons, configFolder: layout.configFolder };
+  const scripts = new ScriptCache(added.seedraftLocation.root);
+  const project = { ...layout, code: new ProjectCode(files, OWN_MODULES, packages, scripts) };
+  const realFolder = realPathOf(added.seedraftLocation.root, layout.configFolder)!;
+  const servers = new RealServers(config, { ...project, realFolder });
+  return { loaded: { config, programs, copies, hidesMembers, project }, files, servers };
+}
+
+let loading: ReturnType<typeof load> | null = null;
+/** The plan that ran last, as JSON. The project has kept all that it read. */
+let lastPlan = '';
+let isLast = false;
+let runs = 0;
+
+/** Shows the caller that this thread is not stuck. */
+function countStep(): void {
+  signal[1]! += 1;
+}
+
+let rules: ReturnType<typeof freshRules> | null = null;
+
+async function execute(request: RunRequest): Promise<RunAnswer> {
+  const { plan, isRecorded, replies, wantsProgress } = request;
+  const onProgress = (progress: string): void => answer({ progress });
+  const options = { ...request.options, ...(wantsProgress && { onProgress }) };
+  const { loaded: first, servers } = await loading!;
+  rules ??= freshRules(bundle.module, first.config);
+  const loaded = { ...first, config: await (await rules)() };
+  const links = replies === undefined ? await servers?.begin() : playReplies(replies);
+  const faults: FaultEvent[] = [];
+  const system = new ProgramsSystem(plan, { ...loaded, ...(links && { servers: links }) }, options);
+  const { world } = system;
+  const onFault = (...fault: FaultEvent['fault']): void =>
+    void faults.push({ at: world.now, fault });
+  const range = rangeOf(options.record?.trace);
+  const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
+  const earlyObservers = () => recorder?.observers() ?? [];
+  const observers = () => [{ onFault }];
+
+  const run = new Run(plan, { ...options, earlyObservers, observers }, () => system);
+  const ran = await drive(world, () => {
+    countStep();
+    return run.step();
+  }).finally(() => system.races?.stop());
+  runs += 1;
+  // Before the answer, since the process may end right after it.
+  ownCode?.scripts.save();
+  if ('project' in first) first.project?.code.scripts.save();
+  const isSampled =
+    plan.races === undefined && (runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0);
+  const isVerified = isSampled || (options.record?.choices && !isRecorded);
+  const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
+  const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
+  lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';
+  isLast ||= !world.sharedChanges.isUndone;
+
+  const recording = recorder?.recording(result) ?? null;
+  if (range === null || recording === null) return { result, faults, recording };
+  const trace = recording.events.slice(range.from, range.to).flatMap(linesOf);
+  return { result: { ...result, trace }, faults, recording: isRecorded ? recording : null };
+}
+
+function caveatsOf(
+  world: ProgramWorld,
+  { reason }: RunResult,
+): Pick<RunResult, 'limits' | 'sharedChanges'> {
+  // A limit begins with the name of a program, where a reason has that of its machine.
+  const isTold = (limit: string): boolean =>
+    reason?.includes(limit.slice(limit.indexOf(' '))) === true;
+  const limits = [...world.limits.keys()].filter((limit) => !isTold(limit));
+  const { names } = world.sharedChanges;
+  return {
+    ...(limits.length > 0 && { limits }),
+    ...(names.length > 0 && { sharedChanges: names }),
+  };
+}
+
+async function valueFor(request: Request): Promise<unknown> {
+  loading ??= load();
+  const { files, servers } = await loading;
+  if ('prepare' in request) return await servers?.prepare();
+  if ('changedSince' in request) {
+    const saved = readSaved(request.changedSince);
+    const changed = saved === undefined ? null : (files?.changedSince(saved) ?? null);
+    return changed && withProjectPaths(changed);
+  }
+  if (!('attachmentsOf' in request)) return await execute(request);
+
+  const { attachmentsOf: plan } = request;
+  if (JSON.stringify(plan) !== lastPlan) await execute({ plan, options: {}, isRecorded: false });
+  const saved = servers?.saved();
+  return {
+    ...(files && { [PROJECT_FILE]: encodeSaved(files.save()) }),
+    ...(saved && {
+      [SERVERS_FILE]: Buffer.from(`${JSON.stringify(saved.versions, null, 2)}\n`),
+      [REPLIES_FILE]: saved.replies,
+    }),
+  };
+}
+
+/** Formats an event like the lines of other traces. */
+function linesOf({ number, time, what, did }: RecordedEvent): readonly string[] {
+  const at = `#${number} t=${(time / 1e6).toFixed(6)}`;
+  const lines = new Set([what, ...did.map(({ line }) => line)]);
+  return [...lines].map((line) => `${at} ${line}`.trimEnd());
+}
+
+function answer(given: Answer | Progress): void {
+  port.postMessage(given);
+  notify(signal);
+}
+
+function fail(error: unknown): void {
+  if (error instanceof ServerError)
+    answer({ error: `${bundle.file}: ${error.message}`, isUsage: true });
+  else if (error instanceof UsageError) answer({ error: error.message, isUsage: true });
+  else answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+}
+
+port.on('message', (request: Request) => {
+  valueFor(request).then((value) => answer({ value, isLast }), fail);
+});

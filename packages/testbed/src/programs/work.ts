@@ -1,0 +1,59 @@
+/** Messages to and from the thread in which programs run. */
+import type { Observer, Plan, PlayOptions, Recording, RunResult } from 'seedraft/sim';
+import type { Bundle } from '#support/bundle';
+
+export interface Work {
+  readonly bundle: Pick<Bundle, 'file' | 'module'>;
+  /** Shared memory: 1 when an answer has been posted, then a count of the steps of all runs. */
+  readonly signal: Int32Array;
+}
+
+/** Wakes the thread that waits for an answer. */
+export function notify(signal: Int32Array): void {
+  Atomics.store(signal, 0, 1);
+  Atomics.notify(signal, 0);
+}
+
+export interface RunRequest {
+  readonly plan: Plan;
+  /** The options that can be sent to another thread. */
+  readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
+  readonly isRecorded: boolean;
+  readonly wantsProgress?: boolean;
+  /** Take the place of real servers. */
+  readonly replies?: Uint8Array | undefined;
+}
+
+export type Request =
+  | RunRequest
+  /** Sets real servers up, and asks for warnings about them. */
+  | { readonly prepare: true }
+  /** Asks for the further files of this plan's run folder. */
+  | { readonly attachmentsOf: Plan }
+  /** Asks for a file that differs from the one in this run folder. */
+  | { readonly changedSince: string };
+
+/** May come before the answer. */
+export interface Progress {
+  readonly progress: string;
+}
+
+/** The start or end of a fault, to be passed to observers. */
+export interface FaultEvent {
+  readonly at: number;
+  readonly fault: Parameters<NonNullable<Observer['onFault']>>;
+}
+
+export interface RunAnswer {
+  readonly result: RunResult;
+  readonly faults: readonly FaultEvent[];
+  readonly recording: Recording | null;
+}
+
+export type Answer =
+  | {
+      readonly value: unknown;
+      /** Set if a program has changed built-in objects for good, and the thread ends. */
+      readonly isLast: boolean;
+    }
+  | { readonly error: string; readonly isUsage?: boolean };

@@ -1,0 +1,70 @@
+/** Writes report.html, for `report`, and automatically for short failures. */
+
+import path from 'node:path';
+import type { RunOptions } from 'seedraft/sim';
+import { buildIdentity } from '#support/build-identity';
+import { UsageError } from '#support/exit-codes';
+import { replaceFile } from '#support/replace-file';
+import { commandLine, shownPath } from '#support/shell';
+import { writeProblem } from '#support/write-problem';
+import type { Report, ReportedRun } from '#viewer';
+import { pageOf, readTemplate } from './page.ts';
+import { recordRun, reportedRun, type ShownRun } from './record-run.ts';
+
+/** The name of the page in a run folder. */
+export const REPORT_FILE = 'report.html';
+
+/**
+ * Runs with up to this many events get a page automatically, which takes a fraction of a second;
+ * for a user's protocol, up to a second.
+ */
+const MAX_AUTO_REPORT_EVENTS = 8_000;
+
+export interface Written {
+  readonly bytes: number;
+  /** The report in the file, which may have been shortened. */
+  readonly report: Report;
+}
+
+/** Writes the page, replacing an existing file. Throws UsageError. */
+export function writeReport(file: string, runs: readonly ReportedRun[]): Written {
+  const template = readTemplate();
+  if (template === null) {
+    throw new UsageError('the report page has not been built yet: npm run build.');
+  }
+  const { html, report } = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
+  try {
+    replaceFile(file, html);
+  } catch (error) {
+    throw new UsageError(`${file} ${writeProblem(error)}.`);
+  }
+  return { bytes: Buffer.byteLength(html), report };
+}
+
+/**
+ * Writes the page of a failure to its folder. Returns its path, or the command that creates it if
+ * that would take long, or null if the template has not been built. Never throws, since an error
+ * here must not hide the failure.
+ */
+export function drawFailure(
+  folder: string,
+  runs: readonly ShownRun[],
+  events: number,
+  own: RunOptions['own'],
+  words: readonly string[],
+): string | null {
+  const later = commandLine('report', shownPath(folder), ...words);
+  if (readTemplate() === null) return null;
+  if (events > MAX_AUTO_REPORT_EVENTS) return later;
+  try {
+    const file = path.join(folder, REPORT_FILE);
+    const drawn = runs.map((run) =>
+      run.recording === undefined ? recordRun(run, own).run : reportedRun(run, run.recording),
+    );
+    writeReport(file, drawn);
+    return shownPath(file);
+  } catch {
+    // The command explains the error when it is run.
+    return later;
+  }
+}

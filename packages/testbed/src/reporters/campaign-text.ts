@@ -1,0 +1,192 @@
+/** The text that `fuzz` prints: progress, then each distinct failure, and the verdict. */
+
+import pc from 'picocolors';
+import { VACUITY_RUNS } from 'seedraft/sim';
+import { isSoloSeed, NO_SUCCESS } from '#simulator';
+import { sanitizeBlock, sanitizeLine } from '#support/escape';
+import { EXIT } from '#support/exit-codes';
+import { shellWord } from '#support/shell';
+import type { CampaignProgress } from '../campaign/campaign.ts';
+import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { isFoundBySearch, kindOf, type UnitResult } from '../campaign/unit.ts';
+import type { Vacuity } from '../campaign/vacuity.ts';
+import type { CampaignReport } from './campaign-report.ts';
+import { failureText } from './failure.ts';
+import { number, plural, wrap } from './layout.ts';
+import { caveatLines, outcomeLines } from './outcomes.ts';
+import { overviewLines } from './overview.ts';
+import { depthLines } from './search.ts';
+import { exercisedLines, untestedLines } from './untested.ts';
+
+const SECONDS_PER_YEAR = 31_557_600;
+const REASONS_SHOWN = 5;
+/** Number of failures that `--verbose` describes in full. */
+const FAILURES_IN_FULL = 3;
+
+/**
+ * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
+ * the number of runs that complete regardless of the time limit.
+ */
+export function campaignProgress(current: CampaignProgress, runs: number, least: number): string {
+  const { units, failed, wallSeconds } = current;
+  const atLeast = units < least ? ` of at least ${least}` : '';
+  const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
+  return `${wallSeconds.toFixed(0)} s: ${units}${of} runs, ${failed} failed`;
+}
+
+/** Tells how programs failed in their run without faults. */
+export function brokenText({ rule, sentence, outcomes = [] }: UnitResult): string {
+  const [first = ''] = (sentence ?? '').split('\n');
+  const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
+  const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
+  // Otherwise a limit of the simulator, or a mistake in the config, has ended the run.
+  const isOfService = rule !== null || sentence === NO_SUCCESS;
+  const heading = pc.yellow(
+    isOfService
+      ? 'The service does not work even without faults:'
+      : 'The service cannot be simulated even without faults:',
+  );
+  return [`${heading} ${what}`, ...outcomeLines(failing, false)].join('\n');
+}
+
+export function campaignText(report: CampaignReport, isVerbose: boolean): string {
+  const { exit, message } = report.verdict;
+  const verdict = `${exit === EXIT.pass ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(message)}`;
+  const { tally } = report.result;
+  const lines = [
+    ...(isVerbose ? verboseLines(report) : briefLines(report)),
+    ...(report.overview ? overviewLines(tally, report.overview, isVerbose) : []),
+    ...(report.failures.length === 0 ? depthLines(tally.exercised) : []),
+    isVerbose ? `${verdict} (exit ${exit})` : `${verdict}; ${briefCounts(report)}`,
+    ...caveatLines(tally.caveats),
+  ];
+  return wrap(lines.join('\n'));
+}
+
+function briefLines(report: CampaignReport): string[] {
+  const { failures, vacuity, verdict } = report;
+  const blocks = distinct(failures).map(([{ unit, ...detail }, ...others]) => {
+    return `${failureText({ ...unit, ...detail, others: others.length }, false)}\n`;
+  });
+
+  // A limit of the simulator is worth a line, however few runs met it.
+  const hasUndecided = verdict.exit === EXIT.inconclusive || report.result.withoutFaults;
+  return [
+    ...blocks,
+    ...operationLines(report, false),
+    ...(hasUndecided ? undecidedLines(report) : []),
+    ...(verdict.exit === EXIT.vacuity && vacuity.isEnforced ? vacuityLines(vacuity) : []),
+    ...untestedLines(failures.length > 0 ? [] : report.result.tally.untested, false),
+  ];
+}
+
+function operationLines({ result }: CampaignReport, isVerbose: boolean): string[] {
+  const lines = outcomeLines(result.tally.outcomes, isVerbose);
+  return lines.length === 0 ? [] : ['Operations:', ...lines];
+}
+
+function briefCounts(report: CampaignReport): string {
+  const { units, inconclusive } = report.result.tally;
+  if (units === 0 && report.failures.some(({ unit }) => isSoloSeed(unit.seed))) {
+    return 'found without a cluster, before the first seed';
+  }
+  const { search } = report.result.tally.exercised;
+  if (search && report.failures.length === 1 && isFoundBySearch(report.failures[0]!.unit))
+    return `found without a cluster, after ${plural(search.operations, 'operation')}`;
+  const undecided = inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`;
+  const { isOpenEnded, scenarios } = report;
+  const each =
+    isOpenEnded && scenarios > 1
+      ? `: ${plural(units / scenarios, 'seed')} of each of ${scenarios} scenarios`
+      : '';
+  return `${plural(units, 'run')}${undecided}${each}, ${seedsText(report)}`;
+}
+
+type Group = [DetailedFailure, ...DetailedFailure[]];
+
+/** Groups the failures by their likely mistake. One mistake may break several rules. */
+function distinct(failures: readonly DetailedFailure[]): Group[] {
+  const causes = new Map<string, string>();
+  const groups = new Map<string, Group>();
+  for (const failure of failures) {
+    const kind = kindOf(failure.unit);
+    const cause = causes.get(kind) ?? failure.diagnosis?.kind ?? kind;
+    causes.set(kind, cause);
+    if (groups.has(cause)) groups.get(cause)!.push(failure);
+    else groups.set(cause, [failure]);
+  }
+  return [...groups.values()];
+}
+
+function verboseLines(report: CampaignReport): string[] {
+  const { result, failures, vacuity, scenarios } = report;
+  return [
+    ...failures.map(failureLines),
+    `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${seedsText(report)}`,
+    ...statisticsLines(result, failures.length),
+    ...operationLines(report, true),
+    ...undecidedLines(report),
+    ...vacuityLines(vacuity),
+    ...exercisedLines(result.tally.exercised),
+    ...untestedLines(report.result.tally.untested, true),
+    ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
+  ];
+}
+
+/** The first failures are described in full, the others in one line each. */
+function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
+  if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail }, true)}\n`;
+  const { rule, check, verdict, scenario, seed } = unit;
+  return `${pc.red('also failed:')} ${sanitizeLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
+}
+
+function seedsText(report: CampaignReport): string {
+  const { seeds, missing } = report;
+  const flags = (['learn', 'steer', 'root'] as const).map((flag) =>
+    report[flag] ? `--${flag} ${shellWord(report[flag])} ` : '',
+  );
+  const range = seeds === null ? 'no complete seed' : `${flags.join('')}--seeds ${seeds}`;
+  const left = missing === null ? '' : ` (not reached: --seeds ${missing})`;
+  return range + left;
+}
+
+function statisticsLines(result: CampaignReport['result'], failed: number): string[] {
+  const { tally, wallSeconds, workers } = result;
+  const share = ((100 * tally.inconclusive) / Math.max(1, tally.units)).toFixed(1);
+  const perSecond = tally.events / Math.max(wallSeconds, 1e-3);
+  const seconds = Math.round(tally.simulatedMicros / 1e6);
+  const years = tally.simulatedMicros / 1e6 / SECONDS_PER_YEAR;
+  const inYears = years < 0.01 ? '' : ` (${years.toFixed(2)} years)`;
+  return [
+    `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,
+    `${plural(tally.events, 'event')}, ${number(perSecond)} a second on ${plural(workers, 'worker')}; ` +
+      `${plural(seconds, 'simulated second')}${inYears} in ${wallSeconds.toFixed(1)} s; ${plural(tally.acknowledged, 'acknowledged operation')}`,
+  ];
+}
+
+function vacuityLines({ isEnforced, gaps, runs, remedy }: Vacuity): string[] {
+  if (isEnforced) {
+    const lines = gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
+    if (remedy === undefined) return lines;
+    return [
+      ...lines,
+      'If these faults cannot occur in your protocol, give defineProtocol:',
+      `  ${sanitizeLine(remedy)}`,
+    ];
+  }
+  if (gaps.length === 0) return [];
+  return [
+    `${plural(gaps.length, 'kind')} of faults, rules and messages did not occur; all must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
+  ];
+}
+
+function undecidedLines({ lineOf, result: { tally } }: CampaignReport): string[] {
+  const reasons = Object.entries(tally.reasons).sort(([, a], [, b]) => b - a);
+  const lines = reasons.slice(0, REASONS_SHOWN).map(([reason, count]) => {
+    const example = tally.undecided.find((undecided) => undecided.reason === reason);
+    const line = example === undefined ? '' : ` (${lineOf(example)})`;
+    return `inconclusive, ${count}x: ${sanitizeLine(reason)}${line}`;
+  });
+  const more = reasons.length - lines.length;
+  return more > 0 ? [...lines, `inconclusive for ${plural(more, 'other reason')} (--json)`] : lines;
+}

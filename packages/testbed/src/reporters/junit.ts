@@ -1,0 +1,103 @@
+/**
+ * Reports a campaign as JUnit XML for CI systems: a test suite for each scenario, with one test for
+ * all runs that passed, one for each failure, and a skipped one for inconclusive runs. Results of
+ * the whole campaign have a suite of their own, with a skipped test for each untested part.
+ */
+import { stripVTControlCharacters } from 'node:util';
+import { create, type XMLElement } from 'xmlbuilder';
+import { EXIT } from '#support/exit-codes';
+import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import type { ScenarioCounts } from '../campaign/tally.ts';
+import type { CampaignReport } from './campaign-report.ts';
+import { failureText } from './failure.ts';
+import { wrap } from './layout.ts';
+import { untestedText } from './untested.ts';
+
+/** Exit codes with which a campaign can fail although no single run failed. */
+const CAMPAIGN_FAILURES = [
+  EXIT.inconclusive,
+  EXIT.vacuity,
+  EXIT.interrupted,
+  EXIT.nondeterminism,
+] as const;
+
+export function testSuites(): XMLElement {
+  const options = { invalidCharReplacement: '\uFFFD' };
+  return create('testsuites', { encoding: 'UTF-8' }, {}, options).att({ name: 'seedraft' });
+}
+
+export function junitXml(report: CampaignReport): string {
+  const { result, failures } = report;
+  const names = new Set([
+    ...Object.keys(result.tally.scenarios),
+    ...failures.map(({ unit }) => unit.scenario),
+  ]);
+  const root = testSuites().att({ time: result.wallSeconds.toFixed(3) });
+  for (const name of [...names].sort()) {
+    const failed = failures.filter(({ unit }) => unit.scenario === name);
+    addScenarioSuite(root, name, result.tally.scenarios[name], failed, report.seeds);
+  }
+  addCampaignSuite(root, report);
+  return `${root.end({ pretty: true })}\n`;
+}
+
+function addScenarioSuite(
+  root: XMLElement,
+  name: string,
+  counts: ScenarioCounts = { runs: 0, inconclusive: 0, simulatedMicros: 0 },
+  failed: readonly DetailedFailure[],
+  seeds: string | null,
+): void {
+  const counted = Math.min(failed.length, counts.runs);
+  const passed = counts.runs - counts.inconclusive - counted;
+  const skipped = counts.inconclusive > 0 ? 1 : 0;
+  const tests = (passed > 0 ? 1 : 0) + skipped + failed.length;
+  const node = root.ele('testsuite', { name, tests, failures: failed.length, errors: 0, skipped });
+
+  const test = (title: string): XMLElement =>
+    node.ele('testcase', { classname: `seedraft.${name}`, name: title });
+  if (passed > 0) test(`seeds ${seeds}: ${passed} of ${counts.runs} runs passed`);
+  if (skipped > 0) {
+    const message = `${counts.inconclusive} runs were inconclusive`;
+    test(`seeds ${seeds}: ${counts.inconclusive} inconclusive`).ele('skipped', { message });
+  }
+  for (const failure of failed) {
+    const { unit } = failure;
+    const type = unit.rule ?? unit.verdict;
+    const message = `${type}: ${unit.sentence ?? 'no reason was given'}`;
+    const text = stripVTControlCharacters(
+      wrap(failureText({ ...unit, ...failure }, true), Infinity),
+    );
+    test(`seed ${unit.seed}`).ele('failure', { type, message }, text);
+  }
+}
+
+/** Adds a suite for the campaign itself. Without it, a campaign-level failure would look green. */
+function addCampaignSuite(
+  root: XMLElement,
+  { verdict, failures, vacuity, result }: CampaignReport,
+): void {
+  const hasFailed =
+    CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
+  const { untested } = result.tally;
+  const node = root.ele('testsuite', {
+    name: 'campaign',
+    tests: 1 + untested.length,
+    failures: hasFailed ? 1 : 0,
+    errors: 0,
+    skipped: untested.length,
+  });
+  const test = node.ele('testcase', {
+    classname: 'seedraft.campaign',
+    name: `campaign hash ${result.tally.hash}`,
+  });
+  for (const part of untested) {
+    node
+      .ele('testcase', { classname: 'seedraft.campaign', name: untestedText(part) })
+      .ele('skipped', { message: part.sentence });
+  }
+  if (!hasFailed) return;
+  const gaps = vacuity.isEnforced ? vacuity.gaps : [];
+  const text = [...gaps, ...untested.map(untestedText)].join('\n');
+  test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
+}

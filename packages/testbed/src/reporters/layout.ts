@@ -1,0 +1,128 @@
+/** Fits text to the width of the terminal. Output to a file or a pipe is not wrapped. */
+import { stripVTControlCharacters } from 'node:util';
+import pc from 'picocolors';
+import { commandLine } from '#support/shell';
+
+const MIN_WIDTH = 30;
+
+/** The columns of the terminal, else those of `COLUMNS`, else `fallback`. */
+export function terminalWidth(
+  stream: NodeJS.WriteStream = process.stdout,
+  fallback = Infinity,
+): number {
+  const columns = (stream.isTTY && stream.columns) || Number(process.env.COLUMNS);
+  return columns > 0 ? Math.max(MIN_WIDTH, columns) : fallback;
+}
+
+/** The columns that a text takes: colours take none, and East Asian characters and emoji two. */
+export function widthOf(text: string): number {
+  const plain = stripVTControlCharacters(text);
+  return [...plain].length + (plain.match(WIDE)?.length ?? 0);
+}
+
+const WIDE =
+  /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\uff01-\uff60]/gu;
+
+/**
+ * Wraps each line between words. Its continuations are indented by `hang` more than itself. A
+ * command of seedraft at the end of a line still works when it is copied.
+ */
+export function wrap(text: string, width = terminalWidth(), hang = 2): string {
+  return text
+    .split('\n')
+    .flatMap((line) => wrapLine(line, width, hang))
+    .join('\n');
+}
+
+/** Users' texts are escaped before they are wrapped, so none of them can hold this character. */
+const NO_WRAP = '\0';
+
+/** Marks source code, which `wrap` must leave whole so that it can be copied. */
+export const unwrapped = (code: string): string => code.replace(/^/gm, NO_WRAP);
+
+function wrapLine(line: string, width: number, hang: number): string[] {
+  if (line.startsWith(NO_WRAP)) return [line.slice(NO_WRAP.length)];
+  if (widthOf(line) <= width) return [line];
+  const indent = ' '.repeat(Math.min(line.search(/\S|$/) + hang, width / 2));
+  const at = line.search(new RegExp(`(?<=^ *|: +)${escapeRegExp(commandLine())} `));
+  if (at < 0) return wrapWords(line, width, indent);
+
+  const [before, command] = [line.slice(0, at), line.slice(at)];
+  if (before.trim() === '') return wrapCommand(command, width, before);
+  return [...wrapWords(before.trimEnd(), width, indent), ...wrapCommand(command, width, indent)];
+}
+
+const escapeRegExp = (text: string): string => text.replaceAll(/[^\w ]/g, '\\$&');
+
+function wrapWords(text: string, width: number, indent: string): string[] {
+  const lines: string[] = [];
+  let line = '';
+  for (const [, gap = '', word = ''] of text.matchAll(/( *)([^ ]+)/g)) {
+    for (const [at, piece] of piecesOf(word, width - indent.length).entries()) {
+      const longer = line + (at === 0 ? gap : '') + piece;
+      const isFull = line !== '' && widthOf(longer) > width;
+      if (isFull) lines.push(line);
+      line = isFull ? indent + piece : longer;
+    }
+  }
+  return [...lines, line];
+}
+
+/**
+ * Splits a word that no line can hold: after commas and slashes, or else anywhere. No piece begins
+ * with a colon, which a CI runner could take for a command.
+ */
+function piecesOf(word: string, width: number): string[] {
+  if (widthOf(word) <= width) return [word];
+  return word
+    .split(/(?<=[,/])(?!:)/)
+    .flatMap((piece) => (widthOf(piece) <= width ? [piece] : (piece.match(CHARACTERS) ?? [])));
+}
+
+const CHARACTERS = new RegExp(`(?:${String.fromCharCode(27)}\\[[0-9;]*m|.):*`, 'gsu');
+
+/** A word of a shell, which may have quoted blanks. */
+const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|[^ ])+/g;
+
+/** Continues a command with backslashes. A word that is too long stays whole. */
+function wrapCommand(command: string, width: number, indent: string): string[] {
+  if (widthOf(indent + command) <= width) return [indent + command];
+  const lines: string[] = [];
+  for (const word of command.match(SHELL_WORD) ?? []) {
+    const last = lines.at(-1);
+    if (last === undefined) lines.push(indent + word);
+    else if (widthOf(`${last} ${word} \\`) <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(`${indent}  ${word}`);
+  }
+  return lines.map((line, at) => (at === lines.length - 1 ? line : `${line} \\`));
+}
+
+/**
+ * Removes the backticks around code, and colours it. They stay if the text would otherwise become a
+ * command for a CI runner (escape.ts).
+ */
+export function withCode(text: string): string {
+  if (/(^|\s)::|##\[/.test(text.replaceAll(CODE, '$1'))) return text;
+  return text.replaceAll(CODE, (_, code: string) => pc.cyan(code));
+}
+
+const CODE = /`([^`]+)`/g;
+
+/** Formats a count as `12,345`. */
+export const number = (count: number): string => Math.round(count).toLocaleString('en');
+
+export const plural = (count: number, word: string): string =>
+  `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
+
+const NAMES_SHOWN = 5;
+
+/** Adds up the counts of each name, and returns text like `9 crash, 4 pause, 2 others`. */
+export function mostFrequent(counts: readonly (readonly [name: string, count: number])[]): string {
+  const sums = new Map<string, number>();
+  for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count);
+  const sorted = [...sums].sort(([, one], [, other]) => other - one);
+  const shown = sorted.splice(0, NAMES_SHOWN);
+  const rest = sorted.reduce((sum, [, count]) => sum + count, 0);
+  const parts = shown.map(([name, count]) => `${number(count)} ${name}`);
+  return [...parts, ...(rest > 0 ? [plural(rest, 'other')] : [])].join(', ');
+}

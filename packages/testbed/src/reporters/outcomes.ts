@@ -1,0 +1,71 @@
+/** How the operations of programs ended, and what was not simulated. */
+import pc from 'picocolors';
+import type { RunResult } from 'seedraft/sim';
+import type { OperationOutcomes } from '#simulator';
+import { sanitizeLine } from '#support/escape';
+import { number, plural } from './layout.ts';
+
+const OPERATIONS_SHOWN = 4;
+const ERRORS_SHOWN = 6;
+const CAVEATS_SHOWN = 5;
+const WARNINGS_SHOWN = 12;
+
+/**
+ * `pay: 12 ok, 3 failed (3x fetch failed)`. Several errors get a line each, since the rare ones
+ * tell most.
+ */
+export function linesOfOutcome(
+  { operation, ok, failed, open, errors }: OperationOutcomes,
+  isVerbose = false,
+): string[] {
+  const texts = errors.map(({ count, message }) => `${number(count)}x ${message}`);
+  const counts = [
+    ok === 0 ? 'never succeeded' : `${number(ok)} ok`,
+    ...(failed > 0
+      ? [`${number(failed)} failed${texts.length === 1 ? ` (${texts[0]})` : ''}`]
+      : []),
+    ...(open > 0 ? [`${number(open)} unfinished`] : []),
+  ];
+  const listed = texts.length === 1 ? [] : texts;
+  const isShortened = !isVerbose && listed.length > ERRORS_SHOWN;
+  const shown = isShortened
+    ? [
+        ...listed.slice(0, ERRORS_SHOWN - 1),
+        `and ${listed.length - ERRORS_SHOWN + 1} other errors (--verbose)`,
+      ]
+    : listed;
+  return [
+    sanitizeLine(`${operation}: ${counts.join(', ')}`),
+    ...shown.map((text) => `  ${sanitizeLine(text)}`),
+  ];
+}
+
+/** The operations that succeed least often come first. */
+export function outcomeLines(outcomes: readonly OperationOutcomes[], isVerbose: boolean): string[] {
+  const share = ({ ok, failed, open }: OperationOutcomes): number => ok / (ok + failed + open);
+  const sorted = outcomes.toSorted((one, other) => share(one) - share(other));
+  const shown = isVerbose ? sorted : sorted.slice(0, OPERATIONS_SHOWN);
+  const lines = shown.flatMap((one) =>
+    linesOfOutcome(one, isVerbose).map((line) => (one.ok === 0 ? pc.yellow(line) : line)),
+  );
+  const more = sorted.length - shown.length;
+  if (more > 0) lines.push(`and ${plural(more, 'other operation')} (--verbose)`);
+  return lines.map((line) => `  ${line}`);
+}
+
+/** Tells where a run may differ from one on real hosts, whatever its verdict. */
+export function caveatLines({
+  limits = [],
+  sharedChanges = [],
+  warnings = [],
+}: Pick<RunResult, 'limits' | 'sharedChanges' | 'warnings'>): string[] {
+  const shortened = (all: readonly string[], most = CAVEATS_SHOWN): string[] =>
+    all.length <= most ? [...all] : [...all.slice(0, most), `${all.length - most} more (--json)`];
+  const changes = `programs changed built-in objects, which all hosts of a run share: ${shortened(sharedChanges).join(', ')}`;
+  const texts = [
+    ...shortened(limits),
+    ...shortened(warnings, WARNINGS_SHOWN),
+    ...(sharedChanges.length > 0 ? [changes] : []),
+  ];
+  return texts.map((text) => `${pc.yellow('note:')} ${sanitizeLine(text)}`);
+}

@@ -1,0 +1,102 @@
+/** The output of `run` and `replay`. */
+
+import pc from 'picocolors';
+import type { Plan, RunResult } from 'seedraft/sim';
+import { sanitizeBlock, sanitizeLine } from '#support/escape';
+import { shellWord } from '#support/shell';
+import type { JudgedResult } from '../campaign/untested.ts';
+import { checkJson } from '../rules.ts';
+import { type FailureReport, failureText } from './failure.ts';
+import { plural, wrap } from './layout.ts';
+import { caveatLines, outcomeLines } from './outcomes.ts';
+import { depthLines, testToKeep } from './search.ts';
+import { exercisedLines, untestedLines } from './untested.ts';
+
+export interface RunReport
+  extends Pick<FailureReport, 'story' | 'folder' | 'replay' | 'picture' | 'note' | 'diagnosis'> {
+  readonly plan: Plan;
+  /** Name of the tested system. */
+  readonly subject: string;
+  /** A replay has no scenario, and so does not know what was left untested. */
+  readonly result: RunResult & Partial<JudgedResult>;
+  /** The run passed, but `--fail-on-untested` makes it a failure. */
+  readonly isIncomplete?: boolean;
+}
+
+/** Returns the JSON object of a run, including the trace if it was requested. */
+export function runJson({
+  plan,
+  result,
+  folder,
+  replay,
+  picture = null,
+  note = null,
+  diagnosis,
+  subject,
+}: RunReport): Record<string, unknown> {
+  const {
+    choices: _c,
+    history: _h,
+    checkpoints: _p,
+    subject: _s,
+    summary: _m,
+    impossible: _i,
+    ...rest
+  } = result;
+  return {
+    scenario: plan.scenario,
+    seed: plan.seed,
+    ...rest,
+    ...checkJson(result),
+    folder,
+    replay,
+    picture,
+    note,
+    ...(diagnosis?.test && { test: testToKeep(diagnosis, subject) }),
+  };
+}
+
+export function runText(report: RunReport, isVerbose: boolean): string {
+  const { plan, result, ...rest } = report;
+  const trace = (result.trace ?? []).map((line) => `${sanitizeLine(line)}\n`).join('');
+  const sentence = result.sentence ?? result.reason;
+  const { scenario, seed } = plan;
+  const text =
+    result.verdict === 'pass'
+      ? passText(report, isVerbose)
+      : failureText(
+          {
+            ...result,
+            ...rest,
+            sentence,
+            scenario,
+            seed,
+            test: testToKeep(report.diagnosis, report.subject),
+          },
+          isVerbose,
+        );
+  return wrap([trace + text, ...caveatLines(result)].join('\n'));
+}
+
+function passText(report: RunReport, isVerbose: boolean): string {
+  const { plan, subject, result, folder, isIncomplete } = report;
+  const { events, simulatedMicros, operations, rules, sentence, hash } = result;
+  const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
+  const counts = [
+    `${events} events`,
+    `${(simulatedMicros / 1e6).toFixed(1)} simulated seconds`,
+    `${operations.acknowledged} acknowledged operations`,
+    ...(isVerbose ? [plural(checks, 'rule check')] : []),
+  ];
+  return [
+    `${isIncomplete ? pc.red('FAIL') : pc.green('PASS')} ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}`,
+    ...depthLines(result).map((line) => `  ${line}`),
+    ...((sentence === null && !result.search) || isVerbose ? [`  ${counts.join(', ')}`] : []),
+    ...outcomeLines(result.outcomes ?? [], isVerbose),
+    ...(sentence === null ? [] : [`  ${sanitizeBlock(sentence)}`]),
+    ...(isVerbose ? exercisedLines(result).map((line) => `  ${line}`) : []),
+    ...untestedLines(result.untested ?? [], isVerbose),
+    ...(isVerbose ? [`hash ${hash}`] : []),
+    ...(folder === null ? [] : [`run folder ${shellWord(folder)}`]),
+  ].join('\n');
+}

@@ -1,0 +1,69 @@
+/** What is printed about the search without a cluster: its depth, and the test of a finding. */
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Diagnosis } from 'seedraft/sim';
+import { sanitizeLine } from '#support/escape';
+import { foldersUp } from '#support/package-manager';
+import type { Exercised } from '../campaign/untested.ts';
+import { quoted } from '../machine/findings/test-source.ts';
+import { number, plural } from './layout.ts';
+
+export function depthLines({ search, handlers = [] }: Exercised): string[] {
+  if (search === undefined) return [];
+  const { operations, outcomes, steps, rows } = search;
+  const commands = handlers.filter(({ kind }) => kind === 'command');
+  const accepted = commands
+    .filter((one) => one.accepted > 0)
+    .sort((one, other) => one.accepted - other.accepted);
+  const [rarest] = accepted.length > 1 ? accepted : [];
+  const least = rarest
+    ? `, least often ${sanitizeLine(rarest.name)} (${plural(rarest.accepted, 'time')})`
+    : '';
+  return [
+    `searched ${plural(operations, 'operation')} without a cluster: ${plural(outcomes, 'distinct outcome')}, sequences of up to ${plural(steps, 'change')}, tables of up to ${plural(rows, 'row')}`,
+    `${number(accepted.length)} of ${plural(commands.length, 'command')} succeeded${least}`,
+  ];
+}
+
+/** Returns the specifier with which a module in `folder` imports `file`. */
+export function importPath(folder: string, file: string): string {
+  const relative = path.relative(folder, file).replaceAll(path.sep, '/');
+  return /^\.\.?\//.test(relative) ? relative : `./${relative}`;
+}
+
+/** The test framework that the project has, or else Node's own. */
+function frameworkOfProject(): string {
+  for (const folder of foldersUp()) {
+    const file = path.join(folder, 'package.json');
+    const [, name] =
+      (existsSync(file) && /"(vitest|jest)"\s*:/.exec(readFileSync(file, 'utf8'))) || [];
+    if (name !== undefined) return name === 'jest' ? '@jest/globals' : name;
+  }
+  return 'node:test';
+}
+
+type Test = NonNullable<Diagnosis['test']>;
+
+export const testLines = ({ name, body }: Test): string[] => [
+  `test(${quoted(name)}, () => {`,
+  ...body.map((line) => `  ${line}`),
+  '});',
+];
+
+/** A whole test file. `config` is the specifier of the config or the definition. */
+export function testFile(test: Test, config: string, framework = frameworkOfProject()): string {
+  return [
+    `import { test } from '${framework}';`,
+    "import { RejectedError, testMachine } from 'seedraft';",
+    `import config from ${quoted(config)};`,
+    '',
+    ...testLines(test),
+    '',
+  ].join('\n');
+}
+
+/** The test file for the working directory, if the failure has one. */
+export const testToKeep = (
+  diagnosis: Pick<Diagnosis, 'test'> | undefined,
+  config: string,
+): string | null => (diagnosis?.test ? testFile(diagnosis.test, importPath('.', config)) : null);

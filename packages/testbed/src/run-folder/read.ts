@@ -1,0 +1,251 @@
+/**
+ * Reads run folders. A replay needs exactly the build that recorded the run; running its plan again
+ * does not. Incomplete or edited folders are refused.
+ */
+import { existsSync, statSync } from 'node:fs';
+import path from 'node:path';
+import type { Plan } from 'seedraft/sim';
+import { type BuildIdentity, buildIdentity } from '#support/build-identity';
+import type { Bundle } from '#support/bundle';
+import { UsageError } from '#support/exit-codes';
+import { readInput } from '#support/read-input';
+import { markedEncoding } from '#support/read-text';
+import { commandLine, shellWord } from '#support/shell';
+import { readPlan } from './plan-file.ts';
+import {
+  CHOICE_BYTES,
+  CONFIG_FILE,
+  checksumOf,
+  RECORD_FILE,
+  REPLIES_FILE,
+  RUN_FILES,
+  RUN_FOLDER_FORMAT,
+  type RunFile,
+  type RunRecord,
+  sha256,
+} from './record.ts';
+
+/** The contents of a folder for running its plan again. */
+export interface RecordedRun {
+  readonly record: RunRecord;
+  readonly plan: Plan;
+  /** Describes the build that recorded it, or null if this build did. */
+  readonly otherBuild: string | null;
+}
+
+/** A recorded run: its metadata, its plan and its events. */
+export interface RunFolder {
+  readonly record: RunRecord;
+  readonly plan: Plan;
+  readonly choices: Uint8Array;
+}
+
+const MAX_MEBIBYTES = 512;
+
+type ConfigHere = Pick<Bundle, 'file' | 'hash' | 'attachments'> | null;
+
+/**
+ * Reads a run folder for a replay. Throws UsageError if a file is missing or changed, or if another
+ * build or config recorded the run.
+ */
+export function readRunFolder(folder: string, config: ConfigHere = null): RunFolder {
+  const fields = readFields(folder);
+  assertSameBuild(folder, fields);
+  const record = verifiedRecord(folder, fields);
+  assertSameConfig(folder, record, config);
+  assertSameNode(folder, record);
+  const parts = readParts(folder, record);
+  useReplies(folder, record, parts.plan, config);
+  return { record, ...parts };
+}
+
+/**
+ * Reads a run folder for running its plan again, whichever build recorded it. If another build did,
+ * the config may have changed too. Throws UsageError.
+ */
+export function readRecordedRun(folder: string, config: ConfigHere = null): RecordedRun {
+  const fields = readFields(folder);
+  const record = verifiedRecord(folder, fields);
+  const otherBuild = describeOtherBuild(fields);
+  if (otherBuild === null) assertSameConfig(folder, record, config);
+  const { plan } = readParts(folder, record);
+  // Another build would ask the servers something else.
+  if (otherBuild === null) useReplies(folder, record, plan, config);
+  return { record, plan, otherBuild };
+}
+
+function useReplies(folder: string, record: RunRecord, plan: Plan, config: ConfigHere): void {
+  if (record.files[REPLIES_FILE] === undefined) return;
+  config?.attachments?.useReplies(plan, verifiedPart(folder, REPLIES_FILE, record));
+}
+
+function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 'choices'> {
+  const parts = Object.fromEntries(
+    RUN_FILES.map((file) => [file, verifiedPart(folder, file, record)]),
+  ) as Record<RunFile, Buffer>;
+  const choices = new Uint8Array(parts['choices.bin']);
+  if (choices.length !== record.events * CHOICE_BYTES) {
+    const events = choices.length / CHOICE_BYTES;
+    throw refusal(folder, 'choices.bin', `holds ${events} events, but ${record.events} were run`);
+  }
+
+  const value = parseJson(folder, 'plan.json', parts['plan.json']);
+  const read = readPlan(value);
+  if (!read.ok) throw refusal(folder, 'plan.json', `is not a plan: ${read.problem}`);
+  return { plan: read.plan, choices };
+}
+
+function refusal(folder: string, file: string, problem: string): UsageError {
+  return new UsageError(`${path.join(folder, file)} ${problem}.`);
+}
+
+function readPart(folder: string, file: string): Buffer {
+  const at = path.join(folder, file);
+  if (existsSync(at)) return readInput(at, MAX_MEBIBYTES);
+  throw refusal(
+    folder,
+    file,
+    'is missing: the run folder is incomplete. Copy the folder again, or run its scenario and seed afresh',
+  );
+}
+
+function verifiedPart(folder: string, file: string, record: RunRecord): Buffer {
+  const bytes = readPart(folder, file);
+  if (sha256(bytes) === record.files[file]) return bytes;
+  if (!file.endsWith('.bin')) {
+    const text = Buffer.from(normalizeText(bytes));
+    if (sha256(text) === record.files[file]) return text;
+  }
+  throw refusal(
+    folder,
+    file,
+    `(${bytes.length} bytes) does not match the checksum in ${RECORD_FILE}: it is truncated or was edited`,
+  );
+}
+
+/** Undoes changes of encoding and line endings, which Git and editors may have made. */
+function normalizeText(bytes: Buffer): string {
+  const text = new TextDecoder(markedEncoding(bytes)).decode(bytes);
+  return text.replaceAll(/\r\n?/g, '\n').replace(/\n*$/, '\n');
+}
+
+function parseJson(folder: string, file: string, bytes: Buffer): unknown {
+  try {
+    return JSON.parse(normalizeText(bytes));
+  } catch (error) {
+    const why = (error as Error).message;
+    throw refusal(folder, file, `is not JSON (${why}): it is truncated or was edited`);
+  }
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const textOf = (value: unknown): string | null =>
+  typeof value === 'string' && value !== '' ? value : null;
+
+type RecordFields = Fields & { readonly format: number; readonly identity: Fields };
+
+function readFields(folder: string): RecordFields {
+  if (!existsSync(folder)) throw new UsageError(`${folder} does not exist.`);
+  if (!statSync(folder).isDirectory()) {
+    throw new UsageError(`${folder} is a file; name the run folder.`);
+  }
+  const value = parseJson(folder, RECORD_FILE, readPart(folder, RECORD_FILE));
+  if (!isFields(value) || typeof value.format !== 'number' || !isFields(value.identity)) {
+    throw refusal(folder, RECORD_FILE, 'is not the record of a run');
+  }
+  return value as RecordFields;
+}
+
+function verifiedRecord(folder: string, fields: RecordFields): RunRecord {
+  if (fields.format !== RUN_FOLDER_FORMAT) throw new UsageError(versionMismatch(folder, fields));
+  const { checksum, ...record } = fields;
+  if (checksum !== checksumOf(record)) {
+    throw refusal(folder, RECORD_FILE, 'does not match its own checksum: it was edited');
+  }
+  // The checksum is right, so the other fields are valid too.
+  return record as unknown as RunRecord;
+}
+
+/** Describes the build that recorded a run. Returns null if this build did. */
+function describeOtherBuild({ identity }: RecordFields): string | null {
+  const here = buildIdentity();
+  const version = textOf(identity.version);
+  if (version === null) return 'an unknown version of seedraft';
+  if (version !== here.version) return `seedraft ${version}`;
+  if (identity.build === here.build) return null;
+  const code = textOf(identity.build) ?? 'unknown';
+  return `another build of seedraft ${version} (code ${code}, here ${here.build})`;
+}
+
+function assertSameBuild(folder: string, record: RecordFields): void {
+  const here = buildIdentity();
+  const { identity } = record;
+  if (record.format !== RUN_FOLDER_FORMAT || textOf(identity.version) !== here.version) {
+    throw new UsageError(versionMismatch(folder, record));
+  }
+
+  const other = describeOtherBuild(record);
+  if (other === null) return;
+  const advice = reproductionAdvice(folder, record, textOf(identity.commit), here);
+  throw new UsageError(`${folder} was recorded by ${other}. ${advice}`);
+}
+
+function versionMismatch(folder: string, record: RecordFields): string {
+  const version = textOf(record.identity.version) ?? 'VERSION';
+  return (
+    `${folder} was recorded by ${describeOtherBuild(record)} (folder format ${record.format}); this is ${buildIdentity().version} ` +
+    `(format ${RUN_FOLDER_FORMAT}). Install seedraft ${version}, then replay it: ${commandLine('replay', folder)}`
+  );
+}
+
+function assertSameConfig(folder: string, record: RunRecord, here: ConfigHere): void {
+  const { config = null } = record;
+  if (config === null) return;
+  const isSame = config === here?.hash;
+  const changed = isSame ? (here.attachments?.changedSince(folder) ?? null) : null;
+  if (isSame && changed === null) return;
+
+  const now = here === null ? 'there is none here' : `${here.file} has ${here.hash}`;
+  const other = isSame ? `version of ${changed}` : `seedraft.config (hash ${config}; ${now})`;
+  const kept = path.join(folder, CONFIG_FILE);
+  throw new UsageError(
+    `${folder} was recorded with another ${other}. ` +
+      `Replay it with the recorded one: ${commandLine('replay', folder, '--config', kept)}`,
+  );
+}
+
+/** Programs use much of Node itself, which differs between versions. */
+function assertSameNode(folder: string, { node }: RunRecord): void {
+  if (node === undefined || node === process.version) return;
+  const command = commandLine('replay', folder).replace(/^npx /, '');
+  throw new UsageError(
+    `${folder} was recorded with Node ${node}, and this is ${process.version}. ` +
+      `Replay it with: npx --yes --package node@${node.slice(1)} -- ${command}`,
+  );
+}
+
+/** Tells the user how to reproduce a run that another build recorded. */
+function reproductionAdvice(
+  folder: string,
+  record: Fields,
+  commit: string | null,
+  here: BuildIdentity,
+): string {
+  const source = textOf(record.source);
+  const seed = textOf(record.seed);
+  const afresh =
+    source === null || seed === null
+      ? 'run its scenario and seed afresh'
+      : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed)}`;
+
+  if (commit === null || commit.endsWith('+')) {
+    return `It was recorded from files that were not committed: ${afresh}`;
+  }
+  if (commit === here.commit)
+    return `Both come from commit ${commit}: build again (npm run build), or ${afresh}`;
+  return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${shellWord(folder)}`;
+}

@@ -1,0 +1,143 @@
+/**
+ * Parses scenario files (YAML, which includes JSON), and reports problems with line and column.
+ * Never throws, whatever the file contains.
+ */
+import { faultNamed, formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
+import {
+  type Document,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  type Pair,
+  parseDocument,
+} from 'yaml';
+import { commandLine } from '#support/shell';
+import { yamlProblem } from '#support/yaml-problem';
+import { readPlan } from './run-folder/plan-file.ts';
+
+export interface FileProblem {
+  /** 1-based. */
+  readonly line: number;
+  /** 1-based. */
+  readonly column: number;
+  /** The path in the scenario, such as `faults[0].crash`. Empty for a syntax error. */
+  readonly path: string;
+  readonly message: string;
+  /** The word that was probably meant. */
+  readonly suggestion: string | null;
+}
+
+export type ScenarioFile =
+  | { readonly ok: true; readonly scenario: Scenario }
+  | { readonly ok: false; readonly problems: readonly FileProblem[] };
+
+/**
+ * Parses the text of a scenario file. Returns the scenario, or all problems in the order of the
+ * file. `members` lists the member names that it may use, as for `readScenario`.
+ */
+export function parseScenario(text: string, members?: readonly string[]): ScenarioFile {
+  if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
+
+  const lines = new LineCounter();
+  let document: Document;
+  let value: unknown;
+  try {
+    document = parseDocument(text, { lineCounter: lines, prettyErrors: false, logLevel: 'error' });
+    const problems = syntaxProblems(document, lines, text.split('\n'));
+    if (problems.length > 0) return { ok: false, problems };
+    // The number of aliases is limited, so that a small file cannot expand to a huge value.
+    value = document.toJS({ maxAliasCount: 100 });
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    return { ok: false, problems: [atStart(yamlProblem(message))] };
+  }
+
+  const result = readScenario(value, members);
+  if (result.ok) return result;
+  if (readPlan(value).ok) {
+    const command = commandLine('replay', 'FOLDER');
+    const message = `this is the plan of a recorded run, not a scenario; run it with its folder: ${command}`;
+    return { ok: false, problems: [atStart(message)] };
+  }
+  const problems = result.problems.map((problem) => locate(document.contents, lines, problem));
+  return { ok: false, problems: problems.sort(byPosition) };
+}
+
+function atStart(message: string): FileProblem {
+  return { line: 1, column: 1, path: '', message, suggestion: null };
+}
+
+const byPosition = (left: FileProblem, right: FileProblem): number =>
+  left.line - right.line || left.column - right.column;
+
+/**
+ * Duplicate keys are errors in YAML, and unknown tags count as errors here, although YAML only
+ * warns. One problem per position.
+ */
+function syntaxProblems(
+  document: Document,
+  lines: LineCounter,
+  text: readonly string[],
+): FileProblem[] {
+  const problems: FileProblem[] = [];
+  for (const { pos, message: raw } of [...document.errors, ...document.warnings]) {
+    const { line, col } = lines.linePos(pos[0]);
+    const message = yamlProblem(raw, text[line - 1]);
+    const last = problems.at(-1);
+    if (last?.line === line && (last.column === col || last.message === message)) continue;
+    problems.push({ ...atStart(message), line: Math.max(1, line), column: Math.max(1, col) });
+  }
+  return problems.sort(byPosition);
+}
+
+function locate(root: Node | null, lines: LineCounter, problem: Problem): FileProblem {
+  const { line, col } = lines.linePos(offsetOf(root, problem.path));
+  return {
+    line: Math.max(1, line),
+    column: Math.max(1, col),
+    path: formatPath(problem.path),
+    message: problem.message,
+    suggestion: problem.suggestion,
+  };
+}
+
+/**
+ * Returns the offset of the deepest existing part of the path. In a map that is the key, not the
+ * value.
+ */
+function offsetOf(root: Node | null, path: Problem['path']): number {
+  let node: unknown = root;
+  let offset = root?.range?.[0] ?? 0;
+  for (const part of path) {
+    const step = stepInto(node, part);
+    if (step === null) return offset;
+    offset = step.offset;
+    node = step.node;
+  }
+  return offset;
+}
+
+function stepInto(node: unknown, part: string | number): { offset: number; node: unknown } | null {
+  if (isSeq(node) && typeof part === 'number') {
+    const item = node.items[part] as Node | undefined;
+    return item === undefined ? null : { offset: item.range?.[0] ?? 0, node: item };
+  }
+
+  if (!isMap(node)) return null;
+  const pair = node.items.find((candidate) => keyOf(candidate) === String(part));
+  if (pair !== undefined) return entryOf(pair);
+  // A fault's parameter may be one level deeper (`partition: { groups: ... }`), or be the value
+  // itself (`crash: n9`).
+  const fault = node.items.find((candidate) => faultNamed(keyOf(candidate) ?? '') !== null);
+  return fault === undefined ? null : (stepInto(fault.value, part) ?? entryOf(fault));
+}
+
+function keyOf({ key }: Pair): string | null {
+  return isScalar(key) ? String(key.value) : null;
+}
+
+function entryOf({ key, value }: Pair): { offset: number; node: unknown } {
+  return { offset: (key as Node).range?.[0] ?? 0, node: value };
+}

@@ -1,0 +1,195 @@
+/**
+ * Finds scenario files: shipped ones, and those that a user names (a file, a folder, or the name of
+ * a shipped one such as `paper/figure-8`).
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { isUsersSystem, type Scenario } from 'seedraft/sim';
+import { UsageError } from '#support/exit-codes';
+import { TOP } from '#support/installation';
+import { nearestNames } from '#support/nearest-names';
+import { fileProblem } from '#support/read-input';
+import { readText } from '#support/read-text';
+import { commandLine, shownPath } from '#support/shell';
+import type { ScenarioSource } from './campaign/task.ts';
+import { type Config, fixedMembers, hasDefinition } from './config/define.ts';
+import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
+import { parseScenario, type ScenarioFile } from './scenario-file.ts';
+
+const FILE = /\.(ya?ml|json)$/;
+const MAX_MEBIBYTES = 1;
+const PROBLEMS_SHOWN = 10;
+
+function shippedFolder(): string {
+  const folder = path.join(TOP, 'scenarios');
+  if (existsSync(folder)) return folder;
+  throw new Error('the shipped scenarios are missing from this installation');
+}
+
+/** Lists scenario files in order, without hidden files, dependencies and the JSON Schema. */
+function filesBelow(folder: string): string[] {
+  const files: string[] = [];
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
+    const at = path.join(folder, entry.name);
+    if (entry.isDirectory()) files.push(...filesBelow(at));
+    else if (FILE.test(entry.name) && entry.name !== 'schema.json') files.push(at);
+  }
+  return files.sort();
+}
+
+/** Returns a name like `paper/figure-8` for a shipped file, otherwise its path. */
+function nameOf(file: string): string {
+  const relative = path.relative(shippedFolder(), path.resolve(file));
+  const isShipped = !relative.startsWith('..') && !path.isAbsolute(relative);
+  return isShipped ? relative.replace(FILE, '') : shownPath(file);
+}
+
+function filesAt(location: string): string[] {
+  if (!existsSync(location)) return [];
+  return statSync(location).isDirectory() ? filesBelow(location) : [location];
+}
+
+/**
+ * Resolves a name to files. An existing path beats a shipped name, unless it is a folder without
+ * scenarios.
+ */
+function resolveName(name: string): string[] {
+  const shipped = path.join(shippedFolder(), name);
+  for (const location of [name, shipped, `${shipped}.yaml`, `${shipped}.yml`, `${shipped}.json`]) {
+    const files = filesAt(location);
+    if (files.length > 0) return files;
+  }
+
+  if (existsSync(name)) throw new UsageError(`No scenario files (.yaml, .yml, .json) in ${name}.`);
+  const all = filesBelow(shippedFolder()).map(nameOf);
+  const near = nearestNames(name.replace(FILE, ''), all);
+  const groups = new Set(all.map((one) => one.replace(/\/.*/, '/')));
+  const known =
+    near.length > 0
+      ? `Did you mean: ${near.join(', ')}`
+      : `Shipped scenarios: ${[...groups].join(', ')}`;
+  throw new UsageError(
+    `There is no scenario ${name}: no file, folder or shipped scenario has this name. ${known}`,
+  );
+}
+
+/**
+ * Finds scenarios by name: files, folders, shipped scenarios, or those of the config. Without
+ * names, returns the scenarios of the config, or else all shipped ones. Throws UsageError, with
+ * line and column, if a file is not valid.
+ */
+export function findScenarios(
+  names: readonly string[],
+  { config, bundle }: ActiveConfig = NO_CONFIG,
+): ScenarioSource[] {
+  const inline = config === null ? [] : inlineScenarios(config, bundle?.file ?? 'the config');
+  const asked = names.length > 0 ? names : defaultNames(config, bundle);
+  const members = fixedMembers(config);
+  const builtIn = config !== null && 'programs' in config ? [RACES] : [];
+  const found = asked.flatMap((name): ScenarioSource[] => {
+    const own = [...inline, ...builtIn].find(({ file }) => file === name);
+    const sources = own === undefined ? filesOf(name).map(sourceAt) : [own];
+    return sources.map((source) => ({ ...source, ...(members && { members }) }));
+  });
+
+  const sources = new Map<string, ScenarioSource>();
+  const problems: string[] = [];
+  for (const source of found) {
+    if (sources.has(source.file)) continue;
+    sources.set(source.file, source);
+    problems.push(...problemsOf(source, config !== null));
+  }
+  if (problems.length > 0) throw new UsageError(problems.join('\n'));
+  return [...sources.values()];
+}
+
+/** It is no shipped file, since all of those run on the built-in store. */
+export const RACES: ScenarioSource = { file: 'races', text: '{ "name": "races", "races": "all" }' };
+
+const sourceAt = (file: string): ScenarioSource => ({
+  file: nameOf(file),
+  text: readText(file, { maxMebibytes: MAX_MEBIBYTES }),
+});
+
+/** Returns the scenarios that are defined inline in the config. */
+function inlineScenarios({ scenarios = [] }: Config, origin: string): ScenarioSource[] {
+  return scenarios.flatMap((one, location) => {
+    if (typeof one === 'string') return [];
+    const file = typeof one?.name === 'string' ? one.name : `scenarios[${location}]`;
+    const text = JSON.stringify(one) ?? '';
+    return [{ file, text, origin: `${origin}: scenario ${file}` }];
+  });
+}
+
+function scenariosOf(config: Config): NonNullable<Config['scenarios']> {
+  return config.scenarios ?? [hasDefinition(config) ? 'machine' : 'swarm'];
+}
+
+/** Whether a config tests a state machine under `swarm`, and not under `machine`. */
+export function prefersSwarm(config: Config | null): boolean {
+  if (config === null || !('machine' in config)) return false;
+  const names = scenariosOf(config).map((one) => (typeof one === 'string' ? one : one?.swarm));
+  return names.includes('swarm') && !names.includes('machine');
+}
+
+/** The default scenarios. Files are looked up beside the config. */
+function defaultNames(config: Config | null, bundle: ActiveConfig['bundle']): string[] {
+  if (config === null) return [shippedFolder()];
+  const beside = path.dirname(bundle?.file ?? '.');
+  return scenariosOf(config).map((one, location) => {
+    if (typeof one !== 'string') return one?.name ?? `scenarios[${location}]`;
+    const file = path.join(beside, one);
+    // A default is never a file of the project, such as a folder `machine` with its sources.
+    if (config.scenarios === undefined && one === 'machine')
+      return path.join(shippedFolder(), 'machine.yaml');
+    return existsSync(file) ? file : one;
+  });
+}
+
+function filesOf(name: string): string[] {
+  try {
+    return resolveName(name);
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`${name} ${fileProblem(error)}.`);
+  }
+}
+
+const parsed = new WeakMap<ScenarioSource, ScenarioFile>();
+
+/** A campaign asks for each of its scenarios several times. */
+function parse(source: ScenarioSource): ScenarioFile {
+  if (!parsed.has(source)) parsed.set(source, parseScenario(source.text, source.members));
+  return parsed.get(source)!;
+}
+
+/** `file:line:column: path: message` for each problem; empty if the scenario is valid. */
+function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
+  const loaded = parse(source);
+  if (loaded.ok) {
+    const { kind } = loaded.scenario.workload;
+    if (!isUsersSystem(kind) || hasConfig) return [];
+    const what = kind === 'own' ? 'a machine' : kind === 'protocol' ? 'a protocol' : 'programs';
+    return [
+      `${source.file}: its workload needs ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
+        `Write one (${commandLine('init')}), or name it with --config.`,
+    ];
+  }
+
+  const lines = loaded.problems.slice(0, PROBLEMS_SHOWN).map((problem) => {
+    const location = source.origin ?? `${source.file}:${problem.line}:${problem.column}`;
+    const at = problem.path === '' ? '' : ` ${problem.path}:`;
+    const hint = problem.suggestion === null ? '' : `. Did you mean ${problem.suggestion}?`;
+    return `${location}:${at} ${problem.message}${hint}`;
+  });
+  const more = loaded.problems.length - lines.length;
+  return more > 0 ? [...lines, `${source.file}: and ${more} more problems`] : lines;
+}
+
+/** Parses a result of `findScenarios`. Throws UsageError. */
+export function loadScenario(source: ScenarioSource): Scenario {
+  const loaded = parse(source);
+  if (loaded.ok) return loaded.scenario;
+  throw new UsageError(problemsOf(source, true).join('\n'));
+}

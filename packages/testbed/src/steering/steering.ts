@@ -1,0 +1,45 @@
+/**
+ * `fuzz --steer`: the learned seeds of each scenario run first. The seed of a unit depends only on
+ * the file and the unit's number.
+ */
+import { existsSync } from 'node:fs';
+import type { PlanOptions } from 'seedraft/sim';
+import { UsageError } from '#support/exit-codes';
+import type { Guide } from '../campaign/campaign.ts';
+import { seedOf, splitUnit } from '../campaign/runner.ts';
+import type { CampaignWork } from '../campaign/task.ts';
+import { loadScenario } from '../scenarios.ts';
+import { type NewSeed, newSeedsOf } from './new-seeds.ts';
+import { readSeedsFile } from './seeds-file.ts';
+
+const REMEDY = 'Learn seeds first, with --learn in place of --steer, and without --results.';
+
+export class Steering implements Guide {
+  /** The learned seeds, by scenario index. */
+  readonly learned: readonly (readonly string[])[];
+  readonly #work: CampaignWork;
+  readonly #newSeeds: readonly NewSeed[];
+
+  /** Throws UsageError. */
+  constructor(file: string, work: CampaignWork, options: PlanOptions = {}) {
+    if (file !== '-' && !existsSync(file)) {
+      throw new UsageError(`--steer ${file} does not exist. ${REMEDY}`);
+    }
+
+    const known = readSeedsFile('--steer', file);
+    const scenarios = work.scenarios.map((source) => loadScenario(source));
+    this.learned = scenarios.map(({ name }) => known.get(name) ?? []);
+    if (this.learned.every(({ length }) => length === 0)) {
+      throw new UsageError(`--steer ${file} has no seeds for these scenarios. ${REMEDY}`);
+    }
+
+    this.#work = work;
+    this.#newSeeds = scenarios.map((scenario) => newSeedsOf(scenario, options));
+  }
+
+  seedOf(unit: number): string {
+    const { seed: number, scenario } = splitUnit(this.#work, unit);
+    const best = this.learned[scenario]!;
+    return best[number - 1] ?? this.#newSeeds[scenario]!(best, number, seedOf(this.#work, unit));
+  }
+}

@@ -1,0 +1,210 @@
+/** Unit tests of a definition with tables, on the runner of the search. */
+import { type Input, type MachineDefinition, publicNames, type Result, resultOf } from '#machine';
+import { MachineFailure, withoutAmbient } from '#simulator';
+import { UsageError } from '#support/exit-codes';
+import { configOf, hasDefinition } from '../config/define.ts';
+import type { AnyCaller, AnyDefinition, DefinitionConfig } from '../machine/config.ts';
+import { isTransactional } from '../machine/model.ts';
+import { type Checks, Runner } from '../machine/runner/runner.ts';
+import { Session } from '../machine/runner/session.ts';
+import type { Step, Taken } from '../machine/runner/steps.ts';
+import { TableApplication } from '../machine/tables/application.ts';
+import { SimulationFailure } from './failure-message.ts';
+
+// biome-ignore lint/suspicious/noExplicitAny: these values have types only at run time.
+type Any = any;
+
+type Method<Handler> =
+  undefined extends Input<Handler>
+    ? (input?: Input<Handler>) => Result<Handler>
+    : (input: Input<Handler>) => Result<Handler>;
+
+type Methods<All> = unknown extends All
+  ? Any
+  : {
+      readonly [Name in keyof All as All[Name] extends { readonly internal: true }
+        ? never
+        : Name]: Method<All[Name]>;
+    };
+
+/** Each method returns its result at once, or throws RejectedError. */
+export interface TestCalls<Commands, Queries> {
+  readonly commands: Methods<Commands>;
+  readonly queries: Methods<Queries>;
+}
+
+/** An effect that was emitted, and waits for the test. Its `run` is never called. */
+export interface TestEffect {
+  readonly input: Any;
+  readonly key: string;
+  /** Ends it, and passes the result to its `onResult` command. A second result is ignored. */
+  resolve(result?: unknown): void;
+  /** Lets one run throw, so that the effect goes on waiting. */
+  fail(): void;
+}
+
+/** What `testMachine` returns. Its own `commands` and `queries` have no caller. */
+export interface TestMachine<State = Any, Commands = Any, Queries = Any>
+  extends TestCalls<Commands, Queries> {
+  /** The same operations, for a caller as handlers get it. No token is needed. */
+  as(caller: AnyCaller): TestCalls<Commands, Queries>;
+  /** Returns what `read` returns for the current rows. */
+  read<T>(read: (state: State) => T): T;
+  /**
+   * Changes rows as a command would, and returns what `change` returns. A model is no longer asked.
+   */
+  write<T>(change: (state: State) => T): T;
+  /** The effects of this name that wait, oldest first. */
+  effects(name: string): readonly TestEffect[];
+  /** Moves the clock by these ms. Each timer runs at its deadline. */
+  advance(milliseconds: number): void;
+  /** The date in ms. Setting a later one is a jump, after which timers run late. */
+  time: number;
+  /** The random values of the next step follow from this. Each step adds 1. */
+  seed: number;
+  /** With the option `before`: migrates the rows, and goes on with the current version. */
+  upgrade(): void;
+}
+
+/** A handler runs once, so that a spy or a breakpoint sees each call once. */
+const CHECKS: Checks = { invariants: true, repeats: false };
+const MAX_TIMER_STEPS = 100_000;
+
+/**
+ * Runs a definition with tables in this process, without a port, a disk or a token. Each step
+ * checks the invariants, and the rules and the model of a config. A step that breaks one, or whose
+ * handler throws, throws SimulationFailure.
+ *
+ * @example
+ * ```ts
+ * const app = testMachine(machine);
+ * app.as({ id: 'ann' }).commands.book({ seat: 3 });
+ * assert.equal(app.queries.free(), 49);
+ * ```
+ */
+export function testMachine<State extends object, Commands, Queries>(
+  tested: MachineDefinition<State, Commands, Queries> | DefinitionConfig<State, Commands, Queries>,
+): TestMachine<State, Commands, Queries>;
+/** Begins on the version that the config names as `before`, until `upgrade()`. */
+export function testMachine(
+  config: DefinitionConfig,
+  options: { readonly before: true },
+): TestMachine;
+export function testMachine(
+  tested: AnyDefinition | DefinitionConfig,
+  { before = false } = {},
+): TestMachine {
+  const runner = createRunner(tested, before);
+  const { application, parts } = runner.session;
+  const take = (step: Step): Taken => checked(runner, () => runner.take(step, CHECKS));
+  const specs = [application.spec, ...(before ? [application.earlier!] : [])];
+
+  function callsBy(caller: unknown): TestCalls<Any, Any> {
+    const method = (f: string) => (input: unknown) =>
+      resultOf(f, take({ f, input, caller }).answer);
+    const methods = (group: 'commands' | 'queries'): object =>
+      Object.fromEntries(
+        specs.flatMap((spec) => publicNames(spec[group])).map((f) => [f, method(f)]),
+      );
+    return { commands: methods('commands'), queries: methods('queries') };
+  }
+
+  checked(runner, () => runner.start(CHECKS));
+  return {
+    ...callsBy(undefined),
+    as(caller) {
+      if (specs.some((spec) => spec.caller !== undefined)) return callsBy(caller);
+      throw new UsageError('this definition has no caller: call commands and queries without as()');
+    },
+    read: (read) =>
+      checked(runner, () => runner.version.read('read()', runner.rows, runner.time, read)),
+    write: (change) => checked(runner, () => runner.write(change, CHECKS)) as Any,
+    effects(name) {
+      const names = specs.flatMap(({ effects }) => [...effects.keys()]);
+      if (!names.includes(name))
+        throw new UsageError(
+          `there is no effect ${name}; the definition has: ${names.join(', ') || 'none'}`,
+        );
+      return runner.waiting
+        .filter((effect) => effect.name === name)
+        .map(({ key, input }) => ({
+          key,
+          input: structuredClone(input),
+          resolve: (result) => void take({ effect: key, result }),
+          fail: () => void take({ effect: key, fails: true }),
+        }));
+    },
+    advance: (milliseconds) => checked(runner, () => advance(runner, assertForward(milliseconds))),
+    get time() {
+      return runner.time;
+    },
+    set time(time) {
+      take({ wait: assertForward(time - runner.time) });
+    },
+    get seed() {
+      return runner.seed;
+    },
+    set seed(seed) {
+      if (!Number.isSafeInteger(seed)) throw new UsageError(`seed must be an integer, not ${seed}`);
+      runner.seed = seed;
+    },
+    upgrade() {
+      if (runner.version === parts.current)
+        throw new UsageError(
+          'the current version runs already: begin with testMachine(config, { before: true })',
+        );
+      take({ upgrade: true });
+    },
+  };
+}
+
+function createRunner(tested: AnyDefinition | DefinitionConfig, startsEarlier: boolean): Runner {
+  const config = configOf(tested);
+  if (!hasDefinition(Object(config)) || isTransactional(config.machine.spec) === false)
+    throw new UsageError(
+      'testMachine needs a definition with tables, or its config. For other machines, use runCommands',
+    );
+  const session = new Session(new TableApplication(config));
+  const { before, current } = session.parts;
+  if (startsEarlier && before === undefined)
+    throw new UsageError(
+      'the config names no earlier version: testMachine({ machine, before }, { before: true })',
+    );
+  return new Runner(session, startsEarlier ? before! : current);
+}
+
+function checked<T>(runner: Runner, action: () => T): T {
+  try {
+    return withoutAmbient(action, true);
+  } catch (thrown) {
+    if (!(thrown instanceof MachineFailure)) throw thrown;
+    const cause = runner.last.transactions.at(-1)?.outcome.failure?.thrown;
+    throw Object.assign(
+      new SimulationFailure(thrown.sentence),
+      cause instanceof Error && { cause },
+    );
+  }
+}
+
+function assertForward(milliseconds: number): number {
+  if (Number.isSafeInteger(milliseconds) && milliseconds >= 0) return milliseconds;
+  throw new UsageError(
+    `the clock starts on 1 January 2030, and moves only forward by whole ms, not by ${milliseconds}`,
+  );
+}
+
+function advance(runner: Runner, milliseconds: number): void {
+  const end = runner.time + milliseconds;
+  for (let steps = 0; steps === 0 || runner.time < end; steps += 1) {
+    if (steps === MAX_TIMER_STEPS)
+      throw new UsageError(
+        `advance(${milliseconds}) has met ${MAX_TIMER_STEPS} deadlines. To jump, write: app.time += ${milliseconds}`,
+      );
+    runner.take(
+      {
+        wait: Math.min(end - runner.time, runner.dueAt === Infinity ? Infinity : runner.untilTimer),
+      },
+      CHECKS,
+    );
+  }
+}
