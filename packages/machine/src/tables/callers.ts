@@ -1,4 +1,4 @@
-/** Turns tokens into callers, outside of any transaction. A token goes no further than this. */
+/** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
 import type { Refusal, Supervisor } from 'seedraft/replica';
 import { Rejection } from '../rejection.ts';
 import { parseInput } from '../schema.ts';
@@ -15,7 +15,7 @@ export interface Caller {
   readonly bytes: Uint8Array;
 }
 
-/** All in ms. docs/callers.md states them. */
+/** These three are in ms. The manual's page on callers states them. */
 const TIMEOUT = 3000;
 const MAX_AGE_OF_CHECK = 1000;
 const IDLE_CHECK = 5000;
@@ -42,9 +42,9 @@ interface Check {
   readonly found: Promise<Caller | Refusal>;
 }
 
-/** Lets a stream send only while its token stands for the same caller. */
+/** Lets a stream send only while its token still authenticates the same caller. */
 export interface Guard {
-  /** Calls `send` once the token is known to be valid. A later call replaces one that waits. */
+  /** Calls `send` once the token is known to be valid. A later call replaces a pending `send`. */
   whenValid(send: () => void): void;
   stop(): void;
 }
@@ -52,10 +52,10 @@ export interface Guard {
 export class Callers {
   readonly #spec: CallerSpec | undefined;
   readonly #supervisor: () => Supervisor;
-  /** The latest check of each token that has streams, and their number. */
+  /** For each token with open streams: its latest check, and the number of streams. */
   readonly #streams = new Map<string, { check: Check; count: number }>();
   readonly #pacer = new Pacer(() => this.#supervisor().now());
-  /** A check that has not begun is current for all who ask meanwhile, so they share it. */
+  /** Requests with the same token share a check that has not started, since it cannot be stale. */
   readonly #waiting = new Map<string, Promise<Caller | Refusal>>();
 
   constructor(spec: CallerSpec | undefined, supervisor: () => Supervisor) {
@@ -63,7 +63,7 @@ export class Callers {
     this.#supervisor = supervisor;
   }
 
-  /** Replaces the token of an operation with its caller. Null if it has none. */
+  /** Replaces the token of an operation with its caller. Returns null if there is no token. */
   authenticate(operation: unknown): Promise<{ readonly operation: unknown } | Refusal> | null {
     const { token, call, after } = fieldsOf(operation);
     if (token === undefined) return null;
@@ -80,7 +80,7 @@ export class Callers {
     );
   }
 
-  /** Never rejects. */
+  /** Resolves to the token's caller or to a refusal. The promise never rejects. */
   of(token: unknown): Promise<Caller | Refusal> {
     const spec = this.#spec;
     if (spec === undefined) return Promise.resolve(NO_CALLERS);
@@ -133,7 +133,7 @@ export class Callers {
     }
   }
 
-  /** Calls `onCaller` once, and `onEnd` when the token no longer stands for that caller. */
+  /** Calls `onCaller` once, and `onEnd` when the token no longer authenticates that caller. */
   guard(token: string, onCaller: (caller: Uint8Array) => void, onEnd: () => void): Guard {
     const shared = this.#streams.get(token) ?? { check: this.#check(token), count: 0 };
     this.#streams.set(token, shared);

@@ -40,7 +40,7 @@ import { chunksOfFrozen, snapshotEncoder, snapshotRestorer } from './rows/snapsh
 import type { Storage } from './rows/tree.ts';
 import { decodeCatalog } from './transactions/catalog.ts';
 
-/** What a row in memory takes on the heap besides its bytes: its entry in a Map, and its array. */
+/** The heap overhead of a row in memory, in bytes: its entry in a Map, and its array object. */
 const HEAP_PER_ROW = 260;
 const DEFAULT_ENTRY_BYTES = 4 << 20;
 const NO_INDEXES: ReadonlySet<string> = new Set();
@@ -64,7 +64,7 @@ export class TableMachine implements StateMachine {
   #storage!: Storage;
   #applied!: AppliedRows;
   #leader!: Leader;
-  /** Present while the rows have an earlier version than this code. */
+  /** A dry run exists only while the rows have an earlier version than this code. */
   #dryRun: DryRun | null = null;
 
   /** @internal `initial` is what `state()` has returned. */
@@ -83,7 +83,7 @@ export class TableMachine implements StateMachine {
     this.#assertInitialRows();
     this.evaluation = this.#evaluation();
     this.disk = {
-      // The tree keeps its pages. Only large values need the cache of the rows.
+      // The tree caches its own pages, so only large values need the storage's row cache.
       cacheShare: 3 / 4,
       open: (rows) => this.#open(rows),
       save: () => this.#applied.save(),
@@ -104,7 +104,7 @@ export class TableMachine implements StateMachine {
     return this.#applied;
   }
 
-  /** They are written by one transaction, and no command could run if that failed. */
+  /** One transaction writes all initial rows. If it failed in a cluster, no command could run. */
   #assertInitialRows(): void {
     if (this.executor.declarations.tables.every(({ initialRows }) => initialRows.length === 0))
       return;
@@ -227,7 +227,7 @@ export class TableMachine implements StateMachine {
     );
   }
 
-  /** A member answers its queries together, through `evaluation.query`. */
+  /** Answers a single query. A member answers in batches instead, through `evaluation.query`. */
   query(query: unknown, _context: HandlerContext): Answer {
     return this.evaluation.query([{ query, isOverdue: true }], Infinity)[0]!.answer as Answer;
   }

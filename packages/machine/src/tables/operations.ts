@@ -1,26 +1,26 @@
 /**
- * What a definition with tables takes besides the requests of protocol.ts, and who may send it. The
- * log holds only the request inside.
+ * The operations that a definition with tables accepts besides the plain requests of protocol.ts,
+ * and who may send each. Of a `Call`, the log holds only the plain request.
  */
 import type { Sender } from 'seedraft/replica';
 import { isImport, isRequest, type Request } from '../protocol.ts';
 
-/** A command or query with more than its input. */
+/** A command or query together with its metadata. */
 export interface Call {
   readonly call: Request;
   /** The member that receives this replaces it with `caller`. */
   readonly token?: string;
-  /** Encoded like a row. */
+  /** The authenticated caller, encoded like a row. */
   readonly caller?: Uint8Array;
-  /** An idempotency key, and whose it is. */
+  /** An idempotency key. Its scope identifies the caller or token that owns it. */
   readonly key?: readonly [scope: string, key: string];
-  /** The key of the effect whose result this is. */
+  /** The key of the effect whose result this command delivers. */
   readonly effect?: string;
-  /** The stored values that its run has got besides the input. A run on 0.4.0 gets none. */
+  /** The stored schema values that the effect ran with. A run on 0.4.0 does not use them. */
   readonly computed?: Uint8Array;
 }
 
-/** Ends a run of an effect that has failed, or that has no command for its result. */
+/** Reports that a run of an effect has failed, or has succeeded and has no `onResult` command. */
 export interface EndOfRun {
   readonly effect: string;
   /** The number of failures before this run, and its error. */
@@ -35,7 +35,7 @@ export interface EffectsRequest {
     | readonly ['resume'];
 }
 
-/** The first read of a live query, and its watch, whose first result is at `after` or later. */
+/** Reads or watches a live query. A watch's first result is from log index `after` or later. */
 export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller'> {
   readonly after: number;
 }
@@ -43,7 +43,7 @@ export interface LiveRequest extends Pick<Call, 'call' | 'token' | 'caller'> {
 /** Deletes some rows of a table that the machine no longer declares. */
 interface DropRequest {
   readonly drop: string;
-  /** It makes the request an admin's, also on a member of 0.4.0 that passes it to the leader. */
+  /** With this key, even a member of 0.4.0 requires an admin before it forwards the request. */
   readonly import: null;
 }
 
@@ -61,7 +61,7 @@ export function senderOf(operation: unknown): Sender {
   if (Array.isArray(operation)) return 'client';
   const { caller, key, effect, effects } = fieldsOf(operation);
   if (caller !== undefined || key !== undefined || effect !== undefined) return 'member';
-  // These pass by the handlers, and so by every rule of the application.
+  // These need an admin, since they bypass the handlers and so every rule of the application.
   return effects !== undefined || isImport(operation) ? 'admin' : 'client';
 }
 

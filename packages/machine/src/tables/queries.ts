@@ -1,6 +1,6 @@
 /**
- * Answers as many of the waiting queries as a budget allows. The first reads of live queries share
- * their runs as their subscribers do, since many pages connect at once when a member stops.
+ * Answers as many waiting queries as the time budget allows. Identical first reads of live queries
+ * share one run, since many browsers reconnect at the same time when a member stops.
  */
 import type { QueryResult, WaitingQuery } from 'seedraft/replica';
 import { type Answer, tryAgain } from '../protocol.ts';
@@ -78,7 +78,7 @@ export class Queries {
   }
 }
 
-/** The rows do not change during one `answer`, so a run holds for all who wait then. */
+/** The rows do not change during one call of `answer`, so identical queries can share a result. */
 class SharedRuns {
   readonly #runs = new Map<string, QueryRun>();
 

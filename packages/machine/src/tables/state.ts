@@ -1,4 +1,6 @@
-/** From what `state()` returns to the declarations, and to the state that handlers get. */
+/**
+ * Derives the declarations from the result of `state()`, and builds the state that handlers get.
+ */
 import type { Spec } from '../spec.ts';
 import { encodeRow } from '../values/cbor.ts';
 import { propertyStep } from '../values/kinds.ts';
@@ -11,12 +13,12 @@ import type { Transaction } from './transactions/transaction.ts';
 
 export function hasTables(state: unknown): state is object {
   if (typeof state !== 'object' || state === null) return false;
-  // A getter is refused later, and must not run.
+  // Reading descriptors avoids running a getter, which a later check rejects.
   const properties = Object.values(Object.getOwnPropertyDescriptors(state));
   return properties.some(({ value }) => value instanceof Table);
 }
 
-/** Throws TypeError. */
+/** Throws TypeError if the state or its migrations are invalid. */
 export function declarationsOf(
   { version, migrate, migrations }: Spec,
   state: object,
@@ -53,7 +55,7 @@ function declare(name: string, { indexes, initialRows }: Table): TableDeclaratio
   return { name, layout: layoutOf(name), indexes: [...indexes], initialRows: encoded };
 }
 
-/** One object serves all transactions. It cannot take further fields, which would be lost. */
+/** All transactions share this object. It is not extensible, since added fields would be lost. */
 export function stateFor({ tables, fields }: Declarations, running: () => Transaction): object {
   const state = {};
   for (const table of tables) {

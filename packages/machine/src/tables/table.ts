@@ -12,7 +12,7 @@ abstract class Ordered<Order extends Key, K extends Key, Row> implements Iterabl
   /** @internal */
   protected abstract cells(range: Range | undefined): Iterable<Cell>;
 
-  /** The keys of the rows, in the table. */
+  /** The primary keys of the rows, even when called on an index. */
   keys(range?: Range<Order>): IterableIterator<K> {
     return mapped(this.cells(range as Range), ({ id }) => decodeKey(id) as K);
   }
@@ -71,7 +71,7 @@ export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order,
     return this.first(only(key));
   }
 
-  /** The key in the table of the row that `get` returns. */
+  /** The primary key of the row that `get` returns. */
   getKey(key: Order): K | undefined {
     return this.keys(only(key)).next().value as K | undefined;
   }
@@ -89,14 +89,14 @@ export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order,
   count(key: Order): number;
   /** The number of rows in this range, or in the whole index. It reads none of them. */
   count(range?: Range<Order>): number;
-  // One signature would accept a key that may be undefined, and then count the whole index.
+  // The overloads reject a possibly undefined key, which would count the whole index.
   count(keyOrRange?: Order | Range<Order>): number {
     const isRange = keyOrRange === undefined || isPlainObject(keyOrRange);
     const range = isRange ? keyOrRange : only(keyOrRange as Order);
     return this.#rows().count(this.#declaration, range as Range | undefined);
   }
 
-  /** The keys in the index, each once. */
+  /** The distinct keys of the index. */
   indexKeys(range?: Range<Order>): IterableIterator<Order> {
     return this.#rows().indexKeys(this.#declaration, range as Range) as IterableIterator<Order>;
   }
@@ -110,10 +110,10 @@ export class Index<Order extends Key, K extends Key, Row> extends Ordered<Order,
 const isPlainObject = (value: unknown): boolean =>
   Object.prototype.toString.call(value) === '[object Object]';
 
-/** No row has what is not a key, and a range without bounds would have all. */
+/** Returns the range of exactly one key. An invalid key such as undefined must match no row. */
 function only<Order extends Key>(key: Order): Range<Order> {
   if (!isKey(key)) return { limit: 0 };
-  // This is the first of the longer tuples.
+  // `[...key, -Infinity]` is the smallest tuple that extends the key.
   const end: Range = typeof key === 'object' ? { before: [...key, -Infinity] } : { to: key };
   return { from: key, ...end } as Range<Order>;
 }
@@ -121,8 +121,8 @@ function only<Order extends Key>(key: Order): Range<Order> {
 type KeyOf<K, Row, Order> = (row: Row, key: K) => Order | undefined | null;
 
 /**
- * Like a Map in the order of its keys. A row that a command gets from it is changed in place. The
- * object counts only until that command returns.
+ * A table works like a Map that is sorted by key. A command can mutate the rows that it gets from
+ * the table, and those changes are stored. A row object is valid only until that command returns.
  */
 export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extends Ordered<
   K,
@@ -135,7 +135,7 @@ export class Table<K extends Key = Key, Row = unknown, Indexes = unknown> extend
   readonly indexes: IndexDeclaration[];
   /** @internal The rows that `state()` has set. */
   readonly initialRows: [Key, unknown][] = [];
-  /** Null in the table that `state()` returns, which only declares one. */
+  /** This is null in the table that `state()` returns, which is only a declaration. */
   readonly #rows: (() => TableRows) | null;
 
   /** @internal */

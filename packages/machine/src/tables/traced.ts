@@ -1,5 +1,5 @@
 import type { Supervisor, UserCode } from 'seedraft/replica';
 
-/** Runs the user's code outside of a transaction, so that the member can trace its stray errors. */
+/** Runs user code outside a transaction, so that the member can attribute uncaught errors to it. */
 export const traced = <T>({ around }: Supervisor, code: UserCode, run: () => T): T =>
   around === undefined ? run() : around(code, run);

@@ -1,6 +1,7 @@
 /**
- * The effects that wait: emitted by a committed transaction, and without a committed result. Their
- * keys are random, since a counter would repeat the keys of writes that a restore has lost.
+ * The table of waiting effects. An effect waits from the commit of the transaction that emits it
+ * until its result is committed. Keys are random, since a counter would repeat the keys of writes
+ * that a restore has lost.
  */
 import { hash64 } from 'seedraft/codec';
 import type { BuiltInStatus, EffectsStatus } from 'seedraft/replica';
@@ -12,12 +13,15 @@ import type { Transaction } from '../transactions/transaction.ts';
 import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
 
 const MAX_WAITING_EFFECTS = 100_000;
-/** Each name may have this many beyond that limit, so one backlog leaves room for the others. */
+/** A name with fewer waiting effects is exempt from that limit, so one backlog blocks no others. */
 const RESERVED_FOR_NAME = 10_000;
 export const MAX_EFFECT_BYTES = 256 << 10;
-/** An effect counts as failing after so many failures. */
+/** An effect counts as failing after this many failures. */
 const FAILING = 3;
-/** A name counts as failing after these ms, since one short outage fails all concurrent runs. */
+/**
+ * All effects of a name count as failing only after their runs have failed for this many ms, since
+ * even a short outage fails all concurrent runs.
+ */
 const FAILING_TIME = 3000;
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 300_000;
@@ -32,7 +36,7 @@ export const TOO_MANY_EFFECTS = reject(
 export interface Emitted {
   readonly name: string;
   readonly input: Uint8Array;
-  /** What the effect's schema has made of the input (evaluation/effect-input.ts). */
+  /** The values that the effect's schema has computed; see evaluation/effect-input.ts. */
   readonly computed?: Uint8Array;
 }
 
@@ -40,17 +44,17 @@ export interface EffectRow extends Emitted {
   readonly emittedAt: number;
   dueAt: number;
   failures: number;
-  /** Of the last failure. */
+  /** The message of the last failure. */
   error: string | null;
 }
 
 /**
- * The counters of the effects with one name. A leader of 0.4.0 does not maintain them, so
- * `currentBacklog` corrects them by the rows, as far as that needs no scan.
+ * The counters for all effects with the same name. A leader of 0.4.0 does not maintain them, so
+ * `currentBacklog` corrects them from the rows where that is possible without a scan.
  */
 interface Backlog {
   waiting: number;
-  /** The consecutive runs that have failed: the date of the first, and the key of the last. */
+  /** The current streak of failed runs: its length, its start date, and its last effect's key. */
   failed: { readonly runs: number; readonly since: number; readonly key: string } | null;
 }
 
@@ -75,7 +79,7 @@ export const isOfEffects = (name: string): boolean =>
 
 const DUE = LAYOUT.entries + encodeKey('due');
 
-/** Reads the index alone, since a row may have 256 KiB. */
+/** Yields the effects of a name by due date. It reads only the index, since rows can be large. */
 export function* inOrderOfDue(
   view: RowView,
   name: string,
@@ -105,7 +109,7 @@ function storeBacklog(transaction: Transaction, name: string, backlog: Backlog):
   else countersIn(transaction).delete(['backlog', name]);
 }
 
-/** The transaction must not have added or removed an effect yet. */
+/** Call this before the transaction adds or removes an effect. */
 function currentBacklog(transaction: Transaction, name: string): Backlog {
   const effects = effectsIn(transaction);
   const stored = storedBacklog(transaction, name);
@@ -120,7 +124,7 @@ function currentBacklog(transaction: Transaction, name: string): Backlog {
   return { waiting, failed };
 }
 
-/** With `isLimited`, it fails the transaction if too many effects would wait. */
+/** If `isLimited` is set, the transaction fails when too many effects would be waiting. */
 export function addEffects(
   transaction: Transaction,
   emitted: readonly Emitted[],
@@ -166,7 +170,10 @@ export function retryEffect(transaction: Transaction, key: string, time: number)
   });
 }
 
-/** `failures` is their number when the run began: two leaders may report a failure of one run. */
+/**
+ * Records a failed run, and schedules the retry. `failures` is the count at the start of the run. A
+ * report with a stale count is ignored, since two leaders may report the same attempt.
+ */
 export function postponeEffect(
   transaction: Transaction,
   key: string,
@@ -175,7 +182,7 @@ export function postponeEffect(
   change(transaction, key, (row) => {
     if (row.failures !== (failures ?? row.failures)) return;
     const delay = Math.min(FIRST_RETRY * 2 ** row.failures, LAST_RETRY);
-    // Effects that have failed together must not return together.
+    // Jitter keeps effects that have failed together from being retried together.
     const jitter = (hash64(`${key} ${row.failures}`).lo >>> 0) % (delay / 4);
     Object.assign(row, { failures: row.failures + 1, dueAt: time + delay - jitter, error });
 
@@ -216,7 +223,8 @@ export function statusOfBacklogs(
 
 export function statusOfEffects(transaction: Transaction, date: number): EffectsStatus {
   const waiting = effectsIn(transaction).size;
-  // In a long backlog, hours can pass before any single effect has its third run.
+  // A failing name counts with its whole backlog, since in a long backlog hours can pass before any
+  // single effect has failed often enough.
   let blocked = 0;
   for (const one of statusOfBacklogs(transaction, date)) if (one.isFailing) blocked += one.waiting;
   return {

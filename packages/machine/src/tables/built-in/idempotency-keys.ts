@@ -1,4 +1,4 @@
-/** The answers to commands that had an idempotency key. docs/http.md states the limits. */
+/** Stores the answers to commands that had an idempotency key. The manual states the limits. */
 import { Hash64 } from 'seedraft/codec';
 import { type Answer, encodeAnswer } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
@@ -11,13 +11,13 @@ import { addToCount, builtIn, countOf, reading, setCount } from './tables.ts';
 
 export const KEY_LIFETIME = 24 * 3_600_000;
 const MAX_KEYS_OF_CALLER = 100_000;
-/** All of an application's servers may share one operator's token. */
+/** Calls without a caller have a higher limit, since all servers may share one operator's token. */
 const MAX_KEYS_OF_OTHERS = 10_000_000;
 
 type KeyedCall = Call & Required<Pick<Call, 'key'>>;
 
 interface KeyRow {
-  /** Of the command's name and input. */
+  /** The hash of the command's name and input. */
   readonly hash: string;
   readonly answer: Answer;
   readonly expiresAt: number;
@@ -47,7 +47,7 @@ export const KEYS_FILL_STATE = reject(
 
 export const hasKey = (call: Call | undefined): call is KeyedCall => call?.key !== undefined;
 
-/** The answer that the command gets without being run, if there is one. */
+/** Returns the key's stored answer or a refusal, or undefined if the command should run. */
 export function answerForKey(transaction: Transaction, call: KeyedCall): Answer | undefined {
   const row = keysIn(transaction).get(call.key);
   if (row !== undefined) return row.hash === hashOf(call) ? row.answer : KEY_REUSED;
@@ -69,8 +69,8 @@ export function storeAnswer(
 }
 
 /**
- * The approximate size of the keys of one caller or token, with their answers. A leader of 0.4.0
- * maintains only their number, so the size starts again from 0 whenever the number does.
+ * Returns the approximate size of the keys and answers of one caller or token. A leader of 0.4.0
+ * maintains only the count of keys, so the size is reset whenever that count is 0.
  */
 export const bytesOfScope = (transaction: Transaction, scope: string): number =>
   countOf(transaction, ['keys', scope]) === 0 ? 0 : countOf(transaction, ['key bytes', scope]);
@@ -91,11 +91,11 @@ function countKey(
   );
 }
 
-/** What the row, its index entry and the counters add to an entry, besides the answer. */
+/** The bytes that a key's row, index entry and counters add to a log entry, without the answer. */
 export const bytesOfKey = ({ key }: Pick<KeyedCall, 'key'>): number =>
   2 * (encodeKey(key).length + encodeKey(key[0]).length) + 384;
 
-/** Deletes at least one key if one has expired, and further ones while `bytes` last. */
+/** Deletes expired keys up to a budget of `bytes`. The first is deleted regardless of its size. */
 export function deleteExpired(transaction: Transaction, time: number, bytes: number): void {
   const keys = keysIn(transaction);
   let left = bytes;

@@ -1,4 +1,4 @@
-/** What an operator is shown of the built-in tables. */
+/** The status of the built-in tables, for operators. */
 import type { BuiltInStatus } from 'seedraft/replica';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { statusOfBacklogs } from './effects.ts';

@@ -24,7 +24,7 @@ export function builtIn<K extends Key, Row, Indexes>(
 export const bytesOfBuiltIn = (applied: AppliedRows, name: (typeof NAMES)[number]): number =>
   applied.bytesOf(encodeKey(name));
 
-/** Its rows are numbers, except for those of backlogs in effects.ts. */
+/** The rows are numbers, except for the `Backlog` objects of effects.ts. */
 export const countersIn = builtIn('$counters', new Table<Key, unknown>());
 
 export const countOf = (transaction: Transaction, name: Key): number =>

@@ -26,7 +26,7 @@ export class Performer {
     this.#effects = effects;
   }
 
-  /** Calls `done` once, and never before it has returned. */
+  /** Runs an effect. `done` is called at most once, and never synchronously. */
   perform(run: Run, done: (ending: Ending) => void): void {
     const controller = new AbortController();
     const timeout = this.#effects.get(run.name)?.timeout;
@@ -35,7 +35,7 @@ export class Performer {
       clearTimeout(timer);
       if (this.#running.delete(stop)) done(ending);
     };
-    // The signal's listeners are the user's code too.
+    // The abort is traced, since the signal's listeners are user code too.
     const abort = (reason: unknown): void =>
       traced(this.#supervisor(), code, () => controller.abort(reason));
     const stop = (): void => {
@@ -64,7 +64,7 @@ export class Performer {
     queueMicrotask(() => this.#pacer.run(begin));
   }
 
-  /** It awaits the result, since a query builder begins its work only in its `then`. */
+  /** The result is awaited here, since a lazy query builder starts its work only in `then`. */
   async #call({ name, key, input, computed }: Run, signal: AbortSignal): Promise<unknown> {
     const effect = this.#effects.get(name);
     if (effect === undefined) throw new Error(`this version of the machine has no effect ${name}`);

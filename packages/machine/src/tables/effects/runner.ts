@@ -1,7 +1,8 @@
 /**
- * Starts the committed effects that are due while this member leads, and proposes how each run has
- * ended. A run keeps its place until that entry is applied, so one leader does not start it twice.
- * Another leader may, which is why effects run at least once.
+ * While this member is the leader, it starts the committed effects that are due, and proposes the
+ * outcome of each run. A run counts as active until its outcome is applied, so one leader does not
+ * run an effect twice concurrently. A new leader may repeat the run, which is why effects run at
+ * least once.
  */
 import type { Supervisor } from 'seedraft/replica';
 import { encodeRequest, retryDelayOf } from '../../protocol.ts';
@@ -22,18 +23,18 @@ import type { Call, EndOfRun } from '../operations.ts';
 import type { RowView } from '../rows/layout.ts';
 import { type Ending, Performer, type Run } from './performer.ts';
 
-/** How long a result waits after its proposal has failed, in ms. */
+/** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;
 const MAX_RESULT_BYTES = 1 << 20;
 
 interface Started {
   readonly name: string;
-  /** How it has ended, while that waits to be proposed again. */
+  /** The outcome of the run, while it waits to be proposed again. */
   unsent: Call | EndOfRun | null;
 }
 
 export class EffectRunner {
-  /** The simulator replaces this, and draws the ending. */
+  /** The simulator replaces this with a function that picks a random outcome. */
   perform: (run: Run, done: (ending: Ending) => void) => void;
   /** The date from which `start` has something to do. */
   dueAt = -Infinity;
@@ -60,7 +61,8 @@ export class EffectRunner {
     const transaction = reading(rows);
     if (arePaused(transaction)) return;
     for (const name of waitingNames(rows)) {
-      // An effect that this version lacks fails, and so shows in the status.
+      // An effect that this version does not define is still started, so that its failure shows in
+      // the status.
       let free = this.#spec.effects.get(name)?.concurrency ?? 1;
       for (const started of this.#started.values()) if (started.name === name) free -= 1;
 
@@ -129,7 +131,7 @@ export class EffectRunner {
     });
   }
 
-  /** Aborts the runs. Their endings are not reported. */
+  /** Aborts the running effects without reporting their outcomes. */
   stop(): void {
     this.#performer.stop();
   }

@@ -1,14 +1,14 @@
-/** What a caller is told about a transaction. */
+/** Turns the outcome of a transaction into the answer for its caller. */
 import { type Answer, encodeAnswer, tryAgain } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { Outcome } from './executor.ts';
 
 export const MAX_MESSAGE_LENGTH = 300;
-/** How long a caller waits for an index, in ms. */
+/** A caller that needs an unfinished index retries after this many ms. */
 const INDEX_RETRY = 250;
 
-/** A task has changed nothing, for a cause that passes. It is tried again after `delay` ms. */
+/** A transient failure: the task has changed nothing, and is retried after `delay` ms. */
 export class Postponed {
   readonly reason: string;
   readonly delay: number;
@@ -21,10 +21,13 @@ export class Postponed {
 
 export const isPostponed = ({ failure }: Outcome): boolean => failure?.thrown instanceof Postponed;
 
-/** A command that does not fit goes into another entry. */
+/** A command that does not fit into the current log entry is deferred to a later one. */
 export const ENTRY_FULL = new Postponed('the leader is busy');
 
-/** The host may be to blame for these timeouts, so no idempotency key stores this answer. */
+/**
+ * A task has timed out in several attempts. An overloaded host may be the cause, so this answer is
+ * not stored under the call's idempotency key.
+ */
 export class RetriesExhausted extends Rejection<'LIMIT_EXCEEDED', string> {
   constructor(message: string) {
     super('LIMIT_EXCEEDED', message);

@@ -39,7 +39,7 @@ const NO_ROOM: readonly unknown[] = [
   OWN_KEYS_TOO_LARGE,
   KEYS_FILL_STATE,
 ];
-/** Of the row of an effect, its index entries and its counters, besides its input and its error. */
+/** An upper bound for an effect's row, index entries and counters, without its input and error. */
 const EFFECT_BYTES = 1024;
 const PAGE = { rows: 1000, bytes: 1 << 20 };
 
@@ -60,13 +60,19 @@ function task(
 export const expiryTask = (time: number, bytes: number): Task =>
   task('expiry', time, (transaction) => deleteExpired(transaction, time, bytes / 2));
 
-/** The old cluster may have run the waiting effects, and those that timers will emit again. */
+/**
+ * Pauses effects after a restore. The original cluster may already have run the waiting effects, as
+ * well as those that timers will now emit a second time.
+ */
 export const pauseTask = ({ effects }: Spec, time: number): Task =>
   task('pause', time, (transaction) => {
     if (effects.size > 0 || effectsIn(transaction).size > 0) setPaused(transaction, true);
   });
 
-/** Undefined for a command that leaves no record. */
+/**
+ * Describes how the outcome of a call is recorded. Returns undefined unless the call has an
+ * idempotency key or delivers the result of an effect.
+ */
 export function recordingOf(call: Call, time: number): Recording | undefined {
   const recording = (
     bytes: number,
@@ -91,7 +97,7 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
   });
 }
 
-/** Whether the handler has run, and was not refused for a cause that passes. */
+/** Whether the handler has run and did not fail with a transient error. */
 function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
   const { thrown } = failure;
@@ -100,7 +106,7 @@ function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   return !isPutOff && !NO_ROOM.includes(thrown);
 }
 
-/** The cut may leave half of a surrogate pair, which no frame can hold. */
+/** Truncates a message. A split surrogate pair is replaced, since it cannot be encoded as UTF-8. */
 export const shortened = (message: string): string =>
   message.slice(0, MAX_MESSAGE_LENGTH).replace(/\p{Cs}/gu, '?');
 
@@ -120,7 +126,7 @@ export interface ListedEffect extends Omit<EffectRow, 'input' | 'computed'> {
   readonly input: unknown;
 }
 
-/** `retry` and `drop` return the keys that they have found. */
+/** Runs an operator's request about effects. `retry` and `drop` return the keys that existed. */
 export function administerEffects(
   kind: 'command' | 'query',
   request: EffectsRequest['effects'],

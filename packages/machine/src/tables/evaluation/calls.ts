@@ -1,4 +1,4 @@
-/** The transaction of a command or query. */
+/** Builds the task that runs a command or query. */
 import { mayCall, onlyForServer } from '../../access.ts';
 import { encodeAnswer, importedBy, isImport, isRequest } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
@@ -60,7 +60,7 @@ function runCommand(
   const stored = hasKey(call) ? answerForKey(transaction, call) : undefined;
   if (stored !== undefined) return new BuiltInAnswer(stored);
   const effect = call?.effect;
-  // The result of another run has come first, or an operator has dropped the effect.
+  // The effect is gone if another run has already delivered a result, or an operator dropped it.
   if (effect !== undefined && !effectsIn(transaction).has(effect))
     return new BuiltInAnswer(encodeAnswer(undefined));
 
@@ -69,7 +69,7 @@ function runCommand(
   if (found instanceof Rejection) {
     if (effect !== undefined)
       throw new TypeError(`the result of an effect does not fit: ${found.details}`);
-    // A corrected request may use its key again.
+    // This rejection is not stored, so that a corrected request can reuse the idempotency key.
     return hasKey(call) ? new BuiltInAnswer(encodeAnswer(found)) : found;
   }
 
@@ -80,7 +80,7 @@ function runCommand(
   const emitter = new Emitter(spec, transaction);
   const context = { time, caller: decodeCaller(call), emit: emitter.emit };
   const returned = found.operation.run(state, input, context);
-  // The result of an effect frees the room that it takes.
+  // The result of an effect is exempt from the limit on waiting effects, since it removes one.
   if (!(returned instanceof Rejection)) emitter.store(time, effect === undefined);
   return returned;
 }
@@ -92,7 +92,8 @@ function runQuery(
   state: object,
   given: Context,
 ): unknown {
-  // The answer depends on the caller, so no caller may share the run of a server's live query.
+  // A server-only query is refused for callers, so its answer depends on who asks. Marking the
+  // caller as read keeps callers from sharing the result of the server's live query.
   if (isRequest(request) && queries.get(request[0])?.access === 'server') given.onCallerRead?.();
   const found = refuseCaller(queries, call) ?? callOf(queries, request);
   if (found instanceof Rejection) return found;
@@ -100,7 +101,10 @@ function runQuery(
   return found.operation.run(state, found.input, context);
 }
 
-/** The HTTP port refuses visitors, since here they look like the application's own server. */
+/**
+ * Refuses an authenticated caller who may not use the operation. Anonymous visitors are refused
+ * earlier, by the HTTP port, since here they cannot be told from the application's own server.
+ */
 function refuseCaller(
   operations: Spec['commands'],
   call: Call | undefined,
@@ -112,11 +116,11 @@ function refuseCaller(
   return reject('UNKNOWN_OPERATION', onlyForServer(name));
 }
 
-/** Decoded for each transaction, since a handler may change the object. */
+/** The caller is decoded anew for each transaction, since a handler may mutate the object. */
 const decodeCaller = (call: Call | undefined): unknown =>
   call?.caller && decodeWritten(call.caller);
 
-/** Undefined for anything that is not built in. */
+/** Runs a built-in operation. Returns undefined if the operation is not one. */
 function runBuiltIn(
   kind: 'command' | 'query',
   operation: unknown,

@@ -34,7 +34,7 @@ export class DeployedIndexes implements Port {
     this.#recorded ??= this.#supervised.executor
       .catalogOf(this.#applied)
       .tables.flatMap((table) => uniqueNames(table).map((name) => [table.name, name] as const));
-    // A table that the code lacks keeps its indexes.
+    // If the code does not declare a table at all, the table's indexes are not dropped.
     return this.#recorded
       .filter(([table, index]) => declared.includes(table) && !declared.includes(index))
       .map(([, index]) => index);
@@ -49,7 +49,7 @@ export class DeployedIndexes implements Port {
     this.#check.noteLeader(isSelf);
   }
 
-  /** Follows an applied change. `before` is the earlier catalog, if the change has written one. */
+  /** Call this after a change is applied. `before` is the old catalog if the change replaced it. */
   noteChange(change: readonly unknown[], before: Catalog | null): void {
     if (before !== null) this.#recorded = null;
     this.check()?.noteChange(change, before);

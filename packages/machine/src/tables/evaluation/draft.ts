@@ -1,10 +1,11 @@
 /**
- * One entry of the log while the leader evaluates it: the catalog if the code has changed it, the
- * timers that are due, and the commands. An entry without commands deletes expired idempotency keys
- * and migrates some rows instead.
+ * A draft is a log entry that the leader is still evaluating. Its steps update the catalog if the
+ * declarations have changed, run the timers that are due, and run the commands. An entry without
+ * commands also deletes expired idempotency keys and migrates a batch of rows.
  *
- * A timeout can end `fill` anywhere. The draft is then dropped, and a new one adopts its steps: a
- * step is listed before it runs, and gets its outcome by one assignment.
+ * A timeout can interrupt `fill` at any statement. The leader then discards the draft, and a new
+ * draft adopts its steps. The list of steps is always consistent, because a step is added before it
+ * runs and receives its outcome in a single assignment.
  */
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
@@ -32,10 +33,10 @@ export interface Step {
   milliseconds?: number;
 }
 
-/** The simulator runs the steps again, and compares. */
+/** An entry exposes its steps so that the simulator can run them again and compare the outcomes. */
 export interface EntryWithSteps extends EvaluatedEntry {
   readonly steps: readonly Step[];
-  /** Whether it may have left timers that are due to the next entry. */
+  /** Whether due timers may have been deferred to the next entry. */
   readonly isBehind: boolean;
 }
 
@@ -48,29 +49,33 @@ export interface DraftContext extends Surroundings {
   isRestored: boolean;
   /** The date at which the oldest idempotency key expires. */
   readonly keysAt: number;
-  /** The date before which a timer or a table's migration that has failed is left alone. */
+  /** Returns the earliest date at which a failed timer or table migration may be retried. */
   retryAt(task: Pick<Task, 'kind' | 'name'>): number;
-  /** Slow timers would keep all commands waiting, so they run only in entries without any. */
+  /** If true, timers run only in entries without commands, so that they do not delay commands. */
   readonly areTimersSlow: boolean;
 }
 
-/** No further step begins beyond these, since every member applies an entry without a pause. */
+/** An entry takes no more work after this many writes, since applying it blocks every member. */
 const MAX_WRITES = 2000;
-/** Nor does a command after so many rows were read, since the leader must send its heartbeats. */
+/** An entry takes no more commands after this many reads, so the leader can send heartbeats. */
 const MAX_READS = 10_000;
-/** In rows read and written; a run counts as ten more. Timers leave time for the commands. */
+/**
+ * Limits the timers of one entry, so that time remains for commands. The unit is rows read or
+ * written, and each run of a timer counts as ten additional rows.
+ */
 const MAX_TIMER_WORK = 3000;
 const MAX_MIGRATED_ROWS = 500;
-/** How long the result of an effect waits while the catalog cannot be recorded, in ms. */
+/** If the catalog cannot be updated, the result of an effect is retried after this many ms. */
 const BLOCKED_RETRY = 1000;
 const ENVELOPE_BYTES = 128;
-/** For the catalog with the key that a migration has reached. */
+/** The bytes reserved for writing the catalog, which holds the key that a migration has reached. */
 const PROGRESS_BYTES = 32 * 1024;
-/** The answer of a command that has not run, or what CBOR adds to any other. */
+/** The bytes reserved per command, for a "try again" answer or the CBOR overhead of a real one. */
 const ANSWER_BYTES = 48;
 
 /**
- * What the steps of an entry may take of its bytes. A migration can rewrite whatever a command can.
+ * Returns how many bytes of an entry its steps may use. Every entry reserves room for a migration's
+ * progress, so that a migration can rewrite any row that a command was able to write.
  */
 export function capacityOf(maxBytes: number, commands: number): number {
   return (
@@ -82,7 +87,7 @@ export const STAYS_DUE = 'it stays due: its run must change what its at returns'
 
 export class Draft {
   readonly steps: Step[] = [];
-  /** When a timer is due next. -Infinity if that is not known. */
+  /** The date at which the next timer is due, or -Infinity if it must be recomputed. */
   dueAt: number;
   readonly #context: DraftContext;
   readonly #commands: readonly unknown[];
@@ -99,7 +104,7 @@ export class Draft {
   #job: Job | null = null;
   #hasLeftTimers = false;
 
-  /** `dueAt` is that of the entry before. */
+  /** `dueAt` is carried over from the previous entry. */
   constructor(context: DraftContext, commands: readonly unknown[], dueAt: number) {
     this.#context = context;
     this.#commands = commands;
@@ -109,7 +114,7 @@ export class Draft {
     this.#room = this.#capacity;
   }
 
-  /** Whether timers that may be due have had to wait for lack of time. */
+  /** Whether timers that may be due were deferred because time ran out. */
   get hasLeftTimers(): boolean {
     return this.#hasLeftTimers;
   }
@@ -118,7 +123,7 @@ export class Draft {
     return this.#migrated !== null;
   }
 
-  /** The commands of an overdue proposal are left out. */
+  /** Runs the steps of the entry. If the proposal has waited too long, its commands are skipped. */
   fill(job: Job, isOverdue: boolean): void {
     this.#job = job;
     const { executor, time, keysAt } = this.#context;
@@ -142,11 +147,11 @@ export class Draft {
     if (this.#commands.length === 0) this.#migrate(job);
   }
 
-  /** Takes the steps of a draft that has met a timeout. The one that was running gets `timeout`. */
+  /** Takes over the steps of a draft that timed out. The interrupted step fails with `timeout`. */
   adopt(steps: readonly Step[], timeout: Timed): void {
     this.#hasLeftTimers = true;
     for (const { task, outcome, milliseconds = 0 } of steps) {
-      // `finish` does such a step again.
+      // `finish` repeats an interrupted bookkeeping step.
       if (outcome === undefined && task.kind === 'bookkeeping') break;
       const step: Step = { task };
       this.steps.push(step);
@@ -163,7 +168,9 @@ export class Draft {
   }
 
   /**
-   * A command whose key was used has taken effect before, so it must not be said to have failed.
+   * Returns the outcome of an interrupted task. If an answer is stored under the command's
+   * idempotency key, the command has already run, so the caller is told to retry instead of being
+   * told that it failed.
    */
   #timedOut(task: Task, outcome: Outcome): Outcome {
     const { call } = task;
@@ -178,7 +185,7 @@ export class Draft {
     context.isRestored = false;
   }
 
-  /** Does nothing if that is done, since the last step is then the record. */
+  /** Records the last command's outcome. A second call does nothing, as the record is then last. */
   #record(): void {
     const step = this.steps.at(-1);
     const task = step?.task.record?.taskFor(step.outcome!);
@@ -211,26 +218,26 @@ export class Draft {
     return outcome;
   }
 
-  /** Undoes a transaction that the entry or the state has no room for. */
+  /** Returns the outcome, or a failure if the entry or the state has no room for its writes. */
   #judged(task: Task, outcome: Outcome): Outcome {
-    // Its room was set aside beforehand.
+    // The room for bookkeeping was reserved in advance.
     if (task.kind === 'bookkeeping') return outcome;
     const { rowsRead, failure, writes } = outcome;
     const refused = (thrown: unknown): Outcome => failed(thrown, rowsRead);
     const cost = costOf(task, outcome);
     const isTooLarge = failure === null && cost > this.#capacity;
     if (isTooLarge) return this.#judged(task, refused(changesTooMuch(this.#context.maxBytes)));
-    // The first step is never put off, or it would be for ever.
+    // The first task is never deferred, since it could then be deferred in every entry.
     if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(ENTRY_FULL);
     if (isPostponed(outcome)) return outcome;
     const refusal = this.#context.quota.refusalFor(task, outcome, this.#context.view);
     if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
-    // Its `at` cannot see effects, so a timer that only emits would do so again and again.
+    // A timer's `at` cannot see effects, so a timer that only emits would stay due forever.
     return writes.every(([name]) => isOfEffects(name)) ? refused(new Error(STAYS_DUE)) : outcome;
   }
 
-  /** Returns false if they have used up the time of the entry. */
+  /** Runs the due timers. Returns false if they have used up the entry's time. */
   #runTimers(job: Job): boolean {
     const { executor, time, areTimersSlow } = this.#context;
     this.#hasLeftTimers ||= areTimersSlow && this.#commands.length > 0;
@@ -247,7 +254,7 @@ export class Draft {
     return true;
   }
 
-  /** Sets `dueAt`, and returns the timer with the earliest deadline if that has come. */
+  /** Updates `dueAt`, and returns the timer with the earliest deadline if that timer is due. */
   #findDueTimer(): string | null {
     const { executor, time, retryAt } = this.#context;
     let [first, dueAt]: [string | null, number] = [null, Infinity];
@@ -288,7 +295,7 @@ export class Draft {
     }
   }
 
-  /** Runs none of the user's code, so it needs no timeout. */
+  /** Completes the entry's bookkeeping. This runs no user code, so it needs no time limit. */
   finish(): void {
     this.#job = null;
     this.#record();
@@ -321,13 +328,13 @@ export class Draft {
     );
     const commands: unknown[] = [];
     const results = this.#commands.map((command, at) => {
-      // Without its record, an effect would be due again at once.
+      // A failure could not be recorded now, so the effect would be due again immediately.
       if (blocked && fieldsOf(command).effect !== undefined) return tryAgain(BLOCKED_RETRY);
       const outcome = (ran[at] ?? blocked)?.outcome;
       const request = ran[at]?.task.subject ?? command;
       if (outcome !== undefined && !isPostponed(outcome))
         commands.push(isRequest(request) ? request : null);
-      // The entry has set aside only the room of this short answer for a command without a step.
+      // Only `ANSWER_BYTES` are reserved for a command that has not run, so its answer is short.
       const isLeftOut = outcome === undefined || (ran[at] === undefined && isPostponed(outcome));
       return answerOf(isLeftOut ? failed(ENTRY_FULL) : outcome);
     });
@@ -338,7 +345,7 @@ export class Draft {
   }
 }
 
-/** What a step adds to the entry: its writes, and a command's request, answer and record. */
+/** Returns the bytes that a step adds to the entry: writes, request, answer and record. */
 function costOf({ kind, name, subject, record }: Task, outcome: Outcome): number {
   const { bytes, answer, failure } = outcome;
   if (kind === 'bookkeeping' && name === 'record') return 0;

@@ -1,4 +1,6 @@
-/** Deletes a table that the definition no longer declares, some rows with each command. */
+/**
+ * Deletes a table that the definition no longer declares. Each command deletes one batch of rows.
+ */
 import { decodeOrThrow, encode } from 'seedraft/codec';
 import { type Rejection, reject } from '../../rejection.ts';
 import { AFTER } from '../rows/keys.ts';
@@ -9,12 +11,12 @@ import type { Transaction } from '../transactions/transaction.ts';
 
 const MAX_ROWS = 500;
 const MAX_BYTES_READ = 2 << 20;
-/** What a deletion adds to an entry besides its name, at most. */
+/** The maximum bytes that a deletion adds to a log entry, besides the name of the row. */
 const DELETION_BYTES = 8;
 
 export interface DroppedRows {
   readonly deleted: number;
-  /** At 0, the table is gone. */
+  /** The number of remaining rows. When it is 0, the table itself has been removed. */
   readonly left: number;
 }
 

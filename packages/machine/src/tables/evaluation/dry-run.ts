@@ -1,6 +1,7 @@
 /**
- * Tries the migration to a later version on every row, and writes nothing. The switch to that
- * version cannot be undone, so it waits for this. It also finds the indexes whose entries change.
+ * Tests the migration to a later version on every row, without writing anything. The switch to that
+ * version cannot be undone, so the leader waits until this dry run has passed. The dry run also
+ * finds the indexes whose entries change.
  */
 import type { DryRunStatus } from 'seedraft/replica';
 import type { Head } from '../rows/applied-rows.ts';
@@ -35,7 +36,7 @@ interface Position {
 
 export class DryRun {
   status: DryRunStatus = 'running';
-  /** The number of rows that it has tried. */
+  /** The number of rows tested so far. */
   rows = 0;
   readonly changedIndexes = new Set<string>();
   readonly #supervised: Supervised;
@@ -43,10 +44,10 @@ export class DryRun {
   readonly #tables: readonly TableDeclaration[];
   /** The tables that are not done, with the next row of each. */
   readonly #positions: Position[];
-  /** Rows that were written after they were tried. */
+  /** These rows were written after the scan had passed them, and must be tested again. */
   readonly #written = new Set([FIELDS]);
   readonly #uniqueKeys = new Map<TableDeclaration, UniqueKeys>();
-  /** The one that ran last. */
+  /** The task that ran last, for the report of a failure. */
   #task: Task | null = null;
 
   constructor(supervised: Supervised, applied: CommittedRows) {
@@ -88,7 +89,9 @@ export class DryRun {
     return this.#tables.find(({ layout }) => name.startsWith(layout.rows));
   }
 
-  /** Tries some rows. Trying one twice does no harm, so a timeout loses nothing. */
+  /**
+   * Tests a batch of rows. Testing a row twice is harmless, so a timeout can safely interrupt this.
+   */
   step(maxBytes: number, budget = Infinity): void {
     let last = null as Outcome | null;
     const timeout = this.#supervised.runJob(budget, null, (job) => {
@@ -109,7 +112,7 @@ export class DryRun {
     }
   }
 
-  /** The scan comes first: under load, the written rows may never end. */
+  /** The scan has priority over newly written rows, which under load may never stop arriving. */
   #tryNext(job: Job, maxBytes: number): Outcome | null {
     const [position] = this.#positions;
     const [written] = this.#written;
@@ -127,7 +130,7 @@ export class DryRun {
     const { outcome } = job.run(task, () =>
       this.#supervised.executor.run(task, { view: this.#applied, maxBytes, changedIndexes: NONE }),
     );
-    // A hard stop could lose this failure, so the row must remain the next one.
+    // The position does not advance past a failed row, since a hard stop could lose the failure.
     if (outcome.failure !== null) return outcome;
     if (position === undefined) this.#written.delete(name);
     else position.from = `${name}\0`;
@@ -190,7 +193,7 @@ export class DryRun {
         !this.changedIndexes.has(nameOfIndex(table, index)) &&
         recorded.some(({ name, isUnique, isBuilt }) => name === index.name && isUnique && isBuilt);
       const other = keys.add(entry, id, isEnforced);
-      // The other row may have changed since.
+      // The other row may have changed since the scan saw it, so its entries are computed again.
       if (other !== undefined && rows.entriesOf(rows.cellAt(other)).includes(entry))
         throw rows.duplicate(entry);
       keys.confirm(entry, id);

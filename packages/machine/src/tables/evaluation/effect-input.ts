@@ -1,10 +1,11 @@
 /**
- * Gives all runs of an effect one input, although its schema may use randomness or the clock.
+ * Ensures that every run of an effect gets the same input, even if the effect's schema uses
+ * randomness or the clock.
  *
  * The schema's output cannot be stored in place of the input: a later version of the definition,
- * the command for the result and a leader of 0.4.0 all parse the input again, and would repeat its
- * transforms. So random defaults are filled into the input. Other values that the schema has
- * computed are stored beside it, and replace those of each later parse.
+ * the `onResult` command and a leader of 0.4.0 all parse the input again, and would apply its
+ * transforms twice. So random defaults are filled into the stored input. Other values that the
+ * schema has computed are stored beside the input, and override the values of each later parse.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { parseInput, type Schema } from '../../schema.ts';
@@ -14,20 +15,22 @@ import { MAX_DEPTH } from '../../values/kinds.ts';
 import { assertStorable } from '../../values/storable.ts';
 import { type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
 
-/** A value, or the changes of some properties or elements. */
+/** Either a replacement for a whole value, or the changes to some of its properties or elements. */
 type Changes = readonly [value: unknown] | Map<string, Changes>;
 type Container = Record<string, unknown>;
 
-/** The emits of a transaction so far, and the bytes of their computed values. */
+/** How many effects the transaction has emitted so far, and the size of their computed values. */
 export interface EarlierEmits {
   readonly count: number;
   readonly bytes: number;
 }
 
-/** Beyond these, a command that emits in bulk would spend its time or its entry on this. */
+/** These limits keep a command that emits in bulk from exceeding its time limit or entry size. */
 const MAX_FILLED_EMITS = 100;
 const MAX_COMPUTED_BYTES = MAX_EFFECT_BYTES;
-/** This is room for some ids and dates, which each emit has in any case. */
+/**
+ * Even beyond the limit, each effect may store this much, which suffices for a few ids and dates.
+ */
 const MIN_COMPUTED_BYTES = 256;
 
 /** `output` is what the effect's schema has returned for `given`. Throws UnstorableError. */
@@ -51,7 +54,10 @@ export function fixInput(
   return computed ? { computed, ...emitted } : emitted;
 }
 
-/** Returns `given` itself if the filled input would mean anything else to one of the schemas. */
+/**
+ * Fills random defaults into `given`. Returns `given` unchanged if filling would change the output
+ * of the effect's schema, or if the schema of the `onResult` command would reject it.
+ */
 function withRandomDefaults(
   { effects, commands }: Spec,
   name: string,
@@ -64,13 +70,13 @@ function withRandomDefaults(
     return given;
   if (onResult === undefined) return filled;
 
-  // A strict schema of the command may refuse the added keys. Its issues with the result, which is
-  // missing here, do not count.
+  // A strict schema of the command may reject the added keys. Only issues under `input` count,
+  // since this trial parse has no `result` to pass.
   const parsed = parseInput(commands.get(onResult)!.input, { input: filled });
   return parsed.ok || !parsed.message.includes('input.input') ? filled : given;
 }
 
-/** Adds the parts of `output` that `given` lacks, and in which a second output differs. */
+/** Adds the parts of `output` that `given` lacks and that are random: `second` differs in them. */
 function fill(given: unknown, output: unknown, second: unknown): unknown {
   if (isDeepStrictEqual(output, second)) return given;
   if (given === undefined) return output;
@@ -80,7 +86,7 @@ function fill(given: unknown, output: unknown, second: unknown): unknown {
   );
 }
 
-/** Leaves out what cannot be stored, such as an instance of a class or a cycle. */
+/** Returns how `output` differs from `given`, except for unstorable parts such as cycles. */
 function changesBetween(
   given: unknown,
   output: unknown,
@@ -100,12 +106,12 @@ function changesBetween(
   return changes.size > 0 ? changes : null;
 }
 
-/** The input of a run. `output` is what the effect's schema returns for the stored input now. */
+/** Returns the input for a run of an effect. `output` comes from parsing the stored input again. */
 export function inputOfRun(input: unknown, output: unknown, computed?: Uint8Array): unknown {
   return computed ? restore(decodeWritten(computed) as Changes, input, output) : output;
 }
 
-/** The input of the command for a result. `output` is what the command's schema has returned. */
+/** Returns the input for the `onResult` command. `output` comes from that command's schema. */
 export function inputOfResult(
   { effects }: Spec,
   { name, input, computed }: Emitted,
@@ -120,9 +126,11 @@ export function inputOfResult(
 }
 
 /**
- * Puts stored values in place of those that a schema has computed again. That schema may be another
- * one, so its output stays where it has computed nothing, or a value of another type. It also stays
- * where `ofEffect` shows that the effect's schema transforms a given value in a repeatable way.
+ * Replaces the values that a schema has recomputed with the stored ones. The schema may differ from
+ * the one that produced the stored values, so its output is kept wherever:
+ * - it has left the given value unchanged;
+ * - it has computed a value of another type;
+ * - `ofEffect`, a fresh output of the effect's schema, shows that the transform is deterministic.
  */
 function restore(changes: Changes, given: unknown, output: unknown, ofEffect?: unknown): unknown {
   if (isDeepStrictEqual(given, output)) return output;

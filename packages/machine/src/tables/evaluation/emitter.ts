@@ -1,4 +1,4 @@
-/** The `emit` of one command or timer. */
+/** Implements `emit` for one run of a command or timer. */
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
@@ -49,7 +49,7 @@ export class Emitter {
     if (this.#emitted.push(emitted) > MAX_ROWS_CHANGED) transaction.fail(CHANGES_TOO_MANY);
   }
 
-  /** Called after the handler, so that drawing the keys does not change its random numbers. */
+  /** Call this after the handler, so that generating keys does not shift its random numbers. */
   store(time: number, isLimited: boolean): void {
     if (this.#emitted.length > 0) addEffects(this.#transaction, this.#emitted, time, isLimited);
   }

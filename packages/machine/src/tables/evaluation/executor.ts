@@ -15,29 +15,29 @@ import { type Change, type Setting, Transaction } from '../transactions/transact
 
 export interface Task {
   readonly kind: TransactionKind;
-  /** Of the command, query, timer or table. */
+  /** The name of the command, query, timer or table. */
   readonly name: string;
   /** The request of a command or query, or the encoded key of the row to migrate. */
   readonly subject?: unknown;
-  /** The date that it gets. */
+  /** The date that the handler sees as `time`. */
   readonly time: number;
   readonly mode: Setting['mode'];
-  /** Of a command or query: what a member has added to the request. */
+  /** The request of a command or query with what the member has added, such as the caller. */
   readonly call?: Call | undefined;
-  /** Of a command with an idempotency key, or with the result of an effect. */
+  /** This is set if a command has an idempotency key or delivers the result of an effect. */
   readonly record?: Recording | undefined;
   run(state: object, transaction: Transaction): unknown;
 }
 
 /** Records how a command has ended, in the same entry, even if the command changes nothing. */
 export interface Recording {
-  /** The most that it adds to the entry, besides the command's answer. */
+  /** The maximum bytes that the record adds to the entry, besides the command's answer. */
   readonly bytes: number;
-  /** Null if nothing is to be recorded. */
+  /** Returns the task that writes the record, or null if this outcome is not recorded. */
   taskFor(outcome: Outcome): Task | null;
 }
 
-/** What a task returns if it has answered without a handler. */
+/** A task returns this if it has produced its answer without running a handler. */
 export class BuiltInAnswer {
   readonly answer: Answer;
 
@@ -52,8 +52,8 @@ export interface Outcome extends Change {
   /** The encoded result of a command or query. */
   readonly answer: Answer | null;
   /**
-   * What was thrown: by the user's code, or by a table. A Rejection here is no handler's, but a
-   * limit or a duplicate key.
+   * What the user's code or a table has thrown. A Rejection here stands for an exceeded limit or a
+   * duplicate key; a handler's own rejection is in `returned`.
    */
   readonly failure: { readonly thrown: unknown } | null;
   readonly rowsRead: number;
@@ -70,9 +70,9 @@ export function failed(thrown: unknown, rowsRead = 0): Outcome {
 export class Executor {
   readonly spec: Spec;
   readonly declarations: Declarations;
-  /** Surrounds each task. The simulator seeds the clock and randomness here. */
+  /** This hook wraps each task. The simulator uses it to seed the clock and randomness. */
   around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
-  /** A job sets this while it runs. */
+  /** Tells whether the running task has passed its deadline. It is set only during a job. */
   isLate: Setting['isLate'];
   readonly #state: object;
   #running: Transaction | null = null;
@@ -88,7 +88,7 @@ export class Executor {
     });
   }
 
-  /** The same object for as long as the row is the same. */
+  /** Returns the decoded catalog, which is the same object until the catalog's row changes. */
   catalogOf(view: RowView): Catalog {
     const bytes = view.get(CATALOG);
     if (!isSameBytes(bytes, this.#catalog.bytes))
@@ -96,7 +96,7 @@ export class Executor {
     return this.#catalog.decoded;
   }
 
-  /** Throws MemberStopped for a damaged row, whatever the handler makes of that. */
+  /** Throws MemberStopped if a row is damaged, even if the handler catches the error. */
   run(
     task: Task,
     surroundings: Surroundings,
@@ -145,13 +145,13 @@ export class Executor {
     try {
       returned = task.run(this.#state, transaction);
     } catch (thrown) {
-      // `throw reject(...)` leaves nested functions; only `return` gives the caller its type.
+      // A handler may throw a rejection to leave nested functions. That counts as returning it.
       if (!(thrown instanceof Rejection) || !isAnswered(task)) throw thrown;
       returned = thrown;
     }
     transaction.assertOpen();
     if (!(returned instanceof Promise)) return returned;
-    // Whatever it does with the state later throws, and must not end the process.
+    // The promise rejects if the handler uses the state later. That must not crash the process.
     returned.catch(() => {});
     throw new TypeError('it returned a promise. Handlers must be synchronous');
   }
@@ -163,7 +163,7 @@ export class Executor {
   }
 }
 
-/** The data would seem to be gone. */
+/** Throws if a table has become a field or the reverse, since its data would seem to be lost. */
 function assertSameKinds({ declarations, catalog }: Setting): void {
   const name =
     declarations.tables.find(({ name }) => catalog.fields.includes(name))?.name ??

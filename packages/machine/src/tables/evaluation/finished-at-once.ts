@@ -1,9 +1,12 @@
-/** The rows of a small table are rewritten within one entry, so no catalog shows that under way. */
+/**
+ * A small table is migrated within a single entry, so no applied catalog ever shows that migration
+ * in progress. It can be detected only by comparing catalogs.
+ */
 import type { FinishedWork } from 'seedraft/replica';
 import { type Catalog, recordOf } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
 
-/** The migrations and builds of indexes that have begun and ended between two catalogs. */
+/** Returns the migrations and index builds that both began and ended between two catalogs. */
 export function finishedAtOnce(before: Catalog, after: Catalog, own: Declarations): FinishedWork[] {
   // Only the code of the new version knows which tables it migrates.
   const isSwitch = after.version > before.version && after.version === own.version;

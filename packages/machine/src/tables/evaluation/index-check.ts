@@ -1,10 +1,11 @@
 /**
- * Notices an index whose function was edited without a new version, by computing the entries of
- * stored rows again. The function's source would not tell: it may call other functions, and a
- * bundler changes it. The member does not use such an index, and rebuilds it when it leads.
+ * Detects an index whose function was edited without a new version, by recomputing the index
+ * entries of stored rows. Comparing the function's source would not work: it may call other
+ * functions, and a bundler rewrites it. The member does not use an edited index, and rebuilds it
+ * when it is the leader.
  *
- * All rows are checked once after a start or a build, and so are the first rows that each other
- * leader writes, since that leader may run another file.
+ * All rows are checked once after the member starts or an index is built. The first rows that
+ * another member writes as leader are checked too, since that member may run different code.
  */
 import { AFTER } from '../rows/keys.ts';
 import type { RowView } from '../rows/layout.ts';
@@ -19,13 +20,13 @@ import type { Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 import type { Job } from './time/job.ts';
 
-/** docs/migrations.md states these two. */
+/** The manual's page on migrations states these two numbers. */
 const SAMPLED_ROWS = 2000;
 const WRITES_PER_LEADER = 10_000;
-/** With slow functions, commands wait only for this much CPU time under each leader, in ms. */
+/** Commands wait for the check for at most this many ms of CPU time after each change of leader. */
 const MAX_URGENT_TIME = 500;
 const ROWS_PER_STEP = 500;
-/** The check ends after so many timeouts, since each blocks the member. */
+/** The check gives up after this many consecutive timeouts, since each one blocks the member. */
 const MAX_TIMEOUTS = 3;
 const NONE: ReadonlySet<string> = new Set();
 
@@ -35,7 +36,7 @@ interface Scan {
 }
 
 export class IndexCheck {
-  /** The names of the built indexes that have other entries than this member computes. */
+  /** The names of the built indexes whose stored entries differ from what this member computes. */
   readonly edited = new Set<string>();
   readonly #supervised: Supervised;
   readonly #applied: RowView;
@@ -45,7 +46,7 @@ export class IndexCheck {
   readonly #written = new Set<string>();
   /** For each edited index, the row that showed the difference. */
   readonly #witnesses = new Map<string, string>();
-  /** The indexes that this leader has rebuilt. An impure function would be rebuilt without end. */
+  /** A leader rebuilds each index only once, or one with an impure function would never be done. */
   readonly #rebuilt = new Set<string>();
   #isLeader = false;
   #writesLeft = WRITES_PER_LEADER;
@@ -78,7 +79,7 @@ export class IndexCheck {
     this.#urgentTime = 0;
   }
 
-  /** Follows an applied change. `before` is the earlier catalog, if the change has written one. */
+  /** Call this after a change is applied. `before` is the old catalog if the change replaced it. */
   noteChange(change: readonly unknown[], before: Catalog | null): void {
     if (this.#tables.length === 0) return;
     for (let at = 1; at < change.length && this.#writesLeft > 0; at += 2) {
@@ -92,7 +93,7 @@ export class IndexCheck {
       for (const index of table.indexes) {
         const name = nameOfIndex(table, index);
         const isBuilt = isIndexBuilt(catalog, table.name, index.name);
-        // Leaders with different functions may each have built a part.
+        // A new index is checked, since leaders with different code may each have built a part.
         if (isBuilt && before !== null && !isIndexBuilt(before, table.name, index.name))
           this.#beginScan(table);
         if (!this.edited.has(name)) continue;
@@ -138,7 +139,7 @@ export class IndexCheck {
     if (this.edited.size > known) supervisor.onMigration?.();
   }
 
-  /** It advances only after the check of a row, so a timeout skips none. */
+  /** The scan advances only after a row has been checked, so a timeout skips no row. */
   #checkNext(job: Job): void {
     const [written] = this.#written;
     if (written !== undefined) {
@@ -176,7 +177,7 @@ export class IndexCheck {
         this.edited.add(nameOfIndex(table, index));
       }
     };
-    // A function that throws for this row fails the commands that write it, which report that.
+    // An exception from an index function is ignored here. Commands that write the row report it.
     const task: Task = {
       kind: 'dry run',
       name: table.name,

@@ -1,6 +1,7 @@
 /**
- * The leader's side of a definition with tables. It evaluates entries on the applied rows and an
- * overlay of those that it has evaluated before, until these are applied or discarded.
+ * The leader's side of a definition with tables. The leader evaluates each entry on the applied
+ * rows plus an overlay, which holds the writes of earlier entries until they are applied or
+ * discarded.
  */
 import type { EvaluatedEntry, EvaluationContext } from 'seedraft/replica';
 import { nextExpiry } from '../built-in/idempotency-keys.ts';
@@ -16,16 +17,16 @@ import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';
 import { FairShare } from './time/fair-share.ts';
 
-/** In rows read and written. Further entries wait, since every member has to apply these. */
+/** A job ends after this many rows read or written, since every member must apply its entries. */
 const MAX_WORK = 5000;
-/** A timer or a migration that has failed is tried again after these ms, doubling. */
+/** A failed timer or migration is retried with exponential backoff between these bounds, in ms. */
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 60_000;
 
-/** A timer that has run this often without a later deadline counts as failed. */
+/** A timer counts as failed if it has run this many times without its deadline advancing. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
 
-/** After so many jobs without enough time for the timers, commands no longer wait for them. */
+/** Once this many jobs have run out of time in a timer, commands no longer wait for timers. */
 const MAX_LATE_JOBS = 2;
 
 interface Retry {
@@ -41,16 +42,16 @@ export class Leader {
   /** The writes of each entry that is not applied, oldest first. */
   readonly #pending: (readonly Write[])[] = [];
   #time = 0;
-  /** When a timer is due next. -Infinity until an evaluation has computed it. */
+  /** The date at which the next timer is due, or -Infinity until an evaluation has computed it. */
   #timersAt = -Infinity;
   #migrationAt = Infinity;
-  /** When the oldest idempotency key expires. Null until an evaluation has looked. */
+  /** The date at which the oldest idempotency key expires, or null if it has not been read yet. */
   #keysAt: number | null = null;
   readonly #retries = new Map<string, Retry>();
-  /** For each timer that is due: its latest deadline, and its runs since that moved. */
+  /** For each due timer: its latest deadline, and how often it has run with that deadline. */
   readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
   readonly #share = new FairShare();
-  /** The jobs that have ended in a timer for lack of time, since the timers last caught up. */
+  /** How many jobs have run out of time in a timer since the timers last caught up. */
   #lateJobs = 0;
 
   constructor(supervised: Supervised, applied: AppliedRows) {
@@ -63,7 +64,7 @@ export class Leader {
     return Math.min(this.#timersAt, this.#migrationAt, this.#keysAt ?? Infinity);
   }
 
-  /** The date from which the catalog may be written, which is at once unless that has failed. */
+  /** The earliest date for writing the catalog. It is -Infinity unless the last attempt failed. */
   get catalogDueAt(): number {
     return this.#retries.get(keyOf({ kind: 'catalog', name: '' }))?.at ?? -Infinity;
   }
@@ -110,7 +111,7 @@ export class Leader {
         draft.fill(job, overdue[at] === true);
         for (const { outcome } of draft.steps)
           work += 1 + outcome!.rowsRead + outcome!.writes.length;
-        // A migration notes its progress after the job, and no entry must come before that.
+        // A migration records its progress after the job, so its entry must be the job's last.
         if (work >= MAX_WORK || draft.isMigrating || !job.hasBudget) return;
       }
     });
@@ -161,7 +162,7 @@ export class Leader {
 
     const key = keyOf(task);
     if (outcome!.failure === null) {
-      // A timer has recovered once it has caught up.
+      // A timer counts as recovered only when its next deadline lies in the future.
       const isIdle =
         task.kind === 'deadline'
           ? (outcome!.returned as number) > this.#time
@@ -196,7 +197,7 @@ export class Leader {
       if (outcome!.failure === null || task.kind === 'command' || task.kind === 'migration')
         continue;
       if (isPostponed(outcome!)) continue;
-      // Without its catalog no timer runs, so only the retry is due.
+      // No timer runs until the catalog is written, so only the catalog's retry is scheduled.
       this.#timersAt =
         task.kind === 'catalog' ? retryAt(task) : Math.min(this.#timersAt, retryAt(task));
     }
@@ -212,12 +213,12 @@ export class Leader {
     }
   }
 
-  /** The oldest entry was applied. */
+  /** Removes the oldest pending entry from the overlay, once that entry has been applied. */
   settle(): void {
     this.#overlay.settle(this.#pending.shift()!);
   }
 
-  /** Forgets all entries but the oldest `kept`. */
+  /** Discards all pending entries except the oldest `kept`. */
   discard(kept: number): void {
     this.#pending.length = kept;
     this.#rebuild(this.#pending);
@@ -225,7 +226,7 @@ export class Leader {
     this.#keysAt = null;
   }
 
-  /** The next leader has its own retries, and reports its own failures. */
+  /** Clears the retries and reported failures too, since the next leader keeps track of its own. */
   resign(): void {
     this.discard(0);
     for (const { task } of this.#retries.values()) this.#supervised.recovered(task);
@@ -236,7 +237,7 @@ export class Leader {
 
 const isBookkeeping = ({ task }: Step): boolean => task.kind === 'bookkeeping';
 
-/** A timer's `at` and `run` share their retries. */
+/** A timer's `at` and `run` have the same key, so they share one backoff. */
 function keyOf({ kind, name }: Pick<Task, 'kind' | 'name'>): string {
   return `${kind === 'deadline' ? 'timer' : kind} ${name}`;
 }

@@ -1,6 +1,7 @@
 /**
- * Reading the time or the caller of a query has consequences, so both are getters. All queries
- * share these functions, since V8 takes microseconds to make an object with getters of its own.
+ * The `time` and `caller` of a query are getters, because the member must know whether the result
+ * depends on them. All queries share the same getter functions, since V8 takes microseconds to
+ * create an object with getters of its own.
  */
 import type { HandlerContext } from '../../types.ts';
 
@@ -8,7 +9,7 @@ export interface Context extends HandlerContext {
   onCallerRead?(): void;
 }
 
-/** The getters find this also through a proxy, or through an object that inherits from theirs. */
+/** Unlike a private field, a symbol also works through a proxy or an inheriting object. */
 const GIVEN = Symbol('context');
 
 interface Holder {

@@ -1,4 +1,4 @@
-/** One run of a query, which notes what the handler reads besides the rows. */
+/** One run of a query. It records whether the handler reads the time or the caller. */
 import { checkedBy } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { answerToCheck } from '../../validation.ts';

@@ -7,11 +7,13 @@ import type { RowView } from '../rows/layout.ts';
 import { STATE_LIMIT } from './answers.ts';
 import { BuiltInAnswer, type Outcome, type Task } from './executor.ts';
 
-/** The size of one caller's idempotency keys, as a share of the room that is still free. */
+/** One caller's idempotency keys may take this fraction of the state's free space. */
 const CALLER_SHARE = 1 / 4;
-/** The share of the state by which timers may exceed its limit, so that expiries go on. */
+/** Timers may exceed the size limit by this fraction of the state, so that expiry keeps working. */
 const TIMER_SHARE = 1 / 10;
-/** No share is smaller, so a caller with few keys is not blamed when rows fill the state. */
+/**
+ * The minimum quota. It keeps a caller with few keys from being blamed when rows fill the state.
+ */
 const MIN_SHARE_BYTES = 32 << 10;
 
 const exceeds = (bytes: number, share: number): boolean => bytes > Math.max(MIN_SHARE_BYTES, share);
@@ -38,11 +40,11 @@ export class Quota {
   #refusalOfKey({ call, record }: Task, outcome: Outcome, view: RowView): Rejection | null {
     if (call?.key === undefined || !record?.taskFor(outcome)) return null;
     const free = this.#freeBytes;
-    // All of an application's servers may share one operator's token.
+    // Calls without a caller get a larger quota, since all servers may share one operator's token.
     const share = call.caller === undefined ? free : CALLER_SHARE * free;
     if (exceeds(bytesOfScope(reading(view), call.key[0]), share)) return OWN_KEYS_TOO_LARGE;
 
-    // A guest can take any number of ids, so the keys of rejected commands have a common limit.
+    // A guest can evade that quota with new ids, so rejected commands also have a global limit.
     const isRejected = outcome.failure !== null || outcome.returned instanceof Rejection;
     return isRejected && exceeds(bytesOfBuiltIn(this.#applied, '$keys'), free)
       ? KEYS_FILL_STATE

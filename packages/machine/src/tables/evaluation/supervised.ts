@@ -10,7 +10,7 @@ import type { FairShare } from './time/fair-share.ts';
 import { Job, type Timed } from './time/job.ts';
 import { Timeouts } from './time/timeouts.ts';
 
-/** Without a member, nothing is timed. */
+/** The supervisor for use outside a member. It enforces no time limit and reports nothing. */
 export const UNSUPERVISED: Supervisor = {
   timeout: Infinity,
   inTime(action) {

@@ -32,7 +32,7 @@ export function timerTask(spec: Spec, name: string, time: number): Task {
   return { kind: 'timer', name, time, mode: 'write', run };
 }
 
-/** Stores one row in the current version, and gives it its index entries. */
+/** Rewrites one row in the current version, and updates its index entries. */
 export function migrationTask(table: TableDeclaration, id: string, time: number): Task {
   const run: Task['run'] = (_, transaction) => {
     const rows = transaction.table(table);
@@ -63,7 +63,7 @@ export function needsRebuild({ tables }: Catalog, changedIndexes: ReadonlySet<st
   );
 }
 
-/** Records what the leader's code declares. If its version is a later one, this is the switch. */
+/** Writes the leader's declarations to the catalog, which switches the rows to its version. */
 export function catalogTask(time: number): Task {
   const run: Task['run'] = (_, transaction) => {
     const { declarations, catalog } = transaction.setting;
@@ -75,7 +75,7 @@ export function catalogTask(time: number): Task {
       fields: [...new Set([...catalog.fields, ...fields])],
     };
     for (const record of catalog.tables) {
-      // Nothing migrates a table that the code has dropped.
+      // A table that the code no longer declares takes the new version without being migrated.
       if (record.version === catalog.version) next = withRecord(next, { ...record, version });
     }
     for (const table of tables) next = withRecord(next, recordFor(table, transaction));
@@ -122,7 +122,7 @@ function recordFor(table: TableDeclaration, transaction: Transaction): TableReco
   };
 }
 
-/** Records how far the migration of a table has come. With null it has ended. */
+/** Records the progress of a table's migration. A `migration` of null marks it as finished. */
 export function progressTask(
   record: TableRecord,
   migration: TableRecord['migration'],

@@ -16,7 +16,7 @@ export class UniqueKeys {
   readonly #tables: Int32Array[] = [];
   #room = 0;
   #suspects = new Set<number>();
-  /** The suspects that the running pass decides, and the last row that it has seen with each. */
+  /** The suspects that the current pass examines, and the last row in which it has seen each. */
   #examined = new Set<number>();
   readonly #rows = new Map<string, string>();
 
@@ -59,7 +59,7 @@ export class UniqueKeys {
     return other === id ? undefined : other;
   }
 
-  /** Follows `add` once the other row has proved to be no duplicate. */
+  /** Call this after `add`, once the row that it returned has turned out not to be a duplicate. */
   confirm(entry: string, id: string): void {
     if (this.#examined.size > 0 && this.#examined.has(hash64(entry).hi | 1))
       this.#rows.set(entry, id);

@@ -1,9 +1,9 @@
 /**
- * The live queries of one member. A write marks those that have read its row, and they run again
- * after the entries of that turn. No result is kept, only its hash.
+ * The live queries of one member. A write marks the queries that have read its row as outdated, and
+ * they run again once the current batch of entries is applied. Only the hash of a result is kept.
  *
  * Subscribers with the same request share one run, until that run reads `caller`. From then on the
- * query belongs to that caller, and the others get their own.
+ * query belongs to that caller, and the other callers get queries of their own.
  */
 import { Hash64 } from 'seedraft/codec';
 import type { LiveQueries as Port } from 'seedraft/replica';
@@ -21,16 +21,19 @@ import { keyOf, ownKeyOf, textOf } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
 
-/** docs/live-queries.md states these. */
+/** The manual's page on live queries states the first two limits. */
 const MAX_SUBSCRIBERS = 50_000;
 const MAX_INPUT_BYTES = 4096;
 const MAX_READS = 1000;
-/** Beyond this many reads of all queries, each keeps only a few. */
+/** Once all read sets together reach this size, each new one is limited to `FEW_READS`. */
 const MAX_ALL_READS = 300_000;
 const FEW_READS = 8;
-/** Less than the second between two entries that bring the time up to date, in ms. */
+/**
+ * Queries that read the time run again when it has advanced by this many ms. That is just under the
+ * one-second interval of the entries that advance it.
+ */
 const TIME_STEP = 900;
-/** In rows read and KiB sent. The rest waits for the next turn. */
+/** Limits the work of one turn, in rows read plus KiB sent. The rest waits for the next turn. */
 const MAX_WORK = 5000;
 const WORK_OF_RUN = 10;
 
@@ -41,7 +44,9 @@ const TOO_MANY = encodeAnswer(
   ),
 );
 const TOO_LARGE = encodeAnswer(exceeded('the input of a live query has at most 4 KiB'));
-/** A subscriber that is refused neither waits for an index, nor keeps its input in memory. */
+/**
+ * This replaces a refused request, which then neither waits for a log index nor holds its input.
+ */
 const REFUSED: LiveRequest = { call: [''], after: 0 };
 
 export type Notify = (index: number, answer: Answer) => void;
@@ -51,7 +56,7 @@ interface Subscriber {
   readonly caller: string;
   readonly notify: Notify;
   query: Query | null;
-  /** The hash of the last result that it got. */
+  /** The hash of the last result that was sent to this subscriber. */
   hi: number;
   lo: number;
 }
@@ -77,12 +82,15 @@ export class LiveQueries implements Port {
   readonly #rows: () => QueriedRows;
   readonly #queries = new Map<string, Query>();
   readonly #readers = new Readers<Query>();
-  /** In the order in which they are to run. */
+  /** The queries that must run again, oldest first. */
   readonly #outdated = new Set<Query>();
   readonly #timed = new Set<Query>();
   readonly #share = new FairShare();
   #timedAt = 0;
-  /** New subscribers, until this member has applied their index; and the lowest of those. */
+  /**
+   * New subscribers wait here until this member has applied the log index that they ask for.
+   * `#waitingFor` is the lowest such index.
+   */
   readonly #waiting = new Map<Subscriber, Answer | null>();
   #waitingFor = Infinity;
 
@@ -95,7 +103,7 @@ export class LiveQueries implements Port {
     return this.#timed.size > 0;
   }
 
-  /** Null if a further subscriber may follow this request. */
+  /** Returns the refusal for a new subscriber with this request, or null if it is accepted. */
   refusalOf([name, input]: Request): Answer | null {
     if (name.length + (input?.length ?? 0) > MAX_INPUT_BYTES) return TOO_LARGE;
     return this.size >= MAX_SUBSCRIBERS ? TOO_MANY : null;
@@ -192,7 +200,8 @@ export class LiveQueries implements Port {
   #publish({ query, first, view, run }: Run, index: number): void {
     const { outcome, milliseconds } = run.result!;
     const thrown = outcome.failure?.thrown;
-    // It stays outdated. With a longer wait, its subscribers are told to read again after that.
+    // A query that can be retried immediately stays outdated. If it must wait, its subscribers get
+    // TRY_AGAIN below.
     if (thrown instanceof Postponed && thrown.delay === 0) return;
     if (query.subscribers.size === 0) return;
     this.#outdated.delete(query);
@@ -200,7 +209,7 @@ export class LiveQueries implements Port {
     if (run.readsTime) this.#timed.add(query);
     else this.#timed.delete(query);
     if (run.readsCaller) this.#keepOnly(query, first);
-    // It has read the catalog, which changes once the index is built.
+    // The query has read the catalog, so it runs again when the index is marked as built.
     if (thrown instanceof IndexNotBuilt) return;
 
     this.#supervised.report(run.task, outcome, milliseconds);
@@ -217,7 +226,7 @@ export class LiveQueries implements Port {
         return;
       }
       work += workToSend(answer);
-      // Those who have waited come first next time, even if the result has changed again.
+      // A notified subscriber moves to the end, so that a changing result starves no subscriber.
       query.subscribers.delete(subscriber);
       query.subscribers.add(subscriber);
       subscriber.hi = hi;
@@ -226,7 +235,10 @@ export class LiveQueries implements Port {
     }
   }
 
-  /** Makes the query that of one caller. If the caller has one already, all subscribers move. */
+  /**
+   * Restricts a shared query to the caller of `first`, and moves the other subscribers to their own
+   * callers' queries. If that caller already has such a query, all subscribers move.
+   */
   #keepOnly(query: Query, first: Subscriber): void {
     const key = ownKeyOf(first.request);
     if (query.key === key) return;

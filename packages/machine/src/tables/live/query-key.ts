@@ -7,7 +7,7 @@ export const textOf = (bytes: Uint8Array | undefined): string =>
     ? ''
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 
-/** The lengths keep a client from spelling another caller's key with its name or input. */
+/** The lengths keep a client from forging another caller's key with a crafted name or input. */
 export const keyOf = ([name, input]: Request): string =>
   `${name.length} ${input?.length} ${name}${textOf(input)}`;
 

@@ -1,4 +1,6 @@
-/** What a query has read, so that only a write to those rows and ranges runs it again. */
+/**
+ * Records the rows and ranges that a query reads, so that only a write to them reruns the query.
+ */
 import { firstFrom } from 'seedraft/codec';
 import { type Counted, countStep, ownerOf, type RowView } from '../rows/layout.ts';
 
@@ -7,7 +9,7 @@ export type NameRange = readonly [from: string, before: string];
 
 export interface ReadSet {
   readonly names: readonly string[];
-  /** In order, and apart from each other and from `names`. */
+  /** The ranges are sorted and disjoint, and contain none of `names`. */
   readonly ranges: readonly NameRange[];
 }
 
@@ -40,7 +42,7 @@ export class RecordingView implements RowView {
     return this.#view.get(name);
   }
 
-  /** A row beyond the one that is found would not change the answer. */
+  /** The recorded range ends at the row found, since rows beyond it cannot change the result. */
   seek(from: string, before: string, isReverse: boolean): string | undefined {
     const found = this.#view.seek(from, before, isReverse);
     if (found === undefined) this.#ranges.push([from, before]);
@@ -55,7 +57,7 @@ export class RecordingView implements RowView {
     return counted;
   }
 
-  /** Beyond `maxSize`, it keeps one range for each table, from its first read to its last. */
+  /** A read set larger than `maxSize` is coarsened to ranges that span all reads of a table. */
   readSet(maxSize: number): ReadSet {
     const ranges = merged(this.#ranges, (last, from) => from <= last[1]);
     const isCovered = (name: string): boolean => {

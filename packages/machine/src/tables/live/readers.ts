@@ -1,14 +1,14 @@
 /**
- * Finds the readers of a row. A range is filed under the prefix that its two ends share, which all
- * names in it begin with, so a write meets only the ranges near it.
+ * Finds the queries that have read a row. Each range is indexed by the common prefix of its two
+ * bounds, which every name in the range shares. So a write is compared only with nearby ranges.
  */
 import { type NameRange, type ReadSet, sizeOf } from './read-set.ts';
 
 export class Readers<Reader> {
-  /** The names and ranges of all readers. */
+  /** The total number of names and ranges in all read sets. */
   size = 0;
   readonly #byName = new Map<string, Set<Reader>>();
-  /** By the length of the prefix, and the prefix. */
+  /** The ranges, grouped first by the length of their prefix and then by the prefix itself. */
   readonly #byPrefix = new Map<number, Map<string, Map<NameRange, Reader>>>();
 
   add(reader: Reader, reads: ReadSet): void {

@@ -1,10 +1,10 @@
-/** From the query of a watch to a subscriber, whose token is checked for as long as it lasts. */
+/** Subscribes a watch to its live query, and keeps checking its token until the watch ends. */
 import { tryAgain } from '../../protocol.ts';
 import type { Callers } from '../callers.ts';
 import { fieldsOf, isCall, type LiveRequest } from '../operations.ts';
 import type { LiveQueries, Notify } from './live-queries.ts';
 
-/** Returns a function that ends it, or null if the query is no LiveRequest. */
+/** Returns a function that ends the watch, or null if the query is not a LiveRequest. */
 export function watchLive(
   live: LiveQueries,
   callers: Callers,
@@ -25,7 +25,7 @@ export function watchLive(
         guard.whenValid(() => notify(index, answer)),
       );
     },
-    // The client reads again, and so learns of its new caller or of the refusal.
+    // TRY_AGAIN makes the client read again, which reveals its new caller or the refusal.
     () => {
       unsubscribe();
       notify(0, tryAgain(0));

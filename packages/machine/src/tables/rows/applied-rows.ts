@@ -37,7 +37,7 @@ export class RowSum {
 export interface Totals extends Head, Digest {
   readonly root: Root | null;
   readonly count: number;
-  /** By `ownerOf`. */
+  /** The bytes of each table, under the key that `ownerOf` returns. */
   readonly bytes: readonly (readonly [string, number])[];
 }
 
@@ -84,7 +84,7 @@ export class AppliedRows implements RowView {
     this.#tree = new Tree(storage, root, (name) => this.damaged(name));
   }
 
-  /** Throws MemberStopped for a row that is old, missing or damaged. */
+  /** Throws MemberStopped if the stored row is stale, lost or damaged. */
   get(name: string): Uint8Array | undefined {
     const expected = this.#tree.get(name);
     if (expected === undefined || expected instanceof Uint8Array) return expected;
@@ -134,7 +134,7 @@ export class AppliedRows implements RowView {
     return hash.reset(this.sum.hi, this.sum.lo).number(version).number(index).number(date).digest();
   }
 
-  /** Writes what is kept in memory, so that the storage alone holds the state. */
+  /** Flushes the changed pages and the totals, so that the storage holds the complete state. */
   save(): void {
     const { head, sum, count } = this;
     const bytes = [...this.#bytesByOwner];

@@ -1,6 +1,6 @@
 /**
- * A branch of the tree, and its bytes: the number of children, their checksums, what their names
- * begin with, and the rest of each.
+ * An inner page of the tree. It is encoded as the number of children, their checksums, the common
+ * prefix of their names, and the suffix of each name.
  */
 import { allocateOffHeap } from 'seedraft/codec';
 import { AFTER } from './keys.ts';
@@ -11,19 +11,19 @@ export type Page = Leaf | Branch;
 const MAX_CHILDREN = 64;
 
 export class Branch {
-  /** 1 if its children are leaves. */
+  /** The height is 1 if the children are leaves. */
   readonly height: number;
   /** The lowest name that each child may hold. */
   readonly lows: string[];
-  /** Outdated for a child that is changed. */
+  /** The checksum of a changed child is stale until the tree is saved. */
   readonly checksums: number[];
-  /** Null for a child that is not in memory. */
+  /** A child that is not loaded is null. */
   readonly children: (Page | null)[];
   isChanged = false;
-  /** The encoded `lows`, until they change. */
+  /** Caches the encoded `lows` until they change. */
   #names: string | null = null;
   #wasAppended = false;
-  /** Tried first, since a scan stays in one child. */
+  /** The last position found is tried first, since a scan mostly stays within one child. */
   #lastPosition = 0;
 
   constructor(height: number, lows: string[], checksums: number[], children: (Page | null)[]) {

@@ -1,6 +1,6 @@
 /**
- * Keys as ASCII strings that sort like the keys themselves: numbers, then strings in the order of
- * `<`, then tuples part by part. No encoded key begins with another one.
+ * Encodes keys as ASCII strings that sort like the keys themselves: numbers, then strings in the
+ * order of `<`, then tuples part by part. No encoded key is a prefix of another.
  */
 
 export type KeyPart = string | number;
@@ -16,7 +16,7 @@ const TUPLE = '3';
 const END = '\0';
 const LOW_ESCAPE = '\x01';
 const HIGH_ESCAPE = '\x7f';
-/** A double in groups of seven bits: five for each half. */
+/** Each 32-bit half of a double is encoded as five groups of seven bits. */
 const GROUPS = 5;
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what needs an escape.
@@ -36,7 +36,7 @@ export function isKey(key: unknown): key is Key {
 const isPart = (part: unknown): boolean =>
   typeof part === 'string' || (typeof part === 'number' && !Number.isNaN(part));
 
-/** The characters of its strings, and one for each other part. */
+/** Counts the characters of a key's strings, plus one for each other part. */
 export function lengthOfKey(key: Key): number {
   if (typeof key !== 'object') return typeof key === 'string' ? key.length : 1;
   return key.reduce<number>((sum, part) => sum + Math.max(1, lengthOfKey(part)), 0);
@@ -49,7 +49,7 @@ export function encodeKey(key: Key): string {
   return TUPLE + key.map(encodeKey).join('') + END;
 }
 
-/** What the encodings of all strings or tuples that begin with `prefix` begin with. */
+/** Returns the common prefix of the encodings of all strings or tuples that start with `prefix`. */
 export function encodePrefix(prefix: string | readonly KeyPart[]): string {
   return encodeKey(prefix).slice(0, -END.length);
 }
@@ -68,7 +68,7 @@ function unescaped(sequence: string): string {
   return String.fromCharCode(isLow ? bits(1) : (bits(1) << 12) | (bits(2) << 6) | bits(3));
 }
 
-/** The bits of a double sort like its value once the sign is flipped, or all bits if it is set. */
+/** To make the bits sort like the value, this flips the sign bit, or all bits of a negative one. */
 function encodeNumber(number: number): string {
   // Adding 0 turns -0 into 0, as a Map does.
   double.setFloat64(0, number + 0);
@@ -96,7 +96,7 @@ function decodeNumber(text: string, at: number): number {
   return double.getFloat64(0);
 }
 
-/** The position behind the key that begins at `at`. */
+/** Returns the position just after the key that begins at `at`. */
 export function endOfKey(text: string, at: number): number {
   if (text[at] === NUMBER) return at + 1 + 2 * GROUPS;
   if (text[at] === STRING) return text.indexOf(END, at) + 1;

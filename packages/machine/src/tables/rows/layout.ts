@@ -1,9 +1,10 @@
 /**
- * The names of all rows, in their order. Those from CATALOG up to END are replicated: they are in
- * the log, in snapshots and in the digest. The others belong to one member.
+ * Defines the names of all rows, in sort order. The rows from CATALOG up to END are replicated:
+ * they are in the log, in snapshots and in the digest. The others are local to one member.
  *
- * The storage holds the replicated rows in leaves, which are named by their lowest row, and each
- * large value behind its leaf. So reading the storage in order gives the rows in order.
+ * The storage holds the replicated rows in leaves, each named after its lower bound. A large value
+ * is stored separately, and sorts directly after its leaf. So reading the storage in order yields
+ * the rows in order.
  */
 import { AFTER, decodeKey, encodeKey } from './keys.ts';
 
@@ -12,28 +13,28 @@ export const TOTALS = 'a';
 export const FIRST_LEAF = 'b';
 /** The version of the rows, and the tables with their indexes (catalog.ts). */
 export const CATALOG = 'c';
-/** The fields of the state that are no tables, as one object. */
+/** This row holds all fields of the state other than tables, as one object. */
 export const FIELDS = 'f';
 const COUNT = 'n';
 const ROW = 't';
 const INDEX_ENTRY = 'x';
-/** An empty row, by which a reader of the disk knows that it has seen all replicated ones. */
+/** An empty sentinel row. It tells a scan of the disk that all replicated rows have been seen. */
 export const END = 'y';
 const BRANCH = 'z';
 
 export const nameOfPage = (height: number, low: string): string =>
   height === 0 ? low : BRANCH + height + low;
 
-/** No row's name begins with another one, so this sorts before the next leaf. */
+/** No row's name is a prefix of another, so this name sorts before the next leaf. */
 export const nameOfLargeValue = (row: string): string => row + AFTER;
 
 /** The names of one table's rows. */
 export interface TableLayout {
-  /** The row that holds the number of its rows. */
+  /** The name of the row that holds the table's row count. */
   readonly count: string;
-  /** Followed by the key. */
+  /** The prefix of the table's rows. The encoded key follows it. */
   readonly rows: string;
-  /** Followed by the name of the index, the key in it, and the key of the row. */
+  /** The prefix of index entries. The index name, the index key and the row's key follow it. */
   readonly entries: string;
 }
 
@@ -48,7 +49,7 @@ export function ownerOf(name: string): string {
   return isOwned ? name.slice(1, name.indexOf('\0') + 1) : '';
 }
 
-/** The table of a row. Null for an index entry, and for what belongs to no table. */
+/** Returns the table of a row, or null for an index entry or a row outside the tables. */
 export function tableOfRow(name: string): string | null {
   return name[0] === ROW ? (decodeKey(name, 1) as string) : null;
 }
@@ -59,7 +60,7 @@ export const EMPTY = new Uint8Array(0);
 /** Replicated rows in the order of their names. */
 export interface RowView {
   get(name: string): Uint8Array | undefined;
-  /** The first name from `from` (included) to `before` (excluded), or the last one. */
+  /** Returns the first name in [from, before), or the last one if `isReverse` is set. */
   seek(from: string, before: string, isReverse: boolean): string | undefined;
   /** A faster form of the function `countStep`. */
   countStep?(from: string, before: string, wanted: number): Counted;
@@ -81,5 +82,5 @@ export function countStep(view: RowView, from: string, before: string, wanted: n
   return name === undefined ? { count: 0, next: before } : { count: 1, next: `${name}\0` };
 }
 
-/** Null deletes the row. */
+/** A null value deletes the row. */
 export type Write = readonly [name: string, value: Uint8Array | null];

@@ -1,8 +1,10 @@
 /**
- * A leaf of the tree. It is searched and changed as bytes, so that its rows are not on the heap.
+ * A leaf of the tree. It is searched and changed in encoded form, which keeps its rows off the
+ * heap.
  *
- * A cell has the number of characters that its name shares with the leaf's (1 byte), the lengths of
- * the rest of the name and of the value (2 bytes each), and then these two.
+ * Each row is one cell. A cell holds the length of the prefix that the row's name shares with `low`
+ * (1 byte), the lengths of the name's suffix and of the value (2 bytes each), the suffix, and the
+ * value.
  */
 import { asciiDecode, copyBytes, copyInto, unitAt } from 'seedraft/codec';
 import { type Counted, EMPTY } from './layout.ts';
@@ -13,27 +15,30 @@ export type Summary = readonly [hi: number, lo: number, bytes: number];
 export type Held = Uint8Array | Summary;
 
 export const MAX_HELD_BYTES = 256;
-/** A change of one row writes its whole leaf. With its checksum, the codec pools one this small. */
+/**
+ * Leaves are small, since changing one row rewrites its whole leaf. At this size a leaf and its
+ * checksum still fit the codec's buffer pool.
+ */
 const MAX_BYTES = 1000;
-/** With room for the row that makes it split. */
+/** The size of a leaf's buffer, which has room for the extra row that causes a split. */
 export const LEAF_CAPACITY = 1152;
 const LEAVES_PER_BLOCK = 32;
 
 const HEAD = 5;
 const MAX_SHARED = 255;
 const SUMMARY_BYTES = 12;
-/** Set in the length of a value that is a summary. */
+/** This bit is set in a cell's value length if the cell holds a summary. */
 const IS_SUMMARY = 0x8000;
 
 export class Leaf {
-  /** The lowest name that it may hold, and its own. */
+  /** The lowest name that the leaf may hold, which is also the name of the leaf. */
   readonly low: string;
   length: number;
   isChanged = false;
   /** See `Tree.#generation`. */
   generation = 0;
   #bytes: Uint8Array;
-  /** The result of the last `#find`, where a scan goes on, and whether that cell had the name. */
+  /** The offset that `#find` last returned, where a scan resumes, and whether the name matched. */
   #lastFound = 0;
   #isFound = false;
   #wasAppended = false;
@@ -91,7 +96,7 @@ export class Leaf {
     return rows;
   }
 
-  /** Adds, replaces or, with null, removes a row. Returns what it held before. */
+  /** Sets a row, or removes it if `held` is null. Returns the previous value or summary. */
   put(name: string, held: Held | null): Held | undefined {
     const shared = this.#sharedBy(name);
     const at = this.#find(name, shared);
@@ -103,7 +108,10 @@ export class Leaf {
     return previous;
   }
 
-  /** Returns the upper part. Rows that arrive in order, as in a restore, leave it nearly full. */
+  /**
+   * Splits off and returns the upper part. If rows arrive in order, as in a restore, this leaf
+   * stays nearly full.
+   */
   split(): Leaf {
     const kept = this.#wasAppended ? MAX_BYTES - MAX_BYTES / 8 : this.length / 2;
     let at = this.#next(0);
@@ -114,7 +122,10 @@ export class Leaf {
     return right;
   }
 
-  /** Only the names that share as much with this leaf's as the first can share more with that. */
+  /**
+   * Copies the cells from offset `first` into a new leaf. Only cells with the same prefix length as
+   * the first can share a longer prefix with the new leaf's name, so the rest are copied unchanged.
+   */
   #copyFrom(first: number): Leaf {
     const bytes = this.#bytes;
     const right = new Leaf(this.#nameAt(first));
@@ -171,7 +182,7 @@ export class Leaf {
     return at;
   }
 
-  /** Negative if the cell's name is the lower one. Higher names share less with `low`. */
+  /** The result is negative if the cell sorts first. Higher names share less of `low`. */
   #compare(at: number, name: string, shared: number): number {
     const bytes = this.#bytes;
     let order = shared - bytes[at]!;
@@ -237,8 +248,8 @@ let block = new ArrayBuffer(0);
 let used = 0;
 
 /**
- * A buffer for each leaf would cost more than reading it. Leaves are evicted in the order of their
- * age.
+ * Leaves share blocks, since allocating a buffer would cost more than reading the leaf. They are
+ * evicted oldest first, so the leaves of one block are freed at about the same time.
  */
 function roomFor(length: number): Uint8Array {
   if (length > LEAF_CAPACITY) return new Uint8Array(length);

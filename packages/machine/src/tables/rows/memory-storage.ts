@@ -3,7 +3,7 @@ import type { Storage } from './tree.ts';
 
 /** Pages are kept as bytes, and this much of the heap holds decoded ones. */
 const CACHE_BYTES = 32 << 20;
-/** One Map holds at most 2^24 entries, and pauses for longer each time that it doubles. */
+/** Rows are sharded, since a Map holds at most 2^24 entries and pauses longer at each doubling. */
 const SHARDS = 64;
 
 type Replaced = Map<string, Uint8Array | undefined>;
@@ -15,7 +15,9 @@ export interface FrozenStorage extends Storage {
 export class MemoryStorage implements Storage {
   readonly cacheBytes = CACHE_BYTES;
   readonly #shards: (Map<string, Uint8Array> | undefined)[] = [];
-  /** For each frozen view, the values that have changed since. */
+  /**
+   * For each frozen view, the original values of the rows that have changed since it was frozen.
+   */
   readonly #views = new Set<Replaced>();
 
   get(name: string): Uint8Array | undefined {
@@ -23,7 +25,7 @@ export class MemoryStorage implements Storage {
   }
 
   put(name: string, value: Uint8Array): void {
-    // A pooled array would keep its whole block alive.
+    // The value is copied, since a pooled array would keep its whole block alive.
     this.#change(name).set(name, value.slice());
   }
 
@@ -45,7 +47,7 @@ export class MemoryStorage implements Storage {
       throw new Error('a frozen view cannot be changed');
     };
     return {
-      // A snapshot reads each page once.
+      // A small cache suffices, since a snapshot reads each page only once.
       cacheBytes: 1 << 20,
       get: (name) => (replaced.has(name) ? replaced.get(name) : this.get(name)),
       put: refuse,

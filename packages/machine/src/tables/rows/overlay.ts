@@ -1,5 +1,6 @@
 /**
- * Writes on top of other rows: those of the leader's entries that are not applied, or a command's.
+ * A layer of writes over another view of the rows. It holds the writes of the leader's unapplied
+ * entries, or those of one transaction.
  */
 import { firstFrom } from 'seedraft/codec';
 import { type Counted, countStep, type RowView, type Write } from './layout.ts';
@@ -10,15 +11,15 @@ interface Gap {
   readonly before: string;
 }
 
-/** Enough for the few queues that one command takes rows from. */
+/** This many gaps suffice for the few queues from which one command takes rows. */
 const KEPT_GAPS = 8;
 
 export class Overlay implements RowView {
   readonly #below: RowView;
   readonly #writes = new Map<string, Write>();
-  /** The names of the writes. Null until a range is read, which most commands never do. */
+  /** The sorted names of the writes. They are sorted lazily, since most commands read no range. */
   #sorted: string[] | null = null;
-  /** Without these, taking the first row of a queue would pass all that were deleted before. */
+  /** Known gaps let `seek` find the head of a queue without stepping over every deleted row. */
   #gaps: Gap[] = [];
 
   constructor(below: RowView) {
@@ -39,7 +40,7 @@ export class Overlay implements RowView {
     this.#gaps = this.#gaps.filter(({ from, before }) => name < from || name >= before);
   }
 
-  /** Forgets writes that the rows below now hold. Later writes of the same rows stay. */
+  /** Removes writes that the underlying view now holds. Later writes to the same rows stay. */
   settle(writes: readonly Write[]): void {
     for (const write of writes) {
       const [name] = write;

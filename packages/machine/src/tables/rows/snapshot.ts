@@ -59,8 +59,8 @@ class Chunks {
 }
 
 /**
- * The disk's leaves are read without their branches, so the sum of the rows is checked at the end:
- * an old row must not reach a backup or another member.
+ * Leaves are read from disk without the branches that hold their checksums. So the sum of the row
+ * hashes is verified at the end: a stale row must not reach a backup or another member.
  */
 export function snapshotEncoder(
   name: string | null,
@@ -69,7 +69,7 @@ export function snapshotEncoder(
   const sum = new RowSum();
   const chunks = new Chunks();
   let totals: Totals | undefined;
-  /** The rows of the last leaf that wait for a large value, the next one last. */
+  /** The rows of the last leaf, in reverse order, that wait until a large value has been read. */
   let waiting: ReturnType<Leaf['rows']> = [];
 
   function add(key: string, value: Uint8Array): void {
@@ -98,7 +98,7 @@ export function snapshotEncoder(
   return (page) => page.flatMap(chunksOf);
 }
 
-/** The chunks of a state in memory. The view is released at their end, or by `return`. */
+/** Iterates over the chunks of a state in memory. The end or `return` releases the frozen view. */
 export function chunksOfFrozen(name: string | null, storage: FrozenStorage): Iterator<unknown> {
   function* all(): Generator<unknown, undefined> {
     const rows = new AppliedRows(storage);
@@ -134,7 +134,7 @@ export function* rowsInChunk(chunk: unknown): Generator<Write & readonly [string
     yield [flat[at] as string, flat[at + 1] as Uint8Array];
 }
 
-/** Fills empty rows. Both methods throw SnapshotError. */
+/** Restores a snapshot into `rows`, which must be empty. Both methods throw SnapshotError. */
 export function snapshotRestorer(
   name: string | null,
   rows: AppliedRows,
@@ -144,7 +144,7 @@ export function snapshotRestorer(
     take(chunk) {
       if (head !== undefined) {
         for (const row of rowsInChunk(chunk)) rows.put(row);
-        // The member paces the chunks by the bytes that its storage has got.
+        // Pages are saved now, since the member paces a restore by the bytes written to storage.
         rows.savePages();
         return;
       }

@@ -1,9 +1,9 @@
 /**
- * A B+tree of all replicated rows, whose pages are rows of the storage. The disk reads only single
- * rows synchronously, so ranges come from here.
+ * A B+tree of all replicated rows, whose pages are rows of the storage. The storage offers only
+ * point reads synchronously, so the tree provides range scans.
  *
- * A branch has the checksum of each child. So a page that is old or missing is noticed, which a
- * checksum inside the page cannot do.
+ * A branch holds the checksum of each child. That detects a stale or missing page, which a checksum
+ * inside the page could not.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Rows } from 'seedraft/replica';
@@ -14,22 +14,24 @@ import { type Held, LEAF_CAPACITY, Leaf } from './leaf.ts';
 export type Root = readonly [height: number, checksum: number];
 export type Storage = Pick<Rows, 'get' | 'put' | 'delete' | 'cacheBytes'>;
 
-/** Bounds the pause of writing the changed pages. */
+/** The tree is saved once this many pages have changed, which bounds the pause of saving. */
 const MAX_CHANGED_PAGES = 6000;
-/** What a page takes in memory: a leaf besides its bytes, and a branch for each child. */
+/** Estimates of memory use in bytes: the overhead of a leaf, and that of each child of a branch. */
 const LEAF_OVERHEAD = 200;
 const MEMORY_PER_CHILD = 80;
 
 export class Tree {
   readonly #storage: Storage;
   readonly #damaged: (name: string) => Error;
-  /** The root is its only child. */
+  /** A sentinel branch whose only child is the root. */
   #top: Branch;
-  /** A changed page's ancestors are changed too. */
+  /** The number of unsaved pages. It includes all ancestors of a changed page. */
   #changedPages = 0;
-  /** Counts the evictions. Each keeps the leaves that were read or made since the one before. */
+  /**
+   * Counts the evictions. An eviction keeps the leaves loaded or created since the previous one.
+   */
   #generation = 0;
-  /** Of the pages of this generation. */
+  /** The estimated bytes of the pages loaded or created in this generation. */
   #memory = 0;
 
   /** `root` is null for a tree that was never saved. */
@@ -80,7 +82,7 @@ export class Tree {
     return page.count(from, end, wanted);
   }
 
-  /** Adds, replaces or, with null, removes a row. Returns what it held before. */
+  /** Sets a row, or removes it if `held` is null. Returns the previous value or summary. */
   put(name: string, held: Held | null): Held | undefined {
     const root = this.#change(this.#root());
     const previous = this.#put(root, name, held);
@@ -188,7 +190,7 @@ export class Tree {
   }
 }
 
-/** Forgets the unchanged leaves before a generation, and the branches that have no child left. */
+/** Evicts unchanged leaves older than `generation`, and branches that have no loaded child left. */
 function evictBelow({ children }: Branch, generation: number): boolean {
   let isEmpty = true;
   for (let at = 0; at < children.length; at += 1) {

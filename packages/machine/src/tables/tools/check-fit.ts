@@ -12,8 +12,9 @@ export interface Fit {
 }
 
 /**
- * The definition must have at least the version of the rows. Within one version, the dry run ends
- * after `limit.timeout` of CPU time, since a member checks the remaining rows in the background.
+ * The definition's version must not be below that of the rows. If the two are equal, the dry run
+ * stops after `limit.timeout` of CPU time, since a member checks the remaining rows in the
+ * background.
  */
 export function checkFit(
   { executor }: TableMachine,

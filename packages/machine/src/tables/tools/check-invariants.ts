@@ -1,6 +1,6 @@
 /**
- * Checks a definition's invariants on the rows of a snapshot, as its migration leaves them. An
- * invariant reads rows and indexes in any order, so the migration is carried out, in memory.
+ * Checks a definition's invariants on the migrated rows of a snapshot. An invariant may read rows
+ * and indexes in any order, so the whole migration is first performed in memory.
  */
 import { SnapshotError } from '../../snapshot.ts';
 import { describeThrown } from '../evaluation/answers.ts';
@@ -37,7 +37,7 @@ export function checkInvariants(
   return checkEachInvariant(executor, view, new Set(), limit);
 }
 
-/** An invariant that needs an index which is not built counts as a timeout: it has no verdict. */
+/** An invariant that needs an unbuilt index is reported as a timeout, since it has no verdict. */
 export function checkEachInvariant(
   executor: Executor,
   view: AppliedRows,
@@ -64,7 +64,7 @@ export function checkEachInvariant(
   });
 }
 
-/** Runs the tasks of a leader, but no timer. */
+/** Runs the catalog and migration tasks as a leader would, but runs no timers. */
 function migrate({ executor, evaluation, rows }: TableMachine, run: (task: Task) => Outcome): void {
   const { date, index } = rows.head;
   const commit = (task: Task): void => {

@@ -1,6 +1,6 @@
 /**
- * Turns the state of a definition without tables into rows. That state has always been in the
- * memory of its members, so this keeps both in memory.
+ * Converts the state of a definition without tables into rows. Both forms are held in memory, which
+ * is acceptable because members have always held the old state in memory.
  */
 import { readWritten, SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';
@@ -23,23 +23,23 @@ export interface ConversionOptions {
   readonly index: number;
   /** The date, in ms since 1970, at which the cluster time was 0. */
   readonly origin: number;
-  /** The size of an entry. No command could change a larger row. */
+  /** The size limit of a log entry. It also limits rows, as no command could write a larger one. */
   readonly maxBytes: number;
   readonly limit: TimeLimit;
 }
 
 export interface ConvertedField {
   readonly name: string;
-  /** What it was: `a Map`, ... Null if it is new. */
+  /** The field's previous type, such as `a Map`, or null if the field is new. */
   readonly from: string | null;
-  /** Null unless it has become a table. */
+  /** The number of rows, or null if the field has not become a table. */
   readonly rows: number | null;
   readonly isMigrated: boolean;
 }
 
 export interface Conversion {
   readonly fields: readonly ConvertedField[];
-  /** The objects that the state held in several places. */
+  /** The number of objects that the old state referenced from several places. */
   readonly sharedObjects: number;
   /** Whether a migration has called `dateOf`. */
   readonly hasDates: boolean;
@@ -71,7 +71,7 @@ function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
 
 type Entry = readonly [key: unknown, row: unknown];
 
-/** Null for a value that has no rows. */
+/** Returns null if the value is not a collection. */
 function rowsOf(value: unknown): readonly [kind: string, rows: Iterable<Entry>] | null {
   if (value instanceof Map) return ['a Map', value];
   if (value instanceof Set) return ['a Set', Array.from(value, (key) => [key, true] as const)];
@@ -134,7 +134,7 @@ class Converter {
         `${pathOf(name)} is no Map, Set, array or object, so it cannot become a table. Keep it as a field, and give the table another name`,
       );
     }
-    // The earlier state has the initial rows that were not deleted.
+    // The initial rows are removed, since the old state already has those that still exist.
     this.#run(pathOf(name), (_, transaction) => {
       const rows = transaction.table(table);
       for (const cell of rows.scan()) rows.delete(cell);
@@ -165,7 +165,7 @@ class Converter {
       this.hasDates = true;
       return this.#options.origin + time;
     };
-    // It may change its argument, a part of which other rows may share.
+    // The migration gets a copy, since it may mutate objects that other rows share.
     const copy = decodeWritten(encodeRow(value, Infinity, () => pathOf(name))!);
     const migrated = migrate(copy, this.#version, { key, dateOf });
     if (migrated !== undefined || value === undefined) return migrated;

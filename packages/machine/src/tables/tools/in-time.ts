@@ -1,4 +1,4 @@
-/** The tools end a function of the user that does not return, as a member does. */
+/** Applies a member's time limit to the user code that the offline tools run. */
 import type { Supervisor } from 'seedraft/replica';
 import { SnapshotError } from '../../snapshot.ts';
 

@@ -19,7 +19,7 @@ export class LocalLeader {
     this.#maxBytes = maxBytes;
   }
 
-  /** It leaves `rows` unchanged. `dueAt` is that of the previous entry. */
+  /** Evaluates one entry without changing `rows`. `dueAt` comes from the previous entry. */
   evaluate(
     rows: RowView,
     commands: readonly unknown[],

@@ -1,14 +1,15 @@
 /**
- * Finds what a misspelled property leaves in a row: undefined or NaN, also as a date or in a text.
+ * Finds the traces of a misspelled property in a migrated row: undefined, NaN, an invalid date, or
+ * a string that contains "undefined" or "NaN".
  */
 import { propertyStep } from '../../values/kinds.ts';
 
-/** Such as `.contacts[].value is undefined`, for each that `after` has and `before` has not. */
+/** Returns the findings that are new in `after`, such as `.contacts[].value is undefined`. */
 export function lostValues(before: unknown, after: unknown): string[] {
   const found = suspectsIn(after);
   if (found.size === 0) return [];
   const known = suspectsIn(before);
-  // Users write such words too, and a migration may move their texts.
+  // Real data can contain these words too, and a migration may move such a string elsewhere.
   const hadWords = [...known].some((one) => one.endsWith(IN_TEXT));
   return [...found].filter((one) => !known.has(one) && !(hadWords && one.endsWith(IN_TEXT)));
 }

@@ -1,6 +1,4 @@
-/**
- * What a migration would make of the rows and fields in a snapshot. Its dry run must have passed.
- */
+/** Previews a migration on the rows and fields of a snapshot. The dry run must have passed. */
 import { decodeWritten, encodeRow } from '../../values/cbor.ts';
 import type { Task } from '../evaluation/executor.ts';
 import type { TableMachine } from '../machine.ts';
@@ -13,7 +11,7 @@ import type { Transaction } from '../transactions/transaction.ts';
 import { lostValues } from './lost-values.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
 
-/** Of a table, or of a field, which counts as one row. */
+/** The preview of one table or field. A field counts as one row. */
 export interface Preview {
   readonly name: string;
   readonly isField: boolean;
@@ -26,7 +24,7 @@ export interface Preview {
   readonly lostValues: Map<string, number>;
 }
 
-/** The keys of an object may be data, and then each row has other paths. */
+/** Findings are capped, since an object that is used as a map has different paths in each row. */
 const MAX_LOST_VALUES = 20;
 
 /** Each call of `open` begins with the first chunk of the snapshot. */
@@ -80,7 +78,7 @@ export function previewMigration(
     return preview;
   };
 
-  // In the order of the snapshot, which is then read once.
+  // The tables are sorted as in the snapshot, so that it is read only once.
   const stored = tables
     .filter(({ name }) => recordOf(catalog, name) !== undefined)
     .sort((one, other) => (one.layout.rows < other.layout.rows ? -1 : 1));

@@ -1,6 +1,4 @@
-/**
- * Rows for people: those of one table in a snapshot, and those that an entry of the log changes.
- */
+/** Decodes rows for display: one table of a snapshot, or the rows that a log entry changes. */
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import { decodeWritten } from '../../values/cbor.ts';
 import { describeThrown } from '../evaluation/answers.ts';
@@ -27,7 +25,7 @@ export class TableReader {
   onPreview = (_stored: number, _shown: number): void => {};
   readonly #table: string;
   readonly #prefix: string;
-  /** Needed while the table is being migrated. A later version gives a preview. */
+  /** The machine is needed if the table is being migrated, or to preview a later version. */
   readonly #machine: TableMachine | null;
   readonly #limit: TimeLimit;
   #writer: ReturnType<typeof writerOf> = null;
@@ -41,7 +39,9 @@ export class TableReader {
     this.#limit = limit;
   }
 
-  /** Returns the chunk's rows of the table, all in the version of the snapshot or the machine. */
+  /**
+   * Returns the table's rows in this chunk, migrated to the snapshot's or the machine's version.
+   */
   take(chunk: unknown): (readonly [key: Key, row: unknown])[] {
     if (this.#writer === null) {
       this.#writer = writerOf(chunk);
@@ -109,7 +109,7 @@ export class TableReader {
       const rows = transaction.table(table);
       const cell = rows.cellAt(id);
       rows.valueOf(cell);
-      // As a member would store it, which also refuses what cannot be stored.
+      // The round trip shows the row as a member would store it, and rejects unstorable values.
       return [decodeWritten(rows.encodeValue(cell))];
     };
     const view = new Overlay(this.#machine!.rows);
@@ -124,7 +124,7 @@ export class TableReader {
   }
 }
 
-/** The fields of the state that are no tables share one row. */
+/** All fields of the state other than tables share one row. */
 export type ChangedRow =
   | { readonly table: string; readonly key: Key; readonly row: unknown }
   | { readonly table: string; readonly key: Key; readonly isDeleted: true }

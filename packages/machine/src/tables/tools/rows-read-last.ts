@@ -1,4 +1,4 @@
-/** Finds the rows for which an invariant has returned false: those that it looked at last. */
+/** Finds the rows that an invariant read last, which are probably why it returned false. */
 import { propertyStep } from '../../values/kinds.ts';
 import { decodeKey, isKey, type Key } from '../rows/keys.ts';
 import { stateFor } from '../state.ts';
@@ -7,7 +7,7 @@ import type { Cell, TableRows } from '../transactions/table-rows.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 
 export interface ReadRow {
-  /** Such as `.accounts`. */
+  /** The table as a property access, such as `.accounts`. */
   readonly table: string;
   readonly key: Key;
   readonly isThere: boolean;
@@ -16,7 +16,7 @@ export interface ReadRow {
 
 const MAX_ROWS = 3;
 
-/** For each table, the last row of a scan and the last one that was looked up; the latest last. */
+/** Returns the last scanned row and the last looked-up row of each table, in order of reading. */
 export function rowsReadLast(
   invariant: (state: object) => unknown,
   transaction: Transaction,
@@ -43,8 +43,9 @@ export function rowsReadLast(
 type How = 'scan' | 'lookup';
 
 /**
- * An invariant often copies a table into an array first. So the end of a scan forgets its last row,
- * and a row counts again when one of its properties is read.
+ * Reports each read to `note`. An invariant often copies a table into an array before it checks the
+ * rows. So a finished scan clears its last row, and reading a row's property counts as reading the
+ * row.
  */
 function watched(rows: TableRows, note: (how: How, key: Key | null) => void): TableRows {
   let how: How = 'lookup';
@@ -84,14 +85,14 @@ function watched(rows: TableRows, note: (how: How, key: Key | null) => void): Ta
   });
 }
 
-/** So that an invariant can compare two rows with ===. */
+/** Each row has a single proxy, so that an invariant can compare rows with ===. */
 const proxies = new WeakMap<object, object>();
 
 const isPlain = (row: unknown): row is object =>
   Array.isArray(row) ||
   (typeof row === 'object' && row !== null && Object.getPrototypeOf(row) === Object.prototype);
 
-/** Such as `state.users.get(1) is { age: -1 }; state.teams has no "a"`. */
+/** Returns text such as `state.users.get(1) is { age: -1 }; state.teams has no "a"`. */
 export function describeRows(rows: readonly ReadRow[], show: (value: unknown) => string): string {
   const describe = ({ table, key, isThere, row }: ReadRow): string =>
     isThere

@@ -1,6 +1,6 @@
 /**
- * The rows of a snapshot that may be larger than the memory. It holds one chunk, so it suits a
- * scan: a step backwards reads the snapshot again from its beginning.
+ * A view of a snapshot that may not fit in memory. Only one chunk is held at a time, so the view
+ * suits forward scans: going back to an earlier chunk rereads the snapshot from the start.
  */
 import { firstFrom } from 'seedraft/codec';
 import type { Head } from '../rows/applied-rows.ts';
@@ -10,7 +10,7 @@ import { headIn, rowsInChunk } from '../rows/snapshot.ts';
 export class SnapshotRows implements RowView {
   readonly head: Head;
   readonly #open: () => Iterator<unknown>;
-  /** The catalog, the fields and the counts, which come first and are read all the time. */
+  /** The catalog, the fields and the row counts stay in memory, since they are read constantly. */
   readonly #unowned = new Map<string, Uint8Array>();
   #chunks!: Iterator<unknown>;
   #chunk = new Map<string, Uint8Array>();

@@ -1,4 +1,4 @@
-/** The dry run of a migration on a snapshot, by the code that members use for it. */
+/** Performs the dry run of a migration on a snapshot, with the same code as a member. */
 import type { Supervisor } from 'seedraft/replica';
 import { type CommittedRows, DryRun } from '../evaluation/dry-run.ts';
 import type { Executor } from '../evaluation/executor.ts';
@@ -7,13 +7,13 @@ import type { TableMachine } from '../machine.ts';
 import type { TimeLimit } from './in-time.ts';
 import { SnapshotRows } from './snapshot-rows.ts';
 
-/** The rows of these ms share one timeout, so that each has nearly all of it. */
+/** A job starts no row after this many ms, so each row has nearly the whole time limit. */
 const BUDGET = 20;
 
 export interface TriedMigration {
-  /** The rows of the tables that have an index or a migration. */
+  /** The number of rows tested. Only tables with an index or a migration are tested. */
   readonly rows: number;
-  /** Why it has failed, with the frames of the stack. Null if it has passed. */
+  /** The error with its stack frames, or null if the dry run has passed. */
   readonly failure: string | null;
   /** The recorded indexes whose functions give other keys now. */
   readonly changedIndexes: readonly string[];
@@ -22,8 +22,8 @@ export interface TriedMigration {
 }
 
 /**
- * Each call of `open` begins with the first chunk of the snapshot. The way to one row may lead
- * through all chunks, so `limit` must leave time for that.
+ * Each call of `open` must start at the first chunk of the snapshot. Reaching one row may require
+ * reading all chunks, so `limit` must leave time for that.
  */
 export function tryMigration(
   { executor }: TableMachine,
@@ -58,7 +58,7 @@ interface DryRunOptions {
   readonly maxBytes: number;
   readonly limit: TimeLimit;
   readonly onHardStop: () => void;
-  /** No further rows are tried after this time of `limit.cpuTime`. */
+  /** No further rows are tested once `limit.cpuTime()` has reached this value. */
   readonly deadline?: number;
 }
 

@@ -10,18 +10,18 @@ export interface IndexRecord {
 
 export interface TableRecord {
   readonly name: string;
-  /** Rows that were written by an earlier version have the shape of this one. */
+  /** A row that is stamped with an earlier version is treated as having this version. */
   readonly version: number;
   readonly indexes: readonly IndexRecord[];
   /**
-   * While its rows are migrated and indexed in the background: the encoded key at which that goes
-   * on, and the number of rows before it.
+   * The progress of the background migration and indexing, or null if none is running. `from` is
+   * the encoded key at which it resumes, and `done` counts the finished rows.
    */
   readonly migration: { readonly from: string; readonly done: number } | null;
 }
 
 export interface Catalog {
-  /** 0 in a new cluster. */
+  /** The version is 0 in a new cluster. */
   readonly version: number;
   /** Fields and tables stay when a deployment drops them, so that a rollback finds them. */
   readonly fields: readonly string[];

@@ -7,11 +7,12 @@ export interface IndexDeclaration {
   /** Handlers read the index as `by[property]`. */
   readonly property: string;
   /**
-   * The name in the catalog. That of a multi-index ends in `[]`, so that code with an ordinary
-   * index of that property, also on 0.4.0, builds its own and does not misread these entries.
+   * The name in the catalog. The name of a multi-index ends in `[]`, so that code which declares an
+   * ordinary index under the same property (as 0.4.0 would) builds a separate index instead of
+   * misreading these entries.
    */
   readonly name: string;
-  /** The encoded name, with which its entries begin. */
+  /** The encoded name, which is the prefix of all entries of this index. */
   readonly prefix: string;
   readonly keyOf: (row: unknown, key: Key) => unknown;
   readonly isUnique: boolean;
@@ -23,9 +24,9 @@ export interface TableDeclaration {
   readonly name: string;
   readonly layout: TableLayout;
   readonly indexes: readonly IndexDeclaration[];
-  /** Written when the cluster first meets the table. */
+  /** These rows are written when the table is first added to the catalog. */
   readonly initialRows: readonly (readonly [Key, Uint8Array])[];
-  /** It is not in the catalog, and its rows do not depend on the definition's version. */
+  /** A built-in table is not in the catalog, and is independent of the definition's version. */
   readonly isBuiltIn?: true;
 }
 
@@ -35,11 +36,11 @@ export interface Declarations {
   readonly fields: readonly string[];
   /** The initial values of the fields, as one encoded object. */
   readonly initialFields: Uint8Array;
-  /** By the name of a table or field. */
+  /** The migration functions, by the name of their table or field. */
   readonly migrations: ReadonlyMap<string, Migration>;
 }
 
-/** Those of a row's entries that belong to this index. */
+/** Returns those of a row's index entries that belong to this index. */
 export const entriesIn = ({ prefix }: IndexDeclaration, entries: readonly string[]): string[] =>
   entries.filter((entry) => entry.startsWith(prefix));
 
@@ -55,7 +56,7 @@ export const nameOfIndex = (
   index: { readonly name: string },
 ): string => `${table.name}.${index.name}`;
 
-/** A function that changes its argument and returns nothing would erase the row or field. */
+/** Runs a migration function. Throws if it returns nothing, which would erase the row or field. */
 export function migrated(
   name: string,
   migrate: Migration,

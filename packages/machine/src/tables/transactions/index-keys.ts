@@ -1,9 +1,9 @@
-/** What the functions of indexes return, and the lists of entries that follow from it. */
+/** Helpers for the keys that index functions return, and for lists of index entries. */
 
 /** Searching a longer list of entries is slower than making a Set of it. */
 const SHORT_LIST = 16;
 
-/** A tuple or a list of keys may be a part of the row, and change with it. */
+/** An array may be part of the row, so it is copied before the handler can mutate it. */
 export const copyKey = (key: unknown): unknown => (Array.isArray(key) ? key.map(copyKey) : key);
 
 /** Compares keys, or lists of them. */

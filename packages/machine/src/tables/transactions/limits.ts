@@ -1,4 +1,4 @@
-/** What one command, query, timer or migration of a row may do. docs/tables.md states these. */
+/** The limits of one command, query, timer or row migration. The manual states them too. */
 import { type Rejection, reject } from '../../rejection.ts';
 
 export const MAX_KEY_LENGTH = 1000;

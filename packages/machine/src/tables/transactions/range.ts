@@ -1,4 +1,4 @@
-/** From a user's range of keys to the names of the rows in it. */
+/** Translates a user's range of keys into a range of row names. */
 import { AFTER, encodeKey, encodePrefix, isKey, type Key, type KeyPart } from '../rows/keys.ts';
 
 /** A key, or the first parts of a tuple, which stand for all tuples that begin with them. */
@@ -18,7 +18,7 @@ export interface Range<K extends Key = Key> {
   readonly prefix?: (K extends string ? string : K extends number ? never : Bound<K>) | undefined;
   /** Begins with the last key. */
   readonly reverse?: boolean | undefined;
-  /** The most rows. */
+  /** The maximum number of rows. */
   readonly limit?: number | undefined;
 }
 
@@ -33,7 +33,7 @@ const MAX_SHOWN_PARTS = 10;
 const MAX_SHOWN_LENGTH = 100;
 const OPTIONS = ['from', 'after', 'to', 'before', 'prefix', 'reverse', 'limit'];
 
-/** `space` is what the names begin with. Throws TypeError. */
+/** `space` is the common prefix of the row names. Throws TypeError if the range is invalid. */
 export function scanOf(space: string, range: Range = {}): Scan {
   if (typeof range !== 'object' || range === null) {
     throw new TypeError('a range must be an object, such as { from: 1, limit: 10 }');
@@ -62,7 +62,7 @@ export function scanOf(space: string, range: Range = {}): Scan {
   return { from: space + from, before: space + before, isReverse: Boolean(range.reverse), limit };
 }
 
-/** The first parts of a tuple stand for all tuples that begin with them. */
+/** Returns a bound that sorts after the key, and after all tuples that begin with its parts. */
 function behind(key: Key): string {
   return (typeof key === 'object' ? encodePrefix(key) : encodeKey(key)) + AFTER;
 }

@@ -35,14 +35,14 @@ import { decodeStored, encodeStored, isSameBytes, type StoredRow } from './store
 import type { Transaction } from './transaction.ts';
 
 /**
- * The transaction needs an index that is not built yet, or initial rows. Its message says which.
+ * The transaction needs an index that is not built yet, or initial rows that are not written yet.
  */
 export class IndexNotBuilt extends Error {}
 
 export interface Cell {
   /** The encoded key. */
   readonly id: string;
-  /** Decoded when an index needs it. */
+  /** The key is decoded only when an index needs it. */
   key: Key | null;
   readonly stored: StoredRow | undefined;
   readonly storedBytes: number | undefined;
@@ -50,9 +50,11 @@ export interface Cell {
   /** Whether `value` holds the row. Until then the handler cannot have changed it. */
   isDecoded: boolean;
   value: unknown;
-  /** A row is unchanged if it encodes to this. Undefined for one that is to be migrated. */
+  /**
+   * The row is unchanged if it encodes to these bytes. It is undefined until an old row migrates.
+   */
   original: Uint8Array | undefined;
-  /** The entries that `seek` finds for it, and what the indexes' functions returned for those. */
+  /** The row's index entries as `seek` sees them, and the keys from which they were encoded. */
   entries: readonly string[];
   indexKeys: readonly unknown[] | null;
 }
@@ -60,10 +62,10 @@ export interface Cell {
 export class TableRows {
   readonly #transaction: Transaction;
   readonly #table: TableDeclaration;
-  /** Undefined until the leader has the table too. */
+  /** The table's record in the catalog. It is undefined until a leader has declared the table. */
   readonly #record: TableRecord | undefined;
   readonly #cells = new Map<string, Cell>();
-  /** Rows that may have other index keys than when an index was last read. */
+  /** The rows whose index keys may have changed since an index was last read. */
   readonly #movable = new Set<Cell>();
   /** The row that the background migration has reached. */
   #rewritten: Cell | null = null;
@@ -87,7 +89,7 @@ export class TableRows {
     return (count === undefined ? 0 : (decodeOrThrow(count) as number)) + this.#added;
   }
 
-  /** Undefined if there is no such row. */
+  /** Returns undefined if there is no such row. */
   find(key: unknown): Cell | undefined {
     if (!isKey(key) || lengthOfKey(key) > MAX_KEY_LENGTH) return undefined;
     const cell = this.cellAt(encodeKey(key));
@@ -150,7 +152,8 @@ export class TableRows {
     if (cell.isDecoded) return cell.value;
     const isWritable = this.#transaction.setting.mode === 'write';
     cell.value = this.#decode(cell);
-    // Reading does not write the migrated row, or a scan would exceed the limit of changes.
+    // A row that was migrated only to be read counts as unchanged. Otherwise a scan would exceed
+    // the limit on changed rows.
     if (isWritable && cell !== this.#rewritten) cell.original ??= this.encodeValue(cell);
     cell.isDecoded = true;
     if (isWritable && this.#table.indexes.length > 0) this.#movable.add(cell);
@@ -162,7 +165,7 @@ export class TableRows {
     const { declarations, catalog } = this.#transaction.setting;
     const shape = Math.max(version, this.#record?.version ?? 0);
     if (declarations.migrations.has(this.#table.name)) return shape < declarations.version;
-    // The switch to this version leaves the rows as they are, but an earlier one may be unfinished.
+    // This version does not migrate the table, but an earlier migration may be unfinished.
     return shape < catalog.version;
   }
 
@@ -182,7 +185,7 @@ export class TableRows {
     return this.#transaction.encode(cell.value, () => this.pathOf(cell.id));
   }
 
-  /** Such as `state.accounts.get("ada")`. */
+  /** Names a row for an error message, such as `state.accounts.get("ada")`. */
   pathOf(id: string): string {
     return `state${propertyStep(this.#table.name)}.get(${JSON.stringify(decodeKey(id))})`;
   }
@@ -195,7 +198,7 @@ export class TableRows {
 
   // --- ranges
 
-  /** Like a Map, it sees the rows that are set or deleted meanwhile. */
+  /** Like the iterator of a Map, a scan sees rows that are set or deleted while it runs. */
   scan(range?: Range): Generator<Cell, undefined> {
     const { rows } = this.#table.layout;
     return this.#cellsIn(scanOf(rows, range), (name) => name.slice(rows.length));
@@ -223,7 +226,7 @@ export class TableRows {
     return this.#keysIn(this.#openIndex(index, range), start);
   }
 
-  /** Counts the entries of an index, or with null the rows, without reading them. */
+  /** Counts the entries of an index, or the rows if `index` is null, without reading any row. */
   count(index: IndexDeclaration | null, range?: Range): number {
     if (index === null && range === undefined) return this.size;
     const scan = index ? this.#openIndex(index, range) : scanOf(this.#table.layout.rows, range);
@@ -231,8 +234,8 @@ export class TableRows {
   }
 
   /**
-   * The first rows, for a log. The transaction neither keeps nor counts them, so that logging does
-   * not change its outcome. Returns null for an index that is not built.
+   * Returns the first rows, for `console.log`. The transaction neither caches nor counts them, so
+   * that logging does not change its outcome. Returns null for an index that is not built.
    */
   peek(index: IndexDeclaration | null, limit: number): [Key, unknown][] | null {
     if (index !== null && !this.#isBuilt(index)) return null;
@@ -306,7 +309,9 @@ export class TableRows {
     return this.#transaction.fail(new IndexNotBuilt(message));
   }
 
-  /** Nothing tells when an object is changed in place, so each is asked for its keys again. */
+  /**
+   * Recomputes the index keys of the decoded rows, since a mutation in place cannot be observed.
+   */
   #moveEntries(): void {
     const { layout } = this.#table;
     for (const cell of this.#movable) {
@@ -365,7 +370,7 @@ export class TableRows {
     return [...entries].sort();
   }
 
-  /** The entries that the row should have now. */
+  /** Computes the index entries for the row's current value. */
   entriesOf(cell: Cell): readonly string[] {
     if (!cell.isThere || this.#table.indexes.length === 0) return [];
     return this.#entriesOf(cell, this.#indexKeysOf(cell, this.valueOf(cell)));
@@ -373,7 +378,7 @@ export class TableRows {
 
   // --- the commit
 
-  /** Has the row stored in the current version, with the entries of the current indexes. */
+  /** Makes the commit store the row in the current version, with up-to-date index entries. */
   rewrite(cell: Cell): void {
     this.#rewritten = cell;
     this.valueOf(cell);
@@ -381,7 +386,7 @@ export class TableRows {
 
   commit(): void {
     const claimed = new Map<string, Cell>();
-    // Checking a unique index reads further rows.
+    // The loop runs over a copy, since checking a unique index adds further cells.
     for (const cell of [...this.#cells.values()]) if (cell.isDecoded) this.#commit(cell, claimed);
     if (this.#added === 0) return;
     const { count } = this.#table.layout;
@@ -404,7 +409,7 @@ export class TableRows {
 
     const { layout } = this.#table;
     const { version } = transaction.setting.declarations;
-    // The limit is for the rows that a handler changes and the effects that it emits.
+    // Only the handler's rows and effects count towards the limit; internal counters do not.
     if (this.#table.name !== '$counters') transaction.countChangedRow();
     const row = value === undefined ? null : encodeStored({ version, value, entries });
     transaction.write(layout.rows + id, row, cell.storedBytes);
@@ -412,13 +417,13 @@ export class TableRows {
     for (const entry of added) transaction.write(layout.entries + entry + id, EMPTY);
   }
 
-  /** Checked at the commit, so that a command can swap the keys of two rows. */
+  /** Uniqueness is checked only at the commit, so that a command can swap the keys of two rows. */
   #assertUnique(cell: Cell, entry: string, claimed: Map<string, Cell>): void {
     const index = this.#table.indexes.find(({ prefix }) => entry.startsWith(prefix))!;
     if (!index.isUnique) return;
     if (cell !== this.#rewritten) {
       if (!this.#isBuilt(index)) {
-        // A row that the index has not reached could have this key.
+        // A row that has not been indexed yet could have the same key.
         if (!this.#hadEntry(cell, entry)) this.#waitFor(index);
       } else if (cell.stored?.entries.includes(entry)) return;
     }
@@ -433,7 +438,10 @@ export class TableRows {
     return this.#entriesOf(cell, this.#indexKeysOf(cell, this.#decode(cell))).includes(entry);
   }
 
-  /** An entry may be outdated: by this transaction, or because its row awaits the migration. */
+  /**
+   * Finds another row with this index entry. Each candidate's entries are recomputed, since this
+   * transaction or a pending migration may have made the stored ones stale.
+   */
   #otherWith(entry: string, own: Cell): Cell | undefined {
     const space = this.#table.layout.entries + entry;
     const next = (from: string): string | undefined =>
@@ -445,7 +453,9 @@ export class TableRows {
     return undefined;
   }
 
-  /** Names the key, but not the other row, which the caller may have no right to know. */
+  /**
+   * The rejection names the key but not the other row, which the caller may not be allowed to see.
+   */
   duplicate(entry: string): Rejection {
     const [table, index] = [this.#table.name, decodeKey(entry) as string];
     const key = JSON.stringify(decodeKey(entry, endOfKey(entry, 0)));

@@ -17,13 +17,13 @@ export interface Setting {
   readonly declarations: Declarations;
   readonly view: RowView;
   readonly catalog: Catalog;
-  /** `write` may change rows. `inspect` may not, and has no limits. */
+  /** Only `write` may change rows. `inspect` is like `read`, but has no limits. */
   readonly mode: 'write' | 'read' | 'inspect';
-  /** The most bytes that it may write. */
+  /** The maximum number of bytes that the transaction may write. */
   readonly maxBytes: number;
-  /** The indexes for which this code computes other entries than the rows have. */
+  /** The indexes whose stored entries differ from those that this code computes. */
   readonly changedIndexes: ReadonlySet<string>;
-  /** Whether its deadline has passed. Each use of the state then throws. */
+  /** Whether the transaction's deadline has passed. Every use of the state then throws. */
   readonly isLate?: (() => boolean) | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface Change {
   readonly writes: readonly Write[];
   /** The size of the writes in an entry of the log. */
   readonly bytes: number;
-  /** What they add to the size of the state. */
+  /** The bytes that the writes add to the state. */
   readonly growth: number;
 }
 
@@ -42,7 +42,9 @@ const WRITE_OVERHEAD = 8;
 
 export class Transaction {
   readonly setting: Setting;
-  /** The first error of a table. It counts even if the handler catches it. */
+  /**
+   * The first error that a table threw. It fails the transaction even if the handler catches it.
+   */
   failure: { readonly thrown: unknown } | null = null;
   rowsRead = 0;
   bytesRead = 0;
@@ -68,7 +70,10 @@ export class Transaction {
     return rows;
   }
 
-  /** The fields of the state that are no tables. One that is not stored has its initial value. */
+  /**
+   * Returns the fields, which are the state apart from its tables. A field that is not stored yet
+   * has its initial value.
+   */
   fields(): Fields {
     this.assertOpen();
     this.#assertInTime();
@@ -108,7 +113,8 @@ export class Transaction {
   }
 
   /**
-   * The cost depends on the result alone, since members divide their rows into different leaves.
+   * Counts the names in a range. The charge against the read limit depends only on the count, and
+   * not on the leaves visited, since those differ between members.
    */
   count({ from, before, limit }: Scan): number {
     const view = this.#scratch ?? this.setting.view;
@@ -127,7 +133,7 @@ export class Transaction {
     return total;
   }
 
-  /** Makes `seek` find a name, or with false pass it. */
+  /** Shows a name to `seek`, or hides it. */
   setVisible(name: string, isVisible: boolean): void {
     this.#scratch ??= new Overlay(this.setting.view);
     this.#scratch.put([name, isVisible ? EMPTY : null]);
@@ -176,7 +182,9 @@ export class Transaction {
     return encodeRow(value, maxBytes, path) ?? this.fail(limits.changesTooMuch(maxBytes));
   }
 
-  /** Adds a write to the change. `replaced` is the length of the value before, if there was one. */
+  /**
+   * Adds a write to the change. `replaced` is the length of the previous value, if there was one.
+   */
   write(name: string, value: Uint8Array | null, replaced?: number): void {
     const change = this.#change;
     change.writes.push([name, value]);

@@ -1,13 +1,16 @@
-/** Fair scheduling: of those who wait, the owner that has lately had the least time goes first. */
+/**
+ * Fair scheduling: among waiting calls, the one whose owner has recently used the least time runs
+ * first.
+ */
 import { isCaller, operationOwnerOf, ownerOf } from './owner.ts';
 
-/** Usage halves in each such period, in ms. */
+/** An owner's recorded usage halves every this many ms. */
 const HALF_LIFE = 1000;
-/** Owners with less usage keep their order of arrival, in ms. */
+/** Owners that have used fewer ms than this are served in order of arrival. */
 const FREE_USAGE = 50;
 /**
- * A call of these ms counts for its operation too. Otherwise a crowd with one slow call each, as at
- * a sign-up, would never let others go first.
+ * A call that takes this many ms is charged to its operation as well as to its caller. Otherwise
+ * many callers with one slow call each, such as a sign-up, would never yield to other calls.
  */
 const SLOW_CALL = 5;
 
@@ -32,12 +35,12 @@ export class FairShare {
     this.#hasHeavyUser ||= usage >= FREE_USAGE;
   }
 
-  /** Returns 0 for an owner that need not let others go first. */
+  /** Returns the recent usage in ms, or 0 if it is too low to affect the order. */
   usageOf(operation: unknown, now: number): number {
     if (!this.#hasHeavyUser) return 0;
     this.#decay(now);
-    // Without a caller the operation counts twice, so anonymous calls do not overtake those with
-    // one.
+    // An anonymous call is owned by its operation, whose usage therefore counts twice. That keeps
+    // anonymous calls from overtaking authenticated ones.
     const usage = this.#heavyUsageOf(ownerOf(operation));
     return usage + this.#heavyUsageOf(operationOwnerOf(operation));
   }
@@ -47,7 +50,7 @@ export class FairShare {
     return usage < FREE_USAGE ? 0 : usage;
   }
 
-  /** The order is made lazily, since a turn has time for only the first few of many items. */
+  /** Yields the items by rising usage. It is lazy, since a turn may have time for only a few. */
   *inOrder<Item>(
     items: Iterable<Item>,
     operationOf: (item: Item) => unknown,

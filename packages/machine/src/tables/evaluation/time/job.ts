@@ -1,6 +1,6 @@
 /**
- * The tasks that share one hard stop, since Node starts a thread for each. The first timeout ends
- * the job.
+ * A job is a batch of tasks under one hard stop, the watchdog that interrupts running code. Tasks
+ * share the watchdog because Node starts a thread for each one. The first timeout ends the job.
  */
 import type { Supervisor } from 'seedraft/replica';
 import { Postponed } from '../answers.ts';
@@ -17,13 +17,13 @@ interface Attempt {
   readonly task: Task;
   readonly operation: unknown;
   readonly began: number;
-  /** It stays undefined at a timeout. */
+  /** The task's duration. It stays undefined if the task times out. */
   milliseconds: number | undefined;
 }
 
-/** This leaves the work of a job whose task has met its deadline. */
+/** This is thrown to abort the job when one of its tasks has passed its deadline. */
 const DEADLINE = new Error('a task has met its deadline');
-/** Quicker tasks are charged only if together they use up the budget, in ms. */
+/** A task that takes fewer ms is charged to its owner only if the job has used up its budget. */
 const MIN_CHARGE = 1;
 
 export class Job {
@@ -36,7 +36,7 @@ export class Job {
   readonly #attempts: Attempt[] = [];
   #deadline = Infinity;
   #isLate = false;
-  /** When the latest task has ended, in ms since the job began. */
+  /** The ms from the start of the job to the end of its latest task. */
   #elapsed = 0;
 
   constructor(supervisor: Supervisor, timeouts: Timeouts, budget: number) {
@@ -54,7 +54,7 @@ export class Job {
     return this.#elapsed < this.#budget;
   }
 
-  /** An entry may go on beyond the budget, since the commands that it leaves out are sent again. */
+  /** An entry may overrun the budget, since any commands that it skips would have to be resent. */
   get mayContinueEntry(): boolean {
     return this.#elapsed < this.#limit / 2;
   }
@@ -78,7 +78,7 @@ export class Job {
     }
   }
 
-  /** `operation` is the command or query whose owner pays. At a timeout, this does not return. */
+  /** Runs a task, whose time is charged to the owner of `operation`. A timeout aborts the job. */
   run(task: Task, execute: () => Outcome, operation?: unknown): Timed {
     const { now } = this.#supervisor;
     const began = now();
@@ -110,7 +110,8 @@ export class Job {
     if (last === undefined || last.milliseconds !== undefined)
       return { outcome: failed(new Postponed('the member was delayed')), milliseconds: 0 };
     const { task, operation, began } = last;
-    // Reading the CPU time takes a system call, so the earlier tasks count with all their time.
+    // CPU time is not read per task, since that takes a system call. The earlier tasks are assumed
+    // to have been on the CPU for their whole duration.
     const cpuTime = Math.max(
       0,
       this.#supervisor.cpuTime() - this.#cpuTimeBefore - (began - this.#began),

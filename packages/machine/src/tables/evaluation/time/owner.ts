@@ -1,15 +1,18 @@
-/** Whose time a command or query takes: its caller's, or without one its operation's. */
+/**
+ * The time of a command or query is charged to its owner. The owner is the caller, or the operation
+ * if the call has no caller.
+ */
 import { checkedBy, isRequest } from '../../../protocol.ts';
 import { decodeWritten } from '../../../values/cbor.ts';
 import { fieldsOf } from '../../operations.ts';
 
-/** A client can send a name of any length. */
+/** Names are truncated, since a client can send one of any length. */
 const MAX_NAME_LENGTH = 200;
 
-/** A call that waits is asked for its owner in each turn. */
+/** Caches the owner of each encoded caller, since waiting calls are sorted again in every turn. */
 const callers = new WeakMap<Uint8Array, string>();
 
-/** A live query of several callers pays for itself, so that none of them waits for another. */
+/** A shared live query is its own owner, so that one caller's usage does not delay the others. */
 export class SharedQuery {
   readonly owner: string;
 

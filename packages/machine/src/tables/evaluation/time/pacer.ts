@@ -1,9 +1,9 @@
 /**
- * Spreads the beginnings of effects and of token checks over the turns of the event loop. They run
- * outside of the replica and its budget, and many short ones together would block the member.
+ * Spreads the starts of effects and token checks over several turns of the event loop. They run
+ * outside the replica's time budget, so many short ones in a row would block the member.
  */
 
-/** In ms for one turn. */
+/** The ms that may be used in one turn of the event loop. */
 const BUDGET = 20;
 
 export class Pacer {
@@ -16,7 +16,7 @@ export class Pacer {
     this.#now = now;
   }
 
-  /** Calls `begin` at once if this turn has time left. It must not throw. */
+  /** Calls `begin` now if this turn has time left, and otherwise later. `begin` must not throw. */
   run(begin: () => void): void {
     if (!this.#isScheduled) setImmediate(() => this.#nextTurn());
     this.#isScheduled = true;

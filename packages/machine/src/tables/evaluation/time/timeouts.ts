@@ -1,7 +1,8 @@
 /**
- * Decides what a timeout means. A task that has used up its time on the CPU has failed, and its
- * owner is held back. Any other task was delayed by the host, or it blocks as `execSync` does.
- * These two look the same, so such a task is retried a bounded number of times.
+ * Classifies timeouts. If a task has spent its time limit on the CPU, it fails, and further calls
+ * of its owner are held back for a while. Otherwise the host has delayed the task, or the task has
+ * called a blocking function such as `execSync`. These two cases cannot be told apart, so the task
+ * is retried a bounded number of times.
  */
 import { Hash64 } from 'seedraft/codec';
 import { isRequest } from '../../../protocol.ts';
@@ -10,13 +11,16 @@ import { Postponed, RetriesExhausted } from '../answers.ts';
 import type { Task } from '../executor.ts';
 import { isCaller, ownerOf } from './owner.ts';
 
-/** Even an idle host gives a thread a little less CPU time than passes. */
+/** This is below 1, since even on an idle host CPU time is slightly less than elapsed time. */
 const OWN_FAULT_SHARE = 0.9;
-/** The smaller number applies once the attempts together have had the CPU time of the limit. */
+/** `computing` applies once the total CPU time of the attempts has reached the time limit. */
 const MAX_ATTEMPTS = { computing: 3, blocked: 8 };
-/** In time limits. The hold on an operation is shorter, since it affects other users too. */
+/**
+ * The longest hold, as a multiple of the time limit. It is shorter for an operation, since holding
+ * an operation back affects other users too.
+ */
 const MAX_HOLD = { caller: 32, operation: 8 };
-/** A timeout is forgotten after this many time limits without another one. */
+/** A backoff is reset after this multiple of the time limit has passed without another timeout. */
 const MEMORY = 120;
 
 const DELAYED = 'it was delayed beyond its time limit, by the host or by a blocking function';
@@ -39,12 +43,12 @@ export interface Timeout {
 }
 
 export class Timeouts {
-  /** By owner. */
+  /** The backoff of each owner that is held back. */
   readonly #holds = new Map<string, Backoff>();
-  /** By the keys of `retryKeysOf`. */
+  /** The backoff of each task that is being retried, under the keys from `retryKeysOf`. */
   readonly #retries = new Map<string, Backoff>();
 
-  /** Returns what the task fails with. */
+  /** Returns the error with which the task fails. */
   judge(timeout: Timeout): unknown {
     const { task, operation, limit, cpuTime, now } = timeout;
     const message = `it has not returned within ${limit} ms`;
@@ -53,7 +57,7 @@ export class Timeouts {
       return exceeded(`${message}. ${SMALLER_STEPS}`);
     }
 
-    // One delay costs nobody a wait.
+    // The first retry is immediate, and later ones back off exponentially.
     const retries = retryKeysOf(task, operation).map((key) =>
       extend(this.#retries, key, timeout, (count) =>
         Math.min(2 ** (count - 1) - 1, MAX_HOLD.operation),
@@ -62,7 +66,8 @@ export class Timeouts {
     const computing = retries.map(
       (one) => one.count >= MAX_ATTEMPTS.computing && one.cpuTime >= limit,
     );
-    // The attempts of other inputs are a reason for a hold, but say nothing about this call.
+    // The last key is the most specific. CPU time spent on other inputs can hold the owner back,
+    // but does not show that this call computes for too long.
     const isComputing = computing.at(-1)!;
     const isExhausted = isComputing || retries.some(({ count }) => count >= MAX_ATTEMPTS.blocked);
     if (isExhausted || computing.includes(true)) this.#hold(timeout);
@@ -107,7 +112,7 @@ export class Timeouts {
   }
 }
 
-/** `lengthOf` returns the length of the backoff in time limits. */
+/** Adds a timeout to a backoff. `lengthOf` returns the delay as a multiple of the time limit. */
 function extend(
   backoffs: Map<string, Backoff>,
   key: string,
@@ -125,7 +130,7 @@ function extend(
   return backoff;
 }
 
-/** A handler may block for all inputs, or for one while the others succeed, so both are counted. */
+/** Retries are counted per handler and per input, since a handler may block for only one input. */
 function retryKeysOf({ kind, name, subject }: Task, operation: unknown): string[] {
   const handler = `${kind} ${name} ${ownerOf(operation)}`;
   const input = isRequest(subject) ? subject[1] : undefined;
