@@ -1,12 +1,12 @@
 /**
- * Reads the bodies of one port's requests, and bounds their sum. Above the bound, the oldest
- * unfinished uploads are refused, so that clients which stall cannot keep others out.
+ * Reads the request bodies of one port, and limits their total size. Above the limit, the oldest
+ * unfinished uploads are refused, so that stalled clients cannot lock others out.
  */
 import type { IncomingMessage } from 'node:http';
 import { ByteQueue } from './byte-queue.ts';
 
 const MAX_ALL_BYTES = 64 << 20;
-/** Bodies up to this size are never refused. The limit of connections bounds their sum. */
+/** Bodies up to this size are never refused. The connection limit bounds their total size. */
 const SMALL_BYTES = 16 << 10;
 
 export type Body = Buffer | 'too large' | 'aborted' | 'no room';
@@ -15,7 +15,7 @@ export class HttpBodies {
   readonly #maxBytes: number;
   /** The sizes of the large bodies, until their requests are answered. */
   readonly #sizes = new Map<IncomingMessage, number>();
-  /** The functions that end the unfinished ones among them, oldest first. */
+  /** For each large body that is still arriving, the function that ends its read, oldest first. */
   readonly #unfinished = new Set<(body: Body) => void>();
   #total = 0;
 
@@ -24,7 +24,7 @@ export class HttpBodies {
     this.#maxBytes = maxBytes;
   }
 
-  /** A body that is returned counts until `release` is called. */
+  /** A returned body counts towards the total until `release` is called. */
   read(request: IncomingMessage): Promise<Body> {
     if (request.destroyed) return Promise.resolve('aborted');
     return new Promise((resolve) => {

@@ -59,11 +59,11 @@ export interface Identified extends Pick<HttpService, 'answer'> {
 }
 
 export interface HttpService {
-  /** Must not reject, whatever the client sent. With the role `none`, the body is left out. */
+  /** This must not reject, whatever the client sent. A request with the role `none` has no body. */
   answer(request: HttpRequest): Promise<HttpAnswer>;
   /** Checks a token that is not an operator's, before the body is read. */
   identify?(token: string): Promise<Identified>;
-  /** If present, this answers the requests without a token, whatever role those have. */
+  /** If present, this answers all requests without a token, regardless of the anonymous role. */
   readonly visitors?: Identified | undefined;
   /**
    * Formats an error for this protocol. The status is 400, 401, 403, 408, 413, 429, 431, 500 or
@@ -329,10 +329,10 @@ export class HttpDialect implements Dialect {
   }
 }
 
-/** No header, an empty token, or a scheme that a browser sends by itself for a proxy's login. */
+/** Matches an absent header, an empty token, and the schemes of a browser's login to a proxy. */
 const NO_TOKEN = /^(|Bearer|(Basic|Digest|Negotiate|NTLM) .*)$/i;
 
-/** A malformed header yields a token that nobody has, so that its request is not anonymous. */
+/** A malformed header yields an invalid token, so that its request is not treated as anonymous. */
 function credentialsOf({ headers }: IncomingMessage): { token: string; isMalformed: boolean } {
   const { authorization = '' } = headers;
   const token = NO_TOKEN.test(authorization) ? '' : /^Bearer +(\S+)$/i.exec(authorization)?.[1];

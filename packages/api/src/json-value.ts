@@ -16,7 +16,7 @@ export type ParsedJson =
   | {
       readonly ok: true;
       readonly value: KvValue;
-      /** The first fraction that has more digits than a double keeps, as it was written. */
+      /** The source text of the first fractional number that was rounded to fit a double. */
       readonly rounded?: string;
     }
   | {
@@ -58,7 +58,7 @@ export function parseJsonBytes(bytes: Buffer): ParsedJson {
 /** The most digits that `toPrecision` gives. */
 const MAX_PRECISION = 100;
 
-/** Whether the token is a number that a double does not keep as it was written. */
+/** Whether the JSON token is a number that loses digits when it is parsed as a double. */
 function isInexact(token: string): boolean {
   if (token.startsWith('"') || (token.length <= 15 && !/[eE]/.test(token))) return false;
   const number = Number(token);
@@ -73,11 +73,11 @@ function isInexact(token: string): boolean {
   );
 }
 
-/** From the first digit that is not 0 to the last one, without the exponent. */
+/** Returns the digits without the exponent and without leading or trailing zeros. */
 const significantDigits = (token: string): string =>
   /[1-9](?:\d*[1-9])?/.exec(token.replace(/\.|[eE].*/g, ''))?.[0] ?? '';
 
-/** Whether an inexact number has lost only digits behind its decimal point. */
+/** Whether an inexact number has lost only digits after its decimal point. */
 function isRoundedFraction(token: string): boolean {
   const size = Math.abs(Number(token));
   return size > 0 && size <= Number.MAX_SAFE_INTEGER;

@@ -27,9 +27,9 @@ export function validateOrigin(
 const LOOPBACK_HOST = /^(127\.0\.0\.1|\[::1\]|([\w-]+\.)*localhost)(:\d+)?$/i;
 
 /**
- * Returns an error message unless the request names loopback, or the host of a listed origin. A
- * foreign site can make its own name resolve to 127.0.0.1, and then has the port's own origin. The
- * port number is not compared, since a proxy or a tunnel has another one.
+ * Returns an error message unless the Host header names loopback or an allowed origin. This
+ * prevents DNS rebinding, in which a foreign site resolves its own name to 127.0.0.1. The port of a
+ * loopback host is not compared, since a proxy or a tunnel may change it.
  */
 export function validateHost(
   { host = '' }: IncomingHttpHeaders,

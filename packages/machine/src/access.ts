@@ -1,4 +1,4 @@
-/** Who may call an operation. Members and simulated clients go by the same rule. */
+/** Decides who may call an operation. Members and simulated clients apply the same rule. */
 
 export type Access = 'public' | 'server';
 

@@ -49,8 +49,8 @@ export interface Guarded<State, Caller, EffectSchemas, Added = unknown, Refused 
   readonly command: HandlerFactory<State, CommandContext<Caller, EffectSchemas>, Added, Refused>;
   readonly query: HandlerFactory<State, QueryContext<Caller>, Added, Refused>;
   /**
-   * `check` runs before each handler that the result makes, in the same transaction. It returns a
-   * rejection, true, or an object whose properties the handler finds in its context.
+   * Returns factories whose handlers first run `check`, in the same transaction. `check` returns a
+   * rejection, true, or an object whose properties are added to the handler's context.
    */
   readonly guard: <Checked extends object | true>(
     check: (state: State, context: Merged<QueryContext<Caller>, Added>) => Checked,
@@ -110,7 +110,7 @@ type Run = (state: object, input: unknown, context: object) => unknown;
 function factories(checks: readonly Check[]): object {
   const create = (given: Run | { readonly run: Run }): object => {
     const handler = typeof given === 'function' ? { run: given } : given;
-    // `defineMachine` refuses a malformed handler, and can name it.
+    // A malformed handler is left for `defineMachine`, whose error can give the handler's name.
     if (typeof handler?.run !== 'function' || isAsync(handler.run)) return handler;
     return { ...handler, run: checks.reduceRight(withGuard, handler.run) };
   };
@@ -127,7 +127,7 @@ function withGuard(run: Run, check: Check): Run {
   return (state, input, context) => {
     const added = check(state, context);
     if (added === true) return run(state, input, context);
-    // The machine fails a call that returns a promise.
+    // A promise is passed on, so that the machine reports it as it does for a handler.
     if (added instanceof Rejection || added instanceof Promise) return added;
     // A guard that returns false, an error or an empty list must not let the call through.
     if (Object.prototype.toString.call(added) !== '[object Object]')

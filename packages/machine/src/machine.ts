@@ -121,7 +121,8 @@ export class DefinedMachine<State extends object = object> implements StateMachi
     time: number,
     encode: typeof encodeAnswer,
   ): Answer {
-    // Each member keeps this answer for its session, so it must equal that of earlier releases.
+    // The culprit is removed: sessions store this answer, so it must equal that of earlier
+    // releases.
     const plain = call instanceof Rejection ? reject(call.code, call.details) : call;
     const answer = encode(this.#run(plain, { time }));
     this.#size.noteChange(isRequest(command) ? (command[1]?.length ?? 0) : 0);

@@ -1,6 +1,6 @@
 /** How a handler turns down an operation, and how its caller learns of that. */
 
-/** What a built-in rejection blames, as data, so that a form can mark its field. */
+/** The input fields or the index that caused a built-in rejection, so that a form can mark them. */
 export interface Culprit {
   readonly issues?: readonly {
     readonly path: readonly (string | number)[];
@@ -10,7 +10,7 @@ export interface Culprit {
   readonly index?: string;
 }
 
-/** Copies these properties alone from an error. */
+/** Copies only the properties of a Culprit from an error. */
 export const culpritIn = ({ issues, table, index }: Culprit): Culprit => ({
   ...(issues !== undefined && { issues }),
   ...(table !== undefined && { table }),

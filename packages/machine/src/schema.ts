@@ -28,7 +28,7 @@ export type Parsed = { readonly ok: true; readonly value: unknown } | Invalid;
 
 /** Bounds the answer, which members keep in the session table. */
 const MAX_MESSAGE_LENGTH = 300;
-/** This bounds the issues of an answer, in characters of their JSON. */
+/** The maximum length of an answer's issues, in characters of JSON. */
 const MAX_ISSUES_LENGTH = 4096;
 
 /** Never throws, since a client's input must not stop a member. */
@@ -66,7 +66,7 @@ export function invalid(message: string, found: readonly Issue[] = []): Parsed {
 export const rejectInput = ({ message, issues }: Invalid): Rejection<'INVALID_INPUT', string> =>
   new Rejection('INVALID_INPUT', message, { issues });
 
-/** The cut, or the input that a message quotes, may leave half of a surrogate pair. */
+/** Truncates a text. Lone surrogates, from the cut or from quoted input, are replaced. */
 const shortened = (text: string): string =>
   text.slice(0, MAX_MESSAGE_LENGTH).replace(/\p{Cs}/gu, '?');
 

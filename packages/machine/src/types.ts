@@ -63,7 +63,7 @@ export type Handlers<State, Schemas, Context = HandlerContext> = {
     | Handler<State, unknown, Context>['run'];
 };
 
-/** What a run of an effect gets. */
+/** The context that an effect's `run` receives. */
 export interface EffectContext {
   /** The same in every run of this effect. Pass it on, so that the other side can skip a repeat. */
   readonly key: string;
@@ -79,7 +79,7 @@ export interface Effect<S = unknown, Command = string> {
   readonly run: (input: OutputOf<S>, context: EffectContext) => unknown;
   /** The internal command that gets `{ input, result }`, exactly once. */
   readonly onResult?: Command;
-  /** Of one run, in milliseconds. Default 30,000. */
+  /** The timeout of one run, in milliseconds. Default 30,000. */
   readonly timeout?: number;
   /** The most runs at a time. Default 16. */
   readonly concurrency?: number;
@@ -115,7 +115,7 @@ export interface Timer<State, Context = HandlerContext> {
   readonly run: (state: State, context: Context) => void;
 }
 
-/** What a function of `migrate` gets. */
+/** The context that each function in `migrate` receives. */
 export interface MigrationContext<K = Key> {
   /** The key of the row, or the name of the field. */
   readonly key: K;

@@ -61,7 +61,7 @@ export class NodeEnvironment {
   driver: ReplicaDriver | null = null;
   readonly turn = new Turn(
     () => {
-      // A turn that was requested from within a handler does not belong to that handler.
+      // A turn may inherit a handler's async context, but its errors are not that handler's.
       this.options.codeTracer?.leave();
       this.driver?.turn();
     },

@@ -26,12 +26,12 @@ const MAX_STREAMS_OF_CALLER = 50;
 const MAX_QUERIES = 100;
 /** Visitors cannot be told apart, so they share these limits, which leave room for callers. */
 const MAX_OF_VISITORS = { streams: 2000, queries: 25_000 };
-/** In ms. */
+/** These three times are in ms. */
 const KEEP_ALIVE = 5000;
 const STALL = 60_000;
 const FIRST_RESULT = 10_000;
 
-/** These errors end a whole stream: another token, or another member, may do better. */
+/** These errors end the whole stream, since a retry with another token or member may succeed. */
 const STREAM_STATUSES = [401, 429, 503];
 const EVENT_STREAM = 'text/event-stream';
 const RETRY = 'retry: 1000\n\n';
@@ -301,7 +301,7 @@ class Stream {
 
     const { status, body } = describeError(event.error, true);
     const json = JSON.stringify(body);
-    // A query that a visitor may not start fails alone, so that the public ones go on.
+    // If a visitor may not start a query, only that query fails, and the public ones continue.
     const isOfStream = entry.query !== undefined && STREAM_STATUSES.includes(status);
     this.#write(errorEvent(isOfStream ? json : dataOf(json)));
     this.#entries.delete(entry);

@@ -129,7 +129,7 @@ export function openApiDocument(spec: Spec, hasTables: boolean): Json {
   return {
     openapi: '3.1.0',
     info: { title: spec.name ?? 'machine', version: String(spec.version) },
-    // This is relative to the document, so it also holds behind a proxy's path prefix.
+    // The URL is relative to the document, so that it also works behind a proxy's path prefix.
     servers: [{ url: '.' }],
     security: hasPublicOperations(spec) ? [{ token: [] }] : [{}, { token: [] }],
     paths,
@@ -142,7 +142,7 @@ export function openApiDocument(spec: Spec, hasTables: boolean): Json {
   };
 }
 
-/** Its definitions become components too, since references are relative to the document. */
+/** Adds a schema and its `$defs` as components, since references are relative to the document. */
 function addSchema(schemas: Json, id: string, schema: Schema): Json {
   const { $schema: _, $defs = {}, ...root } = jsonSchemaOf(schema);
   const names = Object.keys($defs as Json);
@@ -167,7 +167,10 @@ interface ZodNode {
   readonly jsonSchema: Json;
 }
 
-/** Gives types and defaults our JSON forms. zod would write a date as a string, and a set as {}. */
+/**
+ * Describes types and defaults in our JSON encoding. By itself, zod would write a date as a string,
+ * and a set as {}.
+ */
 function override({ zodSchema, jsonSchema }: ZodNode): void {
   const { def } = zodSchema._zod;
   Object.assign(jsonSchema, FORMS[def.type]);

@@ -7,8 +7,9 @@ export const hasPublicOperations = ({ commands, queries }: Spec): boolean =>
   [...commands.values(), ...queries.values()].some((one) => mayCall(one, 'visitor'));
 
 /**
- * A web page can send a request without a token, so that never counts as the server's, even on a
- * member without tokens. If no operation is public, its role lets it call what a caller may.
+ * Any web page can send a request without a token, so such a request is never trusted as the
+ * application's server, even on a member that has no tokens. If no operation is public, it is
+ * treated as a caller, and the anonymous role decides whether it is admitted.
  */
 export function identifyRequester(
   spec: Spec,
@@ -19,7 +20,7 @@ export function identifyRequester(
   return hasPublicOperations(spec) ? 'visitor' : 'caller';
 }
 
-/** Throws Failure. A visitor does not learn which other operations exist. */
+/** Throws Failure unless the call is allowed. A visitor is told only about public operations. */
 export function assertOperation(
   spec: Spec,
   group: 'commands' | 'queries',

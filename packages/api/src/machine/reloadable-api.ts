@@ -1,6 +1,6 @@
 /**
- * The HTTP port of `seedraft dev`, which outlives its member. Requests wait during a reload, so
- * that clients without retries keep working, and so do their connections.
+ * The HTTP port of `seedraft dev`. It stays open while the member restarts, and requests wait
+ * during a reload. So connections survive, and clients need no retries.
  */
 import type { StateMachine } from 'seedraft/replica';
 import type { Gateway } from '../gateway.ts';
@@ -17,7 +17,7 @@ import { type ApiAddress, type ApiListener, listen, waitAtMost } from '../listen
 import { error } from './answers.ts';
 import { machineService } from './http.ts';
 
-/** A reload waits this long for the requests that are under way, in ms. */
+/** A reload waits this many ms for requests in flight. */
 const DRAIN_TIMEOUT = 2000;
 
 export interface ReloadableOptions extends Pick<HttpContext, 'access' | 'origins'> {
@@ -39,7 +39,7 @@ export class ReloadableApi {
 
   /** Rejects if the port is in use. */
   listen(address: ApiAddress): Promise<ApiListener> {
-    // A reload may come while a body is read, so its sender is identified only after that.
+    // The code may be reloaded while a body is being read, so authentication happens afterwards.
     const anyone: Identified = { access: 'write', answer: (request) => this.#answer(request) };
     const dialect = new HttpDialect(this.#context, {
       answer: anyone.answer,
@@ -88,7 +88,7 @@ export class ReloadableApi {
     return (identified ?? service).answer({ ...request, access: identified?.access ?? role });
   }
 
-  /** A browser hides a refusal of its origin from the page, so the terminal shows the remedy. */
+  /** Browsers hide a CORS refusal from the page, so its remedy is printed in the terminal too. */
   #error(status: number, code: string, message: string): HttpAnswer {
     if (code === 'FOREIGN_ORIGIN' && message !== this.#lastWarning) {
       this.#lastWarning = message;

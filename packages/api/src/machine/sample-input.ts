@@ -1,4 +1,4 @@
-/** A value to fill a form with. It has the shape of a schema, but need not meet its conditions. */
+/** Makes sample inputs for forms. They have a schema's shape, but may violate its constraints. */
 import { type Schema, toJson } from '#machine';
 import { jsonSchemaOf } from './openapi-document.ts';
 

@@ -21,13 +21,13 @@ const browser = globalThis as Browser;
 export interface Allowance {
   /** The stream is closed this long after its first results. With null it stays open. */
   readonly closeAfter: number | null;
-  /** The time from then until the next stream. */
+  /** The delay between closing one stream and opening the next. */
   readonly pause: number;
   readonly release?: () => void;
 }
 
 const UNLIMITED: Allowance = { closeAfter: null, pause: 0 };
-/** Pages without TLS have no locks. Their streams end regularly, so that queued requests go out. */
+/** Pages without TLS have no Web Locks. They close streams regularly to let queued requests out. */
 const SHORT_STREAMS: Allowance = { closeAfter: 1000, pause: 0 };
 const VISIBLE = { slots: [1, 2, 3], polling: { closeAfter: 0, pause: 1000 } };
 const HIDDEN = { slots: [0], polling: { closeAfter: 0, pause: 5000 } };
@@ -49,7 +49,7 @@ export async function reserveConnection(url: string): Promise<Allowance> {
   }
 }
 
-/** Returns the function that releases the lock, or null. Rejects where there are no locks. */
+/** Resolves to a release function, or to null if the lock is taken. Rejects without Web Locks. */
 function tryLock(name: string): Promise<(() => void) | null> {
   return new Promise((resolve, reject) => {
     const hold = (lock: unknown): unknown =>

@@ -44,11 +44,11 @@ export interface Client<Definition> {
   /** Yields the result of a query, and then each new one. Leave the loop to end it. */
   readonly live: LiveMethods<Queries<Definition>, Pick<CallOptions, 'signal'>>;
   /**
-   * Call this after a login or logout. Live queries start again at once with the new token,
-   * and calls that are under way keep the previous token for their retries.
+   * Call this after a login or logout. Live queries restart immediately with the new token. Calls
+   * in flight keep the previous token for their retries.
    */
   userChanged(): void;
-  /** Ends all live queries. Calls that are under way, and later ones, fail with `ABORTED`. */
+  /** Ends all live queries. Calls in flight and later calls fail with `ABORTED`. */
   close(): void;
   /** Whether the machine has rejected an operation with this error. Narrows its `code`. */
   isRejection(

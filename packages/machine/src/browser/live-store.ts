@@ -1,4 +1,4 @@
-/** The latest result of a live query as a store, which all components with that query share. */
+/** A store holds the latest result of a live query for all components that use that query. */
 import { fromJson, toJson } from '../values/json.ts';
 import { type Members, RequestError, sleep } from './members.ts';
 
@@ -17,7 +17,7 @@ export interface LiveMethod {
   readonly members: Members;
 }
 
-/** The pauses before a failed query is tried again, in ms. */
+/** A failed query is retried with exponential backoff between these bounds, in ms. */
 const FIRST_RETRY = 1000;
 const LAST_RETRY = 8000;
 
@@ -58,7 +58,7 @@ class LiveStore {
     let pause = 0;
     while (!signal.aborted) {
       try {
-        // Each new live query reopens the stream of all others, so a plain query goes first.
+        // A retry starts with a plain query, since each new live query reopens the shared stream.
         if (pause > 0) await members.query(operation, this.#input, { signal });
         for await (const data of this.#method(this.#input, { signal })) {
           this.#set({ isLoading: false, data, error: undefined }, signal);
@@ -86,7 +86,7 @@ export const inputKey = (input: unknown): string => JSON.stringify(toJson(input)
 export const readLive = (method: LiveMethod, key: string): Live<unknown> =>
   storesByMethod.get(method)?.get(key)?.state ?? LOADING;
 
-/** Follows the query until the returned function is called. */
+/** Subscribes to the query until the returned function is called. */
 export function subscribeLive(method: LiveMethod, key: string, listener: () => void): () => void {
   const stores = storesByMethod.get(method) ?? new Map<string, LiveStore>();
   const store = stores.get(key) ?? new LiveStore(method, fromJson(JSON.parse(key), 'input'));
@@ -94,7 +94,7 @@ export function subscribeLive(method: LiveMethod, key: string, listener: () => v
   store.listeners.add(listener);
   return () => {
     store.listeners.delete(listener);
-    // A component that replaces this one in the same update keeps the result.
+    // Cleanup is deferred, so that a component mounted in the same update can reuse the result.
     queueMicrotask(() => {
       if (store.listeners.size > 0 || stores.get(key) !== store) return;
       stores.delete(key);

@@ -1,10 +1,12 @@
 /**
  * All live queries of a client share one stream, since a browser opens only six connections to a
- * host. A member begins a stream with linearizable reads, so opening it anew brings every query up
- * to date: after a failure, for a new query, and for a result that lacks the client's last command.
+ * host. A member begins a stream with linearizable reads, so reopening it brings every query up to
+ * date. The client reopens it after a failure, for a new query, and if a result does not yet
+ * reflect the client's last command.
  *
- * A stream answers for the token with which it was opened. That token is compared with the current
- * one before a result is given out, so that a page does not get the data of its previous user.
+ * A stream's results belong to the token with which it was opened. That token is compared with the
+ * current one before a result is delivered, so that a page never gets the data of its previous
+ * user.
  */
 import { DONE, PendingReads } from '../pending-reads.ts';
 import { fromJson, toJson } from '../values/json.ts';
@@ -22,11 +24,11 @@ import {
   sleep,
 } from './members.ts';
 
-/** A member sends a comment every 5 s. In ms. */
+/** A stream that is silent for this many ms is dead, since a member sends a heartbeat every 5 s. */
 const SILENCE = 12_000;
-/** The result that includes a command is usually just behind its answer. */
+/** How many ms to wait for a result that reflects the last command, before reopening the stream. */
 const GRACE = 50;
-/** After a stream that has lasted this long, the back-off begins anew. */
+/** The backoff is reset once a stream has lasted this many ms. */
 const STABLE = 1000;
 const MAX_QUERIES = 100;
 
@@ -47,7 +49,7 @@ interface StreamEvent {
   readonly body: Body;
 }
 
-/** Returns no event for a comment. */
+/** Parses a server-sent event. A comment, such as a heartbeat, yields an empty list. */
 function parseEvent(text: string): StreamEvent[] {
   const data = /(?:^|\n)data: ([^\n]*)/.exec(text)?.[1];
   if (data === undefined) return [];
@@ -63,7 +65,7 @@ export class LiveStream {
   #mustReopen = false;
   /** The token of the latest stream, or null if its results were discarded. */
   #token: string | null = null;
-  /** The number of comparisons in a row that have found another token. */
+  /** The number of consecutive checks at which the token had changed. */
   #tokenChanges = 0;
 
   constructor(members: Members) {
@@ -145,7 +147,7 @@ export class LiveStream {
     this.#token = token;
   }
 
-  /** Restarts the stream if its token is no longer the current one, or if that is unknown. */
+  /** Restarts the stream if the token has changed, or if the current token cannot be obtained. */
   async #checkToken(signal?: AbortSignal): Promise<void> {
     const opened = this.#token;
     if (opened === null || this.#followed.size === 0) return;
@@ -156,9 +158,9 @@ export class LiveStream {
   }
 
   /**
-   * Whether the function seems to sign a new token at each call. No comparison can then succeed, so
-   * a stream's first result of each query is given out without one, and each update or heartbeat
-   * opens another stream.
+   * Whether the token function seems to sign a new token on every call, so that tokens never
+   * compare equal. In that case the first result of each query on a stream is delivered unchecked,
+   * and every update or heartbeat opens a new stream.
    */
   #isTokenAlwaysNew(): boolean {
     return this.#tokenChanges > 2;
@@ -225,7 +227,7 @@ export class LiveStream {
     stopListening();
   }
 
-  /** Waits for the next poll, which the client's own command brings forward. */
+  /** Waits for the next poll. A command from this client ends the wait early. */
   async #pause(milliseconds: number, signal: AbortSignal): Promise<void> {
     this.#members.onCommand = () => this.#reopenSoon();
     await sleep(milliseconds, signal);
@@ -287,9 +289,9 @@ export class LiveStream {
           !parsed.every((event) => this.#onEvent(all, event, lastIndex))
         )
           break;
-        // A query may wait long for an index, so a heartbeat ends a poll too.
+        // A heartbeat also ends a poll, since a query may wait a long time for an index build.
         if (closeAfter === null || (answered.size < all.length && !events.includes(':'))) continue;
-        // A hidden tab delays each timer by up to a second, and would hold the connection so long.
+        // No timer is used, since a hidden tab would delay it and hold the connection for a second.
         if (closeAfter === 0) return true;
         closing ??= setTimeout(complete, closeAfter);
       }
@@ -311,7 +313,7 @@ export class LiveStream {
     try {
       return requestHeaders(token);
     } catch (error) {
-      // No further attempt could send this token.
+      // The token is not valid in a header, so a retry would fail in the same way.
       if (!closed.aborted) for (const one of all) this.#end(one, error as Error);
       throw error;
     }
@@ -323,11 +325,10 @@ export class LiveStream {
     for (const one of all) this.#end(one, errorOf(one.name, error));
   }
 
-  /** `lastIndex` is from before the stream. Returns false if that is to be opened again. */
+  /** `lastIndex` was read before the stream opened. Returns false if it must be reopened. */
   #onEvent(all: readonly Followed[], { at, index, body }: StreamEvent, lastIndex: number): boolean {
     const one = all[at];
-    // An error of the whole stream: the token may have been renewed since, or another member has
-    // room.
+    // The whole stream has failed. A retry may succeed with a renewed token or another member.
     if (one === undefined) return false;
     if (one.end !== null) return true;
     if (body.error !== undefined) this.#end(one, errorOf(one.name, body.error));

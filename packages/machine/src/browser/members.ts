@@ -11,7 +11,7 @@ export interface ConnectOptions {
    * token or return that of another user. It should cache the token.
    */
   readonly token?: string | (() => string | undefined | Promise<string | undefined>);
-  /** Of a call with all its retries, in milliseconds. Default 30,000. */
+  /** The timeout of a call including all its retries, in milliseconds. Default 30,000. */
   readonly timeout?: number;
 }
 
@@ -23,7 +23,7 @@ export class RequestError extends Error {
   readonly code: string;
   /** With `unknown`, the command may have taken effect: repeat it with the same idempotency key. */
   readonly outcome: Outcome;
-  /** Of a command. */
+  /** The idempotency key, if the request was a command. */
   readonly idempotencyKey: string | undefined;
 
   constructor(code: string, message: string, outcome: Outcome, idempotencyKey?: string) {
@@ -109,16 +109,16 @@ export class Members {
   onCommand: (() => void) | undefined;
   readonly onUserChange = new Set<() => void>();
   readonly #options: ConnectOptions;
-  /** Each function aborts one call that is under way. */
+  /** Each function aborts one call in flight. */
   readonly #aborts = new Set<() => void>();
   #userChanges = 0;
-  /** Counts upwards. Requests stay with one member for as long as it answers. */
+  /** This counter selects the member. Requests stay with one member for as long as it answers. */
   #current: number;
 
   constructor(options: ConnectOptions) {
     if (!Array.isArray(options.urls) || options.urls.length === 0)
       throw new TypeError("urls: name at least one member, such as ['http://127.0.0.1:8080']");
-    // A relative one would resolve against the page, and `host:port` names a scheme.
+    // A relative URL would resolve against the page, and `host:port` would parse as a scheme.
     const wrong = options.urls.findIndex((url) => !/^(https?:\/\/[^/]|\/|$)/i.test(url));
     if (wrong >= 0)
       throw new TypeError(`urls: ${options.urls[wrong]} must begin with http://, https:// or /`);

@@ -1,7 +1,7 @@
 /**
- * The calls of cbor-x, which keeps its buffer and its mode between them. A time limit or a stack
- * overflow can end a call while those are half updated, and later calls would then return wrong
- * values without an error. So a call that follows an unfinished one first resets all of that state.
+ * Wraps cbor-x, which keeps its buffer and its mode between calls. A time limit or a stack overflow
+ * can interrupt a call while that state is half updated, and later calls would then silently return
+ * wrong values. So the first call after an interrupted one resets all of that state.
  */
 import { clearSource, Decoder, Encoder } from 'cbor-x/index-no-eval';
 
@@ -13,7 +13,7 @@ const OPTIONS = {
   copyBuffers: true,
 } as const;
 
-/** This is the size with which cbor-x begins. */
+/** This is the initial buffer size of cbor-x. */
 const BUFFER_BYTES = 8192;
 
 interface Codec {
@@ -29,7 +29,7 @@ let idle: Codec | null = null;
 function createCodec(): Codec {
   const compact = new Encoder(OPTIONS) as Encoder & { useBuffer(buffer: Buffer): void };
   const floats = new Encoder({ ...OPTIONS, alwaysUseFloat: true });
-  // The source and the buffer belong to the module of cbor-x, so new instances would inherit them.
+  // cbor-x keeps its source and buffer in module variables, which new instances would inherit.
   clearSource();
   compact.useBuffer(Buffer.allocUnsafeSlow(BUFFER_BYTES));
   return { compact, floats, decoder: new Decoder(OPTIONS) };

@@ -2,7 +2,7 @@
 
 /** Keeps the recursion of every walk far from the limit of the stack, which varies by host. */
 export const MAX_DEPTH = 512;
-/** An import puts three lists around each row. */
+/** An import request nests each row in three arrays. */
 export const MAX_IMPORT_DEPTH = MAX_DEPTH + 3;
 /** cbor-x takes quadratic time for a bigint. */
 export const MAX_BIGINT_BYTES = 1024;

@@ -64,8 +64,9 @@ interface Problem {
 }
 
 /**
- * Throws UnstorableError, whose path begins with `shownRoot()` or `root`, unless the value is
- * storable. Anything but a `state`, a `result`, `details` and imported `rows` counts as an input.
+ * Throws UnstorableError unless the value is storable. The path in the error begins with
+ * `shownRoot()` or `root`. The rules for inputs apply unless `root` is `state`, `result`, `details`
+ * or `rows`.
  */
 export function assertStorable(value: unknown, root: string, shownRoot?: () => string): Traits {
   const walk = new Walk(root);

@@ -1,7 +1,7 @@
 /**
- * What a real member adds to a definition with tables: a timeout for the user's code, the log and
- * the problems for its failures, and the counts for the metrics. `wake` and `propose` are set once
- * there is a driver, without which no live query or effect can call them.
+ * Supervises a definition with tables on a real member: it limits the time of user code, reports
+ * failures in the log and as problems, and counts runs for the metrics. `wake` and `propose` are
+ * set when the driver is created; no live query or effect can call them before that.
  */
 import {
   type Supervisor,
@@ -56,7 +56,7 @@ export class TableSupervisor implements Supervisor {
 
   inTime(action: () => void): boolean {
     if (this.#limit.inTime(action)) return true;
-    // The stop has skipped the end of `around`.
+    // The hard stop has skipped the cleanup in `around`, so it is done here.
     this.#tracer?.leave();
     return false;
   }

@@ -29,7 +29,7 @@ export interface Resources {
   heapBytes(): number;
   readonly maxStateBytes: number;
   readonly maxHeapBytes: number;
-  /** Sentences on what the state holds besides the user's data. */
+  /** Returns sentences that describe what the state holds besides the user's data. */
   describeState?(): readonly string[];
   /** Describes recent refusals of clients for lack of file descriptors, or returns null. */
   refusesClients(): string | null;

@@ -53,7 +53,7 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
   return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: mend their cause, or drop the effects.`;
 }
 
-/** Names the built-in tables that take much of the state, since deleting rows leaves them. */
+/** Names the built-in tables that take much of the state, since deleting rows won't shrink them. */
 export function describeBuiltInSize(machine: StateMachine): string[] {
   const builtIn = machine.evaluation && ifReadable(machine.evaluation.builtIn);
   if (!builtIn) return [];

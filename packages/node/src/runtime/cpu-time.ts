@@ -1,11 +1,11 @@
-/** The CPU time of this thread. That of the process would include LevelDB's compactions. */
+/** Measures the CPU time of this thread. The process's time would include LevelDB's compactions. */
 import { openSync, readSync } from 'node:fs';
 
 type Clock = () => number;
 
 let clock: Clock | undefined;
 
-/** In ms. Before Node 22.19 only Linux tells threads apart, and elsewhere all of them count. */
+/** Returns ms. Before Node 22.19, systems other than Linux report the whole process instead. */
 export function cpuTime(): number {
   const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage };
   clock ??= threadCpuUsage

@@ -1,15 +1,16 @@
 /**
- * Keeps code that may be stopped out of stdout and stderr. A stream that is stopped in the middle
- * of a write waits for that write for ever, and prints nothing more, not even the member's log.
+ * Buffers the output of code that the time limit may interrupt. If stdout or stderr is interrupted
+ * in the middle of a write, it waits for that write forever and prints nothing more, not even the
+ * member's log.
  */
 
-/** The output is written outside the time limit, so that of an endless loop must be cut off. */
+/** The buffer is flushed outside the time limit, so the output of an endless loop is truncated. */
 const MAX_WRITES = 10_000;
 const MAX_LENGTH = 4 * 1024 * 1024;
 
 type Callback = (error?: Error | null) => void;
 
-/** Consecutive texts for one stream become one write, since thousands would block the member. */
+/** Consecutive strings for a stream are joined, as thousands of writes would block the member. */
 interface Joined {
   readonly stream: object;
   text: string;
@@ -20,7 +21,7 @@ function callAll(callbacks: readonly Callback[], error?: Error | null): void {
   for (const callback of callbacks) callback(error);
 }
 
-/** Collects what is printed from now on. The returned function prints it, and ends collecting. */
+/** Starts buffering output. The returned function flushes the buffer and stops buffering. */
 export function deferOutput(): () => void {
   const deferred: (() => void)[] = [];
   const callbacksOfDropped: Callback[] = [];
@@ -36,7 +37,7 @@ export function deferOutput(): () => void {
     stream.cork();
     stream.write = (chunk: unknown, ...rest: unknown[]): boolean => {
       const run = (data: unknown): boolean => Reflect.apply(write, stream, [data, ...rest]);
-      // The stream throws for a chunk of another type, and that error belongs to the caller.
+      // Invalid arguments go straight to the stream, so that its error is thrown to the caller.
       const isValid = typeof chunk === 'string' || chunk instanceof Uint8Array;
       if (!isValid || !isEncoding(rest[0]) || isFlushed) return run(chunk);
 
@@ -77,7 +78,7 @@ export function deferOutput(): () => void {
     if (dropped > 0)
       console.error(`seedraft: ${dropped} further writes of your code were dropped. Print less.`);
   };
-  // The last words before a `process.exit` must not be lost.
+  // Output that was written just before a `process.exit` must not be lost.
   process.on('exit', flush);
   return flush;
 }

@@ -17,8 +17,8 @@ const inspector = process.features.inspector
   : null;
 
 /**
- * Node loads parts of itself at their first use, and a part that is stopped meanwhile stays broken.
- * These are the ones that transactions and printing need.
+ * Node loads some internal modules on first use, and a module that is interrupted while loading
+ * stays broken. This preloads those that transactions and printing need.
  */
 function loadLazyModules(): void {
   isDeepStrictEqual([], []);
@@ -27,8 +27,9 @@ function loadLazyModules(): void {
 }
 
 /**
- * After `hardStop` ms an action is stopped in any function that it calls, and then skips its
- * `finally` blocks. There is no limit while a debugger can attach, which may begin at any time.
+ * After `hardStop` ms an action is interrupted wherever it is, and its `finally` blocks do not run.
+ * There is no limit while the inspector is open, which is checked on each call since it can be
+ * opened at any time.
  */
 export function timeLimit(timeout: number, hardStop = timeout): TimeLimit {
   // Real time must not enter a simulated run.

@@ -1,4 +1,4 @@
-/** How a member traces the user's code, and names it and its errors in the log. */
+/** Attributes errors to the user code that caused them, and formats them for the member's log. */
 import type { TransactionReport, UserCode } from 'seedraft/replica';
 
 /** @internal */
@@ -8,7 +8,7 @@ export interface CodeTracer {
   leave(): void;
   /** Reports that the member owns its data directory. */
   begin(): void;
-  /** The messages about recent stray errors, by subject. */
+  /** Returns the messages about recent uncaught errors, keyed by the code that caused them. */
   problems(): ReadonlyMap<string, string>;
 }
 
@@ -30,7 +30,7 @@ export function describeError(
   return lines.join('\n').slice(0, MAX_LOGGED_LENGTH);
 }
 
-/** @internal The subject of a sentence, such as `The command book`. */
+/** @internal Returns the subject for a sentence, such as `The command book`. */
 export function describeCode(kind: UserCode['kind'], name: string): string {
   switch (kind) {
     case 'deadline':

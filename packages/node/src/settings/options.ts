@@ -182,7 +182,7 @@ export interface NodeOptions {
    * it so. Every member needs the same list.
    */
   readonly skipEntries?: readonly string[];
-  /** @internal `serve` gives this for a definition. */
+  /** @internal `serve` sets this when the machine is a definition. */
   readonly codeTracer?: CodeTracer;
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */

@@ -4,7 +4,7 @@ import type { ReportedEvent, ReportedRows } from '../member/cluster-report.ts';
 export interface DevRoutes {
   report(request: object): DevReport;
   rows(request: RowsRequest): RowsPage;
-  /** The input and the caller are JSON texts, or empty. It returns the result as text. */
+  /** Returns the result as text. The input and the caller are JSON or empty strings. */
   call(request: { readonly name: string; readonly input: string; readonly caller: string }): string;
   effect(request: { readonly verb: 'retry' | 'drop'; readonly key: string }): null;
   choose(request: { readonly choice: Choice }): null;
@@ -32,14 +32,14 @@ export interface DevReport {
   readonly fuzz: FuzzReport;
   /** The oldest line comes first. */
   readonly log: readonly ReportedEvent[];
-  /** Null while no code runs. */
+  /** This is null while no definition is running. */
   readonly running: RunningReport | null;
 }
 
 export interface RunningReport {
   /** The Unix time in ms at which the code was loaded. */
   readonly since: number;
-  /** It changes whenever a row may have changed. */
+  /** The revision changes whenever a row may have changed. */
   readonly revision: string;
   readonly tables: readonly {
     readonly name: string;
@@ -50,9 +50,9 @@ export interface RunningReport {
   readonly operations: readonly {
     readonly name: string;
     readonly group: 'commands' | 'queries';
-    /** Such an operation takes no caller. */
+    /** Whether the operation has `access: 'server'`, and so takes no caller. */
     readonly isForServer: boolean;
-    /** An input as JSON, or null if it takes none. */
+    /** A sample input as JSON, or null if the operation takes no input. */
     readonly sample: string | null;
   }[];
   /** A caller as JSON, or null if the definition has none. */
@@ -70,9 +70,9 @@ export interface RunningReport {
 export interface RowsRequest {
   /** Null selects the fields of the state. */
   readonly table: string | null;
-  /** The empty string selects the order of the table. */
+  /** The index to sort by. The empty string selects the primary key. */
   readonly index: string;
-  /** Each is JSON, a bare string, or empty. */
+  /** Each bound is JSON, an unquoted string, or empty. */
   readonly bounds: Readonly<Record<'key' | 'prefix' | 'from' | 'to', string>>;
   readonly reverse: boolean;
   /** The first page is 0. */

@@ -12,7 +12,7 @@ const ALL: Selection = {
   page: 0,
 };
 
-/** Shows the rows of one table, or the fields, and follows their changes. */
+/** Shows the rows of one table, or the fields, and refreshes them when they change. */
 export function Tables({ tables, hasFields, revision }: RunningReport) {
   const [chosen, setChosen] = useState<string | null>('');
   const table =
