@@ -127,8 +127,8 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     id: 'RESULT-OF-OTHER-CALLER',
     title: 'callers share a live query that reads its caller (S32.result)',
     file: LIVE,
-    find: 'if (run.readsCaller) this.#keepOnly(query, first);',
-    replace: 'if (run.readsCaller && index < 0) this.#keepOnly(query, first);',
+    find: 'if (run.readsCaller) this.#restrictToCaller(query, first);',
+    replace: 'if (run.readsCaller && index < 0) this.#restrictToCaller(query, first);',
     test: CHANGING,
   },
   {

@@ -23,7 +23,7 @@ import { DeployedIndexes } from './evaluation/deployed-indexes.ts';
 import { capacityOf } from './evaluation/draft.ts';
 import { DryRun } from './evaluation/dry-run.ts';
 import { Executor } from './evaluation/executor.ts';
-import { finishedAtOnce } from './evaluation/finished-at-once.ts';
+import { workFinishedBetween } from './evaluation/finished-work.ts';
 import { Leader } from './evaluation/leader.ts';
 import type { QueriedRows } from './evaluation/query-run.ts';
 import { Supervised } from './evaluation/supervised.ts';
@@ -190,7 +190,7 @@ export class TableMachine implements StateMachine {
     if (before === null) return;
     const { executor } = this;
     this.#supervised.supervisor.onMigration?.(
-      finishedAtOnce(before, executor.catalogOf(applied), executor.declarations),
+      workFinishedBetween(before, executor.catalogOf(applied), executor.declarations),
     );
   }
 

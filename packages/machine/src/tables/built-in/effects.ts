@@ -71,7 +71,7 @@ export const concernsEffects = (name: string): boolean =>
   name.startsWith(LAYOUT.rows) || name === PAUSE_ROW;
 
 /** Whether `emit` writes this row. */
-export const isOfEffects = (name: string): boolean =>
+export const isWrittenByEmit = (name: string): boolean =>
   [LAYOUT, COUNTERS].some(
     ({ rows, entries, count }) =>
       name.startsWith(rows) || name.startsWith(entries) || name === count,
@@ -118,7 +118,7 @@ function currentBacklog(transaction: Transaction, name: string): Backlog {
   const counted = stored?.waiting ?? 0;
   if (counted === effects.size) return { waiting: counted, failed };
 
-  const names = [...waitingNames(transaction.setting.view)];
+  const names = [...waitingNames(transaction.context.view)];
   if (names.every((one) => one === name)) return { waiting: effects.size, failed };
   const waiting = names.includes(name) ? Math.min(stored?.waiting ?? 1, effects.size) : 0;
   return { waiting, failed };
@@ -211,7 +211,7 @@ export function statusOfBacklogs(
   transaction: Transaction,
   date: number,
 ): BuiltInStatus['backlogs'] {
-  const { view } = transaction.setting;
+  const { view } = transaction.context;
   return Array.from(waitingNames(view), (name) => {
     const { waiting, failed } = currentBacklog(transaction, name);
     const [first] = inOrderOfDue(view, name);

@@ -144,7 +144,7 @@ function importRows(
   transaction: Transaction,
 ): unknown {
   if (imported instanceof Rejection) return imported;
-  const { tables } = transaction.setting.declarations;
+  const { tables } = transaction.context.declarations;
   const table = tables.find(({ name }) => name === imported.table);
   if (table === undefined) {
     return reject(

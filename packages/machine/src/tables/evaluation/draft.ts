@@ -10,7 +10,7 @@
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
-import { isOfEffects } from '../built-in/effects.ts';
+import { isWrittenByEmit } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
 import { fieldsOf } from '../operations.ts';
@@ -22,7 +22,7 @@ import { changesTooMuch } from '../transactions/limits.ts';
 import { answerOf, ENTRY_FULL, isPostponed, MAX_MESSAGE_LENGTH } from './answers.ts';
 import { expiryTask, pauseTask } from './bookkeeping.ts';
 import { callTask } from './calls.ts';
-import { type Executor, failed, type Outcome, type Surroundings, type Task } from './executor.ts';
+import { type Executor, failed, type Outcome, type Task, type TaskContext } from './executor.ts';
 import type { Quota } from './quota.ts';
 import * as tasks from './tasks.ts';
 import type { Job, Timed } from './time/job.ts';
@@ -40,7 +40,7 @@ export interface EntryWithSteps extends EvaluatedEntry {
   readonly isBehind: boolean;
 }
 
-export interface DraftContext extends Surroundings {
+export interface DraftContext extends TaskContext {
   readonly view: Overlay;
   readonly executor: Executor;
   readonly time: number;
@@ -102,7 +102,7 @@ export class Draft {
   #migrated: { readonly record: TableRecord; isAtEnd: boolean } | null = null;
   /** The job is present only during `fill`. */
   #job: Job | null = null;
-  #hasLeftTimers = false;
+  #hasDeferredTimers = false;
 
   /** `dueAt` is carried over from the previous entry. */
   constructor(context: DraftContext, commands: readonly unknown[], dueAt: number) {
@@ -115,8 +115,8 @@ export class Draft {
   }
 
   /** Whether timers that may be due were deferred because time ran out. */
-  get hasLeftTimers(): boolean {
-    return this.#hasLeftTimers;
+  get hasDeferredTimers(): boolean {
+    return this.#hasDeferredTimers;
   }
 
   get isMigrating(): boolean {
@@ -128,18 +128,18 @@ export class Draft {
     this.#job = job;
     const { executor, time, keysAt } = this.#context;
     this.#pauseEffects();
-    if (this.#commands.length === 0 && keysAt <= time) this.#take(expiryTask(time, this.#room));
+    if (this.#commands.length === 0 && keysAt <= time) this.#runStep(expiryTask(time, this.#room));
     const rebuilds =
       this.#commands.length === 0 &&
       tasks.needsRebuild(this.#catalog, this.#context.changedIndexes);
     if (rebuilds || !tasks.isRecorded(executor.declarations, this.#catalog)) {
-      if (this.#take(tasks.catalogTask(time)).failure !== null) return;
+      if (this.#runStep(tasks.catalogTask(time)).failure !== null) return;
       this.#catalog = executor.catalogOf(this.#context.view);
     }
     if (!this.#runTimers(job) || isOverdue) return;
     for (const command of this.#commands) {
       const task = callTask(executor.spec, 'command', command, { time });
-      if (this.#take(task, command).failure?.thrown === ENTRY_FULL) return;
+      if (this.#runStep(task, command).failure?.thrown === ENTRY_FULL) return;
       this.#record();
       this.#runTimers(job);
       if (this.#writes >= MAX_WRITES || this.#reads >= MAX_READS || !job.mayContinueEntry) return;
@@ -149,7 +149,7 @@ export class Draft {
 
   /** Takes over the steps of a draft that timed out. The interrupted step fails with `timeout`. */
   adopt(steps: readonly Step[], timeout: Timed): void {
-    this.#hasLeftTimers = true;
+    this.#hasDeferredTimers = true;
     for (const { task, outcome, milliseconds = 0 } of steps) {
       // `finish` repeats an interrupted bookkeeping step.
       if (outcome === undefined && task.kind === 'bookkeeping') break;
@@ -175,13 +175,13 @@ export class Draft {
   #timedOut(task: Task, outcome: Outcome): Outcome {
     const { call } = task;
     const isRepeat = hasKey(call) && answerForKey(reading(this.#context.view), call) !== undefined;
-    return isRepeat ? failed(ENTRY_FULL) : this.#judged(task, outcome);
+    return isRepeat ? failed(ENTRY_FULL) : this.#enforceLimits(task, outcome);
   }
 
   #pauseEffects(): void {
     const context = this.#context;
     if (!context.isRestored) return;
-    this.#take(pauseTask(context.executor.spec, context.time));
+    this.#runStep(pauseTask(context.executor.spec, context.time));
     context.isRestored = false;
   }
 
@@ -189,10 +189,10 @@ export class Draft {
   #record(): void {
     const step = this.steps.at(-1);
     const task = step?.task.record?.taskFor(step.outcome!);
-    if (task) this.#take(task);
+    if (task) this.#runStep(task);
   }
 
-  #take(task: Task, command?: unknown): Outcome {
+  #runStep(task: Task, command?: unknown): Outcome {
     const step: Step = { task };
     this.steps.push(step);
     const run = (): Outcome => this.#context.executor.run(task, this.#context, this.#catalog);
@@ -200,7 +200,7 @@ export class Draft {
       outcome: run(),
       milliseconds: 0,
     };
-    return this.#end(step, this.#judged(task, outcome), milliseconds);
+    return this.#end(step, this.#enforceLimits(task, outcome), milliseconds);
   }
 
   #end(step: Step, outcome: Outcome, milliseconds: number): Outcome {
@@ -219,14 +219,15 @@ export class Draft {
   }
 
   /** Returns the outcome, or a failure if the entry or the state has no room for its writes. */
-  #judged(task: Task, outcome: Outcome): Outcome {
+  #enforceLimits(task: Task, outcome: Outcome): Outcome {
     // The room for bookkeeping was reserved in advance.
     if (task.kind === 'bookkeeping') return outcome;
     const { rowsRead, failure, writes } = outcome;
     const refused = (thrown: unknown): Outcome => failed(thrown, rowsRead);
     const cost = costOf(task, outcome);
     const isTooLarge = failure === null && cost > this.#capacity;
-    if (isTooLarge) return this.#judged(task, refused(changesTooMuch(this.#context.maxBytes)));
+    if (isTooLarge)
+      return this.#enforceLimits(task, refused(changesTooMuch(this.#context.maxBytes)));
     // The first task is never deferred, since it could then be deferred in every entry.
     if (cost > Math.max(0, this.#room) && !this.#isEmpty) return refused(ENTRY_FULL);
     if (isPostponed(outcome)) return outcome;
@@ -234,22 +235,26 @@ export class Draft {
     if (refusal !== null) return refused(refusal);
     if (failure !== null || task.kind !== 'timer') return outcome;
     // A timer's `at` cannot see effects, so a timer that only emits would stay due forever.
-    return writes.every(([name]) => isOfEffects(name)) ? refused(new Error(STAYS_DUE)) : outcome;
+    return writes.every(([name]) => isWrittenByEmit(name))
+      ? refused(new Error(STAYS_DUE))
+      : outcome;
   }
 
   /** Runs the due timers. Returns false if they have used up the entry's time. */
   #runTimers(job: Job): boolean {
     const { executor, time, areTimersSlow } = this.#context;
-    this.#hasLeftTimers ||= areTimersSlow && this.#commands.length > 0;
-    while (this.dueAt <= time && !this.#hasLeftTimers) {
+    this.#hasDeferredTimers ||= areTimersSlow && this.#commands.length > 0;
+    while (this.dueAt <= time && !this.#hasDeferredTimers) {
       const name = this.#findDueTimer();
       if (name === null || this.#timerWork >= MAX_TIMER_WORK) break;
-      const { failure, rowsRead, writes } = this.#take(tasks.timerTask(executor.spec, name, time));
+      const { failure, rowsRead, writes } = this.#runStep(
+        tasks.timerTask(executor.spec, name, time),
+      );
       this.#timerWork += 10 + rowsRead + writes.length;
       if (failure?.thrown === ENTRY_FULL) this.#timerWork = MAX_TIMER_WORK;
       else if (failure !== null) this.#failedTimers.add(name);
-      this.#hasLeftTimers = !job.mayContinueEntry;
-      if (this.#hasLeftTimers) return false;
+      this.#hasDeferredTimers = !job.mayContinueEntry;
+      if (this.#hasDeferredTimers) return false;
     }
     return true;
   }
@@ -262,7 +267,7 @@ export class Draft {
       if (this.#failedTimers.has(name)) continue;
       let at = retryAt({ kind: 'timer', name });
       if (at <= time) {
-        const { failure, returned } = this.#take(tasks.deadlineTask(name, timer, time));
+        const { failure, returned } = this.#runStep(tasks.deadlineTask(name, timer, time));
         if (failure !== null) this.#failedTimers.add(name);
         at = failure === null ? (returned as number) : Infinity;
       }
@@ -289,7 +294,7 @@ export class Draft {
       const name = view.seek(from, rows + AFTER, false);
       migrated.isAtEnd = name === undefined;
       if (name === undefined) return;
-      if (this.#take(tasks.migrationTask(table, name.slice(rows.length), time)).failure) return;
+      if (this.#runStep(tasks.migrationTask(table, name.slice(rows.length), time)).failure) return;
       if (!job.hasBudget) return;
       from = `${name}\0`;
     }
@@ -310,7 +315,7 @@ export class Draft {
     const migration = isAtEnd ? null : { from, done: record.migration!.done + done.length };
     this.#migrated = null;
     this.#room = this.#capacity;
-    this.#take(tasks.progressTask(record, migration, this.#context.time));
+    this.#runStep(tasks.progressTask(record, migration, this.#context.time));
   }
 
   /** The last write of each row. */
@@ -340,7 +345,7 @@ export class Draft {
     });
     const change: unknown[] = [this.#context.time];
     for (const [name, value] of writes) change.push(name, value);
-    const isBehind = this.#hasLeftTimers || this.#timerWork >= MAX_TIMER_WORK;
+    const isBehind = this.#hasDeferredTimers || this.#timerWork >= MAX_TIMER_WORK;
     return { commands, results, change, steps: this.steps, isBehind };
   }
 }

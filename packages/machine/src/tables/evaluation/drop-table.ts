@@ -22,7 +22,7 @@ export interface DroppedRows {
 
 /** Each command leaves a consistent table, in case a rollback declares it again. */
 export function dropRows(transaction: Transaction, table: string): DroppedRows | Rejection {
-  const { declarations, maxBytes } = transaction.setting;
+  const { declarations, maxBytes } = transaction.context;
   if (declarations.tables.some(({ name }) => name === table)) {
     const remedy = 'Remove it from state(), and deploy that to every member first';
     return reject('INVALID_INPUT', `the leader still declares the table ${table}. ${remedy}`);

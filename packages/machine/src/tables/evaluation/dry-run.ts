@@ -175,7 +175,7 @@ export class DryRun {
     rows.valueOf(cell);
     rows.encodeValue(cell);
     const entries = rows.entriesOf(cell);
-    const recorded = recordOf(transaction.setting.catalog, table.name)?.indexes ?? [];
+    const recorded = recordOf(transaction.context.catalog, table.name)?.indexes ?? [];
 
     for (const index of table.indexes) {
       const [entry] = entriesIn(index, entries);

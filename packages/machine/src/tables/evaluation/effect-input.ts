@@ -34,7 +34,7 @@ const MAX_COMPUTED_BYTES = MAX_EFFECT_BYTES;
 const MIN_COMPUTED_BYTES = 256;
 
 /** `output` is what the effect's schema has returned for `given`. Throws UnstorableError. */
-export function fixInput(
+export function pinInput(
   spec: Spec,
   name: string,
   given: unknown,

@@ -4,7 +4,7 @@ import type { Spec } from '../../spec.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
-import { fixInput } from './effect-input.ts';
+import { pinInput } from './effect-input.ts';
 
 const NONE = Object.freeze({});
 
@@ -26,7 +26,7 @@ export class Emitter {
         const parsed = parseInput(schema, input);
         if (!parsed.ok) throw new TypeError(`emit.${name} got an invalid ${parsed.message}`);
         this.#add(
-          fixInput(spec, name, input, parsed.value, {
+          pinInput(spec, name, input, parsed.value, {
             count: this.#emitted.length,
             bytes: this.#computedBytes,
           }),

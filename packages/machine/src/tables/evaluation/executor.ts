@@ -11,7 +11,7 @@ import { declarationsOf, stateFor } from '../state.ts';
 import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
 import { isSameBytes } from '../transactions/stored-row.ts';
-import { type Change, type Setting, Transaction } from '../transactions/transaction.ts';
+import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
 
 export interface Task {
   readonly kind: TransactionKind;
@@ -21,7 +21,7 @@ export interface Task {
   readonly subject?: unknown;
   /** The date that the handler sees as `time`. */
   readonly time: number;
-  readonly mode: Setting['mode'];
+  readonly mode: TransactionContext['mode'];
   /** The request of a command or query with what the member has added, such as the caller. */
   readonly call?: Call | undefined;
   /** This is set if a command has an idempotency key or delivers the result of an effect. */
@@ -59,7 +59,7 @@ export interface Outcome extends Change {
   readonly rowsRead: number;
 }
 
-export type Surroundings = Pick<Setting, 'view' | 'maxBytes' | 'changedIndexes'>;
+export type TaskContext = Pick<TransactionContext, 'view' | 'maxBytes' | 'changedIndexes'>;
 
 export const NO_CHANGE: Change = { writes: [], bytes: 0, growth: 0 };
 
@@ -73,7 +73,7 @@ export class Executor {
   /** This hook wraps each task. The simulator uses it to seed the clock and randomness. */
   around: (task: Task, run: () => Outcome) => Outcome = (_, run) => run();
   /** Tells whether the running task has passed its deadline. It is set only during a job. */
-  isLate: Setting['isLate'];
+  isLate: TransactionContext['isLate'];
   readonly #state: object;
   #running: Transaction | null = null;
   #catalog = { bytes: undefined as Uint8Array | undefined, decoded: decodeCatalog(undefined) };
@@ -97,18 +97,14 @@ export class Executor {
   }
 
   /** Throws MemberStopped if a row is damaged, even if the handler catches the error. */
-  run(
-    task: Task,
-    surroundings: Surroundings,
-    catalog = this.catalogOf(surroundings.view),
-  ): Outcome {
+  run(task: Task, taskContext: TaskContext, catalog = this.catalogOf(taskContext.view)): Outcome {
     const { declarations, isLate } = this;
     if (catalog.version > declarations.version) {
       const versions = `version ${declarations.version} met rows of version ${catalog.version}`;
       throw new MemberStopped('NEWER_MACHINE', `a handler of ${versions}: start the later version`);
     }
-    const { view, maxBytes, changedIndexes } = surroundings;
-    const setting = {
+    const { view, maxBytes, changedIndexes } = taskContext;
+    const context = {
       declarations,
       view,
       catalog,
@@ -117,13 +113,13 @@ export class Executor {
       changedIndexes,
       isLate,
     };
-    return this.around(task, () => this.#transact(task, new Transaction(setting)));
+    return this.around(task, () => this.#transact(task, new Transaction(context)));
   }
 
   #transact(task: Task, transaction: Transaction): Outcome {
     this.#running = transaction;
     try {
-      if (task.kind !== 'bookkeeping') assertSameKinds(transaction.setting);
+      if (task.kind !== 'bookkeeping') assertSameKinds(transaction.context);
       const returned = this.#call(task, transaction);
 
       const answer = isAnswered(task) ? answerFor(returned) : null;
@@ -164,7 +160,7 @@ export class Executor {
 }
 
 /** Throws if a table has become a field or the reverse, since its data would seem to be lost. */
-function assertSameKinds({ declarations, catalog }: Setting): void {
+function assertSameKinds({ declarations, catalog }: TransactionContext): void {
   const name =
     declarations.tables.find(({ name }) => catalog.fields.includes(name))?.name ??
     catalog.tables.find(({ name }) => declarations.fields.includes(name))?.name;

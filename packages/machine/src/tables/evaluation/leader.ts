@@ -133,7 +133,7 @@ export class Leader {
     const entries = drafts.map((draft) => this.#close(draft));
     this.#timersAt = last.dueAt;
     if (drafts.some(({ dueAt }) => dueAt > this.#time)) this.#lateJobs = 0;
-    if (last.hasLeftTimers && last.steps.at(-1)?.task.kind === 'timer') this.#lateJobs += 1;
+    if (last.hasDeferredTimers && last.steps.at(-1)?.task.kind === 'timer') this.#lateJobs += 1;
     this.#schedule(drafts);
     return { entries };
   }

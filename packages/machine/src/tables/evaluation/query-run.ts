@@ -3,11 +3,11 @@ import { checkedBy } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { answerToCheck } from '../../validation.ts';
 import { callTask } from './calls.ts';
-import { BuiltInAnswer, type Surroundings, type Task } from './executor.ts';
+import { BuiltInAnswer, type Task, type TaskContext } from './executor.ts';
 import type { Timed } from './time/job.ts';
 
 /** The applied rows, and the date of their last change. */
-export interface QueriedRows extends Surroundings {
+export interface QueriedRows extends TaskContext {
   readonly date: number;
 }
 

@@ -66,7 +66,7 @@ export function needsRebuild({ tables }: Catalog, changedIndexes: ReadonlySet<st
 /** Writes the leader's declarations to the catalog, which switches the rows to its version. */
 export function catalogTask(time: number): Task {
   const run: Task['run'] = (_, transaction) => {
-    const { declarations, catalog } = transaction.setting;
+    const { declarations, catalog } = transaction.context;
     const { version, fields, tables } = declarations;
     transaction.fields();
     let next: Catalog = {
@@ -85,7 +85,7 @@ export function catalogTask(time: number): Task {
 }
 
 function recordFor(table: TableDeclaration, transaction: Transaction): TableRecord {
-  const { declarations, catalog, changedIndexes } = transaction.setting;
+  const { declarations, catalog, changedIndexes } = transaction.context;
   const { name } = table;
   const rows = transaction.table(table);
   const before = recordOf(catalog, name);
@@ -129,7 +129,7 @@ export function progressTask(
   time: number,
 ): Task {
   const run: Task['run'] = (_, transaction) => {
-    const { catalog } = transaction.setting;
+    const { catalog } = transaction.context;
     const indexes = record.indexes.map((index) => ({ ...index, isBuilt: true }));
     const ended = { name: record.name, version: catalog.version, indexes, migration };
     transaction.writeCatalog(

@@ -17,7 +17,7 @@ import { SharedQuery } from '../evaluation/time/owner.ts';
 import type { LiveRequest } from '../operations.ts';
 import { exceeded } from '../transactions/limits.ts';
 import { IndexNotBuilt } from '../transactions/table-rows.ts';
-import { keyOf, ownKeyOf, textOf } from './query-key.ts';
+import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
 
@@ -115,7 +115,7 @@ export class LiveQueries implements Port {
     const request = refusal === null ? given : REFUSED;
     const subscriber = {
       request,
-      caller: textOf(request.caller),
+      caller: toLatin1(request.caller),
       notify,
       query: null,
       hi: NaN,
@@ -208,7 +208,7 @@ export class LiveQueries implements Port {
     this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? MAX_READS : FEW_READS));
     if (run.readsTime) this.#timed.add(query);
     else this.#timed.delete(query);
-    if (run.readsCaller) this.#keepOnly(query, first);
+    if (run.readsCaller) this.#restrictToCaller(query, first);
     // The query has read the catalog, so it runs again when the index is marked as built.
     if (thrown instanceof IndexNotBuilt) return;
 
@@ -239,7 +239,7 @@ export class LiveQueries implements Port {
    * Restricts a shared query to the caller of `first`, and moves the other subscribers to their own
    * callers' queries. If that caller already has such a query, all subscribers move.
    */
-  #keepOnly(query: Query, first: Subscriber): void {
+  #restrictToCaller(query: Query, first: Subscriber): void {
     const key = ownKeyOf(first.request);
     if (query.key === key) return;
     const isKept = !this.#queries.has(key);

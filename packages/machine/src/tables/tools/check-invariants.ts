@@ -32,8 +32,8 @@ export function checkInvariants(
 ): CheckedInvariant[] {
   machine.restore(chunks);
   const { executor, rows: view } = machine;
-  const surroundings = { view, maxBytes: Infinity, changedIndexes: new Set(changedIndexes) };
-  migrate(machine, (task) => executor.run(task, surroundings));
+  const taskContext = { view, maxBytes: Infinity, changedIndexes: new Set(changedIndexes) };
+  migrate(machine, (task) => executor.run(task, taskContext));
   return checkEachInvariant(executor, view, new Set(), limit);
 }
 
@@ -44,7 +44,7 @@ export function checkEachInvariant(
   changedIndexes: ReadonlySet<string>,
   limit: TimeLimit,
 ): CheckedInvariant[] {
-  const surroundings = { view, maxBytes: Infinity, changedIndexes };
+  const taskContext = { view, maxBytes: Infinity, changedIndexes };
   return Array.from(executor.spec.invariants, ([name, invariant]): CheckedInvariant => {
     let checked: CheckedInvariant = { name, outcome: 'holds' };
     const run: Task['run'] = (state, transaction) => {
@@ -53,7 +53,7 @@ export function checkEachInvariant(
     };
     const task: Task = { kind: 'dry run', name, time: view.head.date, mode: 'inspect', run };
     const isInTime = limit.inTime(() => {
-      const { failure } = executor.run(task, surroundings);
+      const { failure } = executor.run(task, taskContext);
       if (failure?.thrown instanceof IndexNotBuilt) checked = { name, outcome: 'timeout' };
       else if (failure) checked = { name, outcome: 'threw', error: describeThrown(failure.thrown) };
     });

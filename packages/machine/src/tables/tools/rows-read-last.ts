@@ -28,7 +28,7 @@ export function rowsReadLast(
       if (key !== null) last.set(`${how} ${table.name}`, { table, key });
     });
   const running = { table: watch, fields: () => transaction.fields() } as unknown as Transaction;
-  invariant(stateFor(transaction.setting.declarations, () => running));
+  invariant(stateFor(transaction.context.declarations, () => running));
 
   const found = [...last.values()].map(({ table, key }): [string, ReadRow] => {
     const rows = transaction.table(table);

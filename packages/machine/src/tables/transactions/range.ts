@@ -51,8 +51,8 @@ export function scanOf(space: string, range: Range = {}): Scan {
     if (high < before) before = high;
   };
   if (range.from !== undefined) narrow(encodeKey(boundOf(range, 'from')), AFTER);
-  if (range.after !== undefined) narrow(behind(boundOf(range, 'after')), AFTER);
-  if (range.to !== undefined) narrow('', behind(boundOf(range, 'to')));
+  if (range.after !== undefined) narrow(boundAfter(boundOf(range, 'after')), AFTER);
+  if (range.to !== undefined) narrow('', boundAfter(boundOf(range, 'to')));
   if (range.before !== undefined) narrow('', encodeKey(boundOf(range, 'before')));
   if (range.prefix !== undefined) {
     const prefix = boundOf(range, 'prefix');
@@ -63,7 +63,7 @@ export function scanOf(space: string, range: Range = {}): Scan {
 }
 
 /** Returns a bound that sorts after the key, and after all tuples that begin with its parts. */
-function behind(key: Key): string {
+function boundAfter(key: Key): string {
   return (typeof key === 'object' ? encodePrefix(key) : encodeKey(key)) + AFTER;
 }
 

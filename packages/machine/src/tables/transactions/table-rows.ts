@@ -74,11 +74,11 @@ export class TableRows {
   constructor(transaction: Transaction, table: TableDeclaration) {
     this.#transaction = transaction;
     this.#table = table;
-    this.#record = recordOf(transaction.setting.catalog, table.name);
+    this.#record = recordOf(transaction.context.catalog, table.name);
     if (
       this.#record === undefined &&
       table.initialRows.length > 0 &&
-      transaction.setting.mode === 'read'
+      transaction.context.mode === 'read'
     ) {
       transaction.fail(new IndexNotBuilt(`the leader has not created ${table.name} yet`));
     }
@@ -110,7 +110,7 @@ export class TableRows {
   }
 
   #assertWritable(): void {
-    if (this.#transaction.setting.mode === 'write') return;
+    if (this.#transaction.context.mode === 'write') return;
     throw new TypeError(`only commands and timers' run can change ${this.#table.name}`);
   }
 
@@ -150,7 +150,7 @@ export class TableRows {
 
   valueOf(cell: Cell): unknown {
     if (cell.isDecoded) return cell.value;
-    const isWritable = this.#transaction.setting.mode === 'write';
+    const isWritable = this.#transaction.context.mode === 'write';
     cell.value = this.#decode(cell);
     // A row that was migrated only to be read counts as unchanged. Otherwise a scan would exceed
     // the limit on changed rows.
@@ -162,7 +162,7 @@ export class TableRows {
 
   #isEarlier({ version }: StoredRow): boolean {
     if (this.#table.isBuiltIn) return false;
-    const { declarations, catalog } = this.#transaction.setting;
+    const { declarations, catalog } = this.#transaction.context;
     const shape = Math.max(version, this.#record?.version ?? 0);
     if (declarations.migrations.has(this.#table.name)) return shape < declarations.version;
     // This version does not migrate the table, but an earlier migration may be unfinished.
@@ -174,7 +174,7 @@ export class TableRows {
     if (!this.#isEarlier(stored!)) return value;
     const { name } = this.#table;
     const version = Math.max(stored!.version, this.#record!.version);
-    const migrate = this.#transaction.setting.declarations.migrations.get(name);
+    const migrate = this.#transaction.context.declarations.migrations.get(name);
     if (migrate === undefined) {
       throw new Error(`${name} still has rows of version ${version}: keep migrate.${name}`);
     }
@@ -295,7 +295,7 @@ export class TableRows {
 
   #isBuilt(index: IndexDeclaration): boolean {
     if (this.#record === undefined) return true;
-    const { changedIndexes } = this.#transaction.setting;
+    const { changedIndexes } = this.#transaction.context;
     const record = this.#record.indexes.find(({ name }) => name === index.name);
     return record?.isBuilt === true && !changedIndexes.has(nameOfIndex(this.#table, index));
   }
@@ -408,7 +408,7 @@ export class TableRows {
       return;
 
     const { layout } = this.#table;
-    const { version } = transaction.setting.declarations;
+    const { version } = transaction.context.declarations;
     // Only the handler's rows and effects count towards the limit; internal counters do not.
     if (this.#table.name !== '$counters') transaction.countChangedRow();
     const row = value === undefined ? null : encodeStored({ version, value, entries });

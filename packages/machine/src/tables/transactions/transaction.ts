@@ -13,7 +13,7 @@ import type { Scan } from './range.ts';
 import { decodeStored, encodeStored, isSameBytes } from './stored-row.ts';
 import { TableRows } from './table-rows.ts';
 
-export interface Setting {
+export interface TransactionContext {
   readonly declarations: Declarations;
   readonly view: RowView;
   readonly catalog: Catalog;
@@ -41,7 +41,7 @@ type Fields = Record<string, unknown>;
 const WRITE_OVERHEAD = 8;
 
 export class Transaction {
-  readonly setting: Setting;
+  readonly context: TransactionContext;
   /**
    * The first error that a table threw. It fails the transaction even if the handler catches it.
    */
@@ -55,8 +55,8 @@ export class Transaction {
   #fields: { readonly value: Fields; readonly before: Uint8Array | undefined } | null = null;
   readonly #change = { writes: [] as Write[], bytes: 0, growth: 0 };
 
-  constructor(setting: Setting) {
-    this.setting = setting;
+  constructor(context: TransactionContext) {
+    this.context = context;
   }
 
   table(declaration: TableDeclaration): TableRows {
@@ -78,7 +78,7 @@ export class Transaction {
     this.assertOpen();
     this.#assertInTime();
     if (this.#fields !== null) return this.#fields.value;
-    const { version, migrations, fields, initialFields } = this.setting.declarations;
+    const { version, migrations, fields, initialFields } = this.context.declarations;
     const bytes = this.read(FIELDS);
     const stored = bytes && decodeStored(bytes);
     const value = (stored ? decodeWritten(stored.value) : {}) as Fields;
@@ -101,7 +101,7 @@ export class Transaction {
     const value = this.peek(name);
     this.rowsRead += 1;
     this.bytesRead += value?.length ?? 0;
-    if (this.setting.mode === 'inspect') return value;
+    if (this.context.mode === 'inspect') return value;
     if (this.rowsRead > limits.MAX_ROWS_READ) this.fail(limits.READS_TOO_MANY);
     if (this.bytesRead > limits.MAX_BYTES_READ) this.fail(limits.READS_TOO_MUCH);
     return value;
@@ -109,7 +109,7 @@ export class Transaction {
 
   /** Like `read`, but it does not count towards the limits. */
   peek(name: string): Uint8Array | undefined {
-    return this.#guarded(() => this.setting.view.get(name));
+    return this.#guarded(() => this.context.view.get(name));
   }
 
   /**
@@ -117,7 +117,7 @@ export class Transaction {
    * not on the leaves visited, since those differ between members.
    */
   count({ from, before, limit }: Scan): number {
-    const view = this.#scratch ?? this.setting.view;
+    const view = this.#scratch ?? this.context.view;
     const { rowsRead } = this;
     const wanted = Math.floor(limit);
     let total = 0;
@@ -127,7 +127,7 @@ export class Transaction {
       total = Math.min(total + count, wanted);
       low = next;
       this.rowsRead = rowsRead + Math.max(1, Math.ceil(total / limits.COUNTED_PER_READ));
-      if (this.rowsRead > limits.MAX_ROWS_READ && this.setting.mode !== 'inspect')
+      if (this.rowsRead > limits.MAX_ROWS_READ && this.context.mode !== 'inspect')
         this.fail(limits.COUNTS_TOO_MANY);
     }
     return total;
@@ -135,23 +135,23 @@ export class Transaction {
 
   /** Shows a name to `seek`, or hides it. */
   setVisible(name: string, isVisible: boolean): void {
-    this.#scratch ??= new Overlay(this.setting.view);
+    this.#scratch ??= new Overlay(this.context.view);
     this.#scratch.put([name, isVisible ? EMPTY : null]);
   }
 
   seek(from: string, before: string, isReverse: boolean): string | undefined {
     this.assertOpen();
     this.#assertInTime();
-    return this.#guarded(() => (this.#scratch ?? this.setting.view).seek(from, before, isReverse));
+    return this.#guarded(() => (this.#scratch ?? this.context.view).seek(from, before, isReverse));
   }
 
   /** The first name in a range as it was before this transaction. */
   seekStored(from: string, before: string): string | undefined {
-    return this.#guarded(() => this.setting.view.seek(from, before, false));
+    return this.#guarded(() => this.context.view.seek(from, before, false));
   }
 
   #assertInTime(): void {
-    if (this.setting.isLate?.()) this.fail(limits.TIME_IS_OVER);
+    if (this.context.isLate?.()) this.fail(limits.TIME_IS_OVER);
   }
 
   #guarded<T>(read: () => T): T {
@@ -178,7 +178,7 @@ export class Transaction {
 
   /** Encodes a value that is to be stored. `path` names it in an error. */
   encode(value: unknown, path: () => string): Uint8Array {
-    const { maxBytes } = this.setting;
+    const { maxBytes } = this.context;
     return encodeRow(value, maxBytes, path) ?? this.fail(limits.changesTooMuch(maxBytes));
   }
 
@@ -191,7 +191,7 @@ export class Transaction {
     change.bytes += WRITE_OVERHEAD + name.length + (value?.length ?? 0);
     if (value !== null) change.growth += name.length + value.length;
     if (replaced !== undefined) change.growth -= name.length + replaced;
-    const { maxBytes } = this.setting;
+    const { maxBytes } = this.context;
     if (change.bytes > maxBytes) this.fail(limits.changesTooMuch(maxBytes));
   }
 
@@ -209,7 +209,7 @@ export class Transaction {
     for (const rows of this.#tables.values()) rows.commit();
     if (this.#fields !== null) {
       const { value: fields, before } = this.#fields;
-      const { version } = this.setting.declarations;
+      const { version } = this.context.declarations;
       const bytes = encodeStored({
         version,
         value: this.encode(fields, () => 'state'),

@@ -7,7 +7,11 @@ import { type Catalog, recordOf } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
 
 /** Returns the migrations and index builds that both began and ended between two catalogs. */
-export function finishedAtOnce(before: Catalog, after: Catalog, own: Declarations): FinishedWork[] {
+export function workFinishedBetween(
+  before: Catalog,
+  after: Catalog,
+  own: Declarations,
+): FinishedWork[] {
   // Only the code of the new version knows which tables it migrates.
   const isSwitch = after.version > before.version && after.version === own.version;
   return after.tables.flatMap(({ name: table, indexes, migration }) => {
