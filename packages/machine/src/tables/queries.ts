@@ -11,7 +11,6 @@ import { FairShare } from './evaluation/time/fair-share.ts';
 import type { LiveQueries } from './live/live-queries.ts';
 import { keyOf, ownKeyOf } from './live/query-key.ts';
 import { type Call, fieldsOf, isCall } from './operations.ts';
-import { IndexNotBuilt } from './transactions/table-rows.ts';
 
 const BUSY = tryAgain(50, 'the member is busy');
 
@@ -60,7 +59,7 @@ export class Queries {
       run.result ??= timeout!;
       if (run.result === timeout) shared.add(query, run);
       const { outcome, milliseconds } = run.result;
-      if (!(outcome.failure?.thrown instanceof IndexNotBuilt))
+      if (outcome.failure?.kind !== 'index not built')
         this.#supervised.report(run.task, outcome, milliseconds);
     }
     return waiting.map((one) => {

@@ -1,25 +1,14 @@
 /** Turns the outcome of a transaction into the answer for its caller. */
 import { type Answer, encodeAnswer, tryAgain } from '../../protocol.ts';
 import { Rejection, reject } from '../../rejection.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { Outcome } from './executor.ts';
+import { Postponed } from './failure.ts';
 
 export const MAX_MESSAGE_LENGTH = 300;
 /** A caller that needs an unfinished index retries after this many ms. */
 const INDEX_RETRY = 250;
 
-/** A transient failure: the task has changed nothing, and is retried after `delay` ms. */
-export class Postponed {
-  readonly reason: string;
-  readonly delay: number;
-
-  constructor(reason: string, delay = 0) {
-    this.reason = reason;
-    this.delay = Math.ceil(delay);
-  }
-}
-
-export const isPostponed = ({ failure }: Outcome): boolean => failure?.thrown instanceof Postponed;
+export const isPostponed = ({ failure }: Outcome): boolean => failure?.kind === 'postponed';
 
 /** A command that does not fit into the current log entry is deferred to a later one. */
 export const ENTRY_FULL = new Postponed('the leader is busy');
@@ -42,9 +31,9 @@ export const STATE_LIMIT = reject(
 /** A caller gets the message of an exception, but not its stack. */
 export function answerOf({ answer, failure }: Outcome): Answer {
   if (failure === null) return answer!;
-  const { thrown } = failure;
-  if (thrown instanceof IndexNotBuilt) return tryAgain(INDEX_RETRY, thrown.message);
-  if (thrown instanceof Postponed) return tryAgain(thrown.delay, thrown.reason);
+  const { kind, thrown } = failure;
+  if (kind === 'index not built') return tryAgain(INDEX_RETRY, thrown.message);
+  if (kind === 'postponed') return tryAgain(thrown.delay, thrown.reason);
   const isBuiltIn = thrown instanceof Rejection && typeof thrown.details === 'string';
   const [code, message, culprit] = isBuiltIn
     ? [thrown.code, thrown.details as string, thrown.culprit]

@@ -21,13 +21,11 @@ import {
   storeAnswer,
 } from '../built-in/idempotency-keys.ts';
 import type { Call, EffectsRequest, EndOfRun } from '../operations.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import {
   answerOf,
   describeThrown,
   MAX_MESSAGE_LENGTH,
-  Postponed,
   RetriesExhausted,
   STATE_LIMIT,
 } from './answers.ts';
@@ -100,10 +98,9 @@ export function recordingOf(call: Call, time: number): Recording | undefined {
 /** Whether the handler has run and did not fail with a transient error. */
 function isFinal({ returned, failure }: Outcome, call: Call): boolean {
   if (failure === null) return !(returned instanceof BuiltInAnswer);
-  const { thrown } = failure;
+  const { kind, thrown } = failure;
   if (thrown instanceof RetriesExhausted) return !hasKey(call);
-  const isPutOff = thrown instanceof Postponed || thrown instanceof IndexNotBuilt;
-  return !isPutOff && !NO_ROOM.includes(thrown);
+  return kind === 'error' && !NO_ROOM.includes(thrown);
 }
 
 /** Truncates a message. A split surrogate pair is replaced, since it cannot be encoded as UTF-8. */

@@ -12,6 +12,7 @@ import { type Catalog, decodeCatalog } from '../transactions/catalog.ts';
 import type { Declarations } from '../transactions/declarations.ts';
 import { isSameBytes } from '../transactions/stored-row.ts';
 import { type Change, Transaction, type TransactionContext } from '../transactions/transaction.ts';
+import { classifyFailure, type Failure } from './failure.ts';
 
 export interface Task {
   readonly kind: TransactionKind;
@@ -51,11 +52,8 @@ export interface Outcome extends Change {
   readonly returned: unknown;
   /** The encoded result of a command or query. */
   readonly answer: Answer | null;
-  /**
-   * What the user's code or a table has thrown. A Rejection here stands for an exceeded limit or a
-   * duplicate key; a handler's own rejection is in `returned`.
-   */
-  readonly failure: { readonly thrown: unknown } | null;
+  /** A handler's own rejection is not a failure, and is in `returned`. */
+  readonly failure: Failure | null;
   readonly rowsRead: number;
 }
 
@@ -64,7 +62,13 @@ export type TaskContext = Pick<TransactionContext, 'view' | 'maxBytes' | 'change
 export const NO_CHANGE: Change = { writes: [], bytes: 0, growth: 0 };
 
 export function failed(thrown: unknown, rowsRead = 0): Outcome {
-  return { returned: undefined, answer: null, failure: { thrown }, rowsRead, ...NO_CHANGE };
+  return {
+    returned: undefined,
+    answer: null,
+    failure: classifyFailure(thrown),
+    rowsRead,
+    ...NO_CHANGE,
+  };
 }
 
 export class Executor {

@@ -9,7 +9,6 @@ import type { AppliedRows } from '../rows/applied-rows.ts';
 import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import { isPostponed } from './answers.ts';
 import { Draft, type DraftContext, STAYS_DUE, type Step } from './draft.ts';
 import { failed, type Task } from './executor.ts';
@@ -155,9 +154,9 @@ export class Leader {
   }
 
   #note({ task, outcome, milliseconds = 0 }: Step): void {
-    const thrown = outcome!.failure?.thrown;
+    const needsIndex = outcome!.failure?.kind === 'index not built';
     if (isPostponed(outcome!)) return;
-    if (!(thrown instanceof IndexNotBuilt)) this.#supervised.report(task, outcome!, milliseconds);
+    if (!needsIndex) this.#supervised.report(task, outcome!, milliseconds);
     if (task.kind === 'command') return;
 
     const key = keyOf(task);
@@ -170,7 +169,7 @@ export class Leader {
       if (isIdle && this.#retries.delete(key)) this.#supervised.recovered(task);
       return;
     }
-    const before = thrown instanceof IndexNotBuilt ? 0 : (this.#retries.get(key)?.delay ?? 0);
+    const before = needsIndex ? 0 : (this.#retries.get(key)?.delay ?? 0);
     const delay = Math.min(Math.max(FIRST_RETRY, 2 * before), LAST_RETRY);
     this.#retries.set(key, { task, at: this.#time + delay, delay });
   }

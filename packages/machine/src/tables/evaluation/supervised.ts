@@ -4,7 +4,7 @@
 import type { Supervisor, TransactionReport } from 'seedraft/replica';
 import { Rejection } from '../../rejection.ts';
 import { decodeKey } from '../rows/keys.ts';
-import { describeThrown, Postponed } from './answers.ts';
+import { describeThrown } from './answers.ts';
 import { BuiltInAnswer, type Executor, type Outcome, type Task } from './executor.ts';
 import type { FairShare } from './time/fair-share.ts';
 import { Job, type Timed } from './time/job.ts';
@@ -61,7 +61,7 @@ export class Supervised {
     { returned, failure }: Outcome,
     milliseconds: number,
   ): void {
-    if (returned instanceof BuiltInAnswer || failure?.thrown instanceof Postponed) return;
+    if (returned instanceof BuiltInAnswer || failure?.kind === 'postponed') return;
     if (failure === null) {
       const outcome = returned instanceof Rejection ? 'rejected' : 'ok';
       this.supervisor.onTransaction({ kind, name, milliseconds, outcome });

@@ -9,14 +9,13 @@ import { Hash64 } from 'seedraft/codec';
 import type { LiveQueries as Port } from 'seedraft/replica';
 import { type Answer, encodeAnswer, type Request } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
-import { answerOf, Postponed } from '../evaluation/answers.ts';
+import { answerOf } from '../evaluation/answers.ts';
 import { type QueriedRows, QueryRun } from '../evaluation/query-run.ts';
 import type { Supervised } from '../evaluation/supervised.ts';
 import { FairShare } from '../evaluation/time/fair-share.ts';
 import { SharedQuery } from '../evaluation/time/owner.ts';
 import type { LiveRequest } from '../operations.ts';
 import { exceeded } from '../transactions/limits.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
@@ -199,10 +198,10 @@ export class LiveQueries implements Port {
 
   #publish({ query, first, view, run }: Run, index: number): void {
     const { outcome, milliseconds } = run.result!;
-    const thrown = outcome.failure?.thrown;
+    const { failure } = outcome;
     // A query that can be retried immediately stays outdated. If it must wait, its subscribers get
     // TRY_AGAIN below.
-    if (thrown instanceof Postponed && thrown.delay === 0) return;
+    if (failure?.kind === 'postponed' && failure.thrown.delay === 0) return;
     if (query.subscribers.size === 0) return;
     this.#outdated.delete(query);
     this.#setReads(query, view.readSet(this.#readers.size < MAX_ALL_READS ? MAX_READS : FEW_READS));
@@ -210,7 +209,7 @@ export class LiveQueries implements Port {
     else this.#timed.delete(query);
     if (run.readsCaller) this.#restrictToCaller(query, first);
     // The query has read the catalog, so it runs again when the index is marked as built.
-    if (thrown instanceof IndexNotBuilt) return;
+    if (failure?.kind === 'index not built') return;
 
     this.#supervised.report(run.task, outcome, milliseconds);
     const answer = answerOf(outcome);

@@ -10,7 +10,6 @@ import type { TableMachine } from '../machine.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import { AFTER } from '../rows/keys.ts';
 import { recordOf } from '../transactions/catalog.ts';
-import { IndexNotBuilt } from '../transactions/table-rows.ts';
 import type { TimeLimit } from './in-time.ts';
 import { type ReadRow, rowsReadLast } from './rows-read-last.ts';
 
@@ -54,7 +53,7 @@ export function checkEachInvariant(
     const task: Task = { kind: 'dry run', name, time: view.head.date, mode: 'inspect', run };
     const isInTime = limit.inTime(() => {
       const { failure } = executor.run(task, taskContext);
-      if (failure?.thrown instanceof IndexNotBuilt) checked = { name, outcome: 'timeout' };
+      if (failure?.kind === 'index not built') checked = { name, outcome: 'timeout' };
       else if (failure) checked = { name, outcome: 'threw', error: describeThrown(failure.thrown) };
     });
     if (isInTime) return checked;

@@ -3,8 +3,8 @@
  * share the watchdog because Node starts a thread for each one. The first timeout ends the job.
  */
 import type { Supervisor } from 'seedraft/replica';
-import { Postponed } from '../answers.ts';
 import { type Executor, failed, type Outcome, type Task } from '../executor.ts';
+import { Postponed } from '../failure.ts';
 import type { FairShare } from './fair-share.ts';
 import type { Timeouts } from './timeouts.ts';
 

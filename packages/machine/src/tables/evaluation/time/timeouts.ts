@@ -7,8 +7,9 @@
 import { Hash64 } from 'seedraft/codec';
 import { isRequest } from '../../../protocol.ts';
 import { exceeded, SMALLER_STEPS } from '../../transactions/limits.ts';
-import { Postponed, RetriesExhausted } from '../answers.ts';
+import { RetriesExhausted } from '../answers.ts';
 import type { Task } from '../executor.ts';
+import { Postponed } from '../failure.ts';
 import { isCaller, ownerOf } from './owner.ts';
 
 /** This is below 1, since even on an idle host CPU time is slightly less than elapsed time. */
