@@ -1,6 +1,7 @@
 /** The OpenAPI 3.1 document of a definition. Results have no schemas, so it leaves them open. */
 import { parseInput, publicNames, type Schema, type Spec, toJson } from '#machine';
 import { hasPublicOperations } from './permissions.ts';
+import { MAX_KEY_LENGTH } from './requests.ts';
 
 type Json = Record<string, unknown>;
 
@@ -72,7 +73,7 @@ const PARAMETERS = {
     in: 'header',
     description:
       'For 24 hours, a repeated request gets the first answer. Another body under the same key is refused with 422.',
-    schema: { type: 'string', minLength: 1, maxLength: 255 },
+    schema: { type: 'string', minLength: 1, maxLength: MAX_KEY_LENGTH },
   },
   Mode: {
     name: 'mode',

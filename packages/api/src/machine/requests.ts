@@ -9,7 +9,7 @@ const READ_MODES: readonly ReadMode[] = ['linearizable', 'lease', 'stale'];
 /** A string of RFC 8941, as the draft asks; and the bare text that most clients send. */
 const QUOTED_KEY = /^"((?:[ !#-[\]-~]|\\["\\])*)"$/;
 const BARE_KEY = /^[!#-~][!-~]*$/;
-const MAX_KEY_LENGTH = 255;
+export const MAX_KEY_LENGTH = 255;
 
 /** Undefined for an empty body. A GET has it in the parameter `input` instead. */
 export function jsonOf({ body, query, method }: HttpRequest): unknown {
@@ -46,6 +46,6 @@ export function idempotencyKeyOf({ headers }: HttpRequest): string | undefined {
   throw new Failure(
     400,
     'BAD_REQUEST',
-    'Send one Idempotency-Key of 1 to 255 ASCII characters, such as a UUID.',
+    `Send one Idempotency-Key of 1 to ${MAX_KEY_LENGTH} ASCII characters, such as a UUID.`,
   );
 }

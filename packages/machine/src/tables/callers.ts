@@ -9,6 +9,7 @@ import { Pacer } from './evaluation/time/pacer.ts';
 import { fieldsOf } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
+import { formatBytes } from '../format-limit.ts';
 
 export interface Caller {
   readonly id: string;
@@ -30,7 +31,7 @@ const NO_CALLERS: Refusal = {
 };
 const TIMED_OUT: Refusal = {
   code: 'TOKEN_UNCHECKED',
-  reason: 'The token could not be checked within 3 s. Try again.',
+  reason: `The token could not be checked within ${TIMEOUT / 1000} s. Try again.`,
 };
 const UNCHECKED: Refusal = {
   code: 'TOKEN_UNCHECKED',
@@ -193,9 +194,9 @@ export function callerOf(value: unknown): Caller {
     (typeof id === 'string' && id !== '' && id.length <= MAX_ID_LENGTH && !/\p{Cs}/u.test(id));
   if (!isId)
     throw new TypeError(
-      'a caller must be an object whose id is a number, or a string of 1 to 255 characters',
+      `a caller must be an object whose id is a number, or a string of 1 to ${MAX_ID_LENGTH} characters`,
     );
   const bytes = encodeRow(value, MAX_CALLER_BYTES, () => 'caller');
-  if (bytes === null) throw new TypeError('a caller must have at most 16 KiB');
+  if (bytes === null) throw new TypeError(`a caller must have at most ${formatBytes(MAX_CALLER_BYTES)}`);
   return { id: typeof id === 'number' ? `#${id}` : `:${id}`, bytes };
 }

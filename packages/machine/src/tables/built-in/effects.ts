@@ -11,6 +11,7 @@ import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
+import { formatCount } from '../../format-limit.ts';
 
 const MAX_WAITING_EFFECTS = 100_000;
 /** A name with fewer waiting effects is exempt from that limit, so one backlog blocks no others. */
@@ -30,7 +31,7 @@ const FAILING_COUNT = 'failing effects';
 
 export const TOO_MANY_EFFECTS = reject(
   'TOO_MANY_EFFECTS',
-  '100,000 effects are waiting. Try again later; `npx seedraft effects list` shows an operator why',
+  `${formatCount(MAX_WAITING_EFFECTS)} effects are waiting. Try again later; \`npx seedraft effects list\` shows an operator why`,
 );
 
 export interface Emitted {

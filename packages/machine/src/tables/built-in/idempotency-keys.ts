@@ -9,7 +9,8 @@ import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { addToCount, builtIn, countOf, reading, setCount } from './tables.ts';
 
-export const KEY_LIFETIME = 24 * 3_600_000;
+const LIFETIME_HOURS = 24;
+const KEY_LIFETIME = LIFETIME_HOURS * 3_600_000;
 const MAX_KEYS_OF_CALLER = 100_000;
 /** Calls without a caller have a higher limit, since all servers may share one operator's token. */
 const MAX_KEYS_OF_OTHERS = 10_000_000;
@@ -37,7 +38,7 @@ const KEY_REUSED = encodeAnswer(
 
 export const OWN_KEYS_TOO_LARGE = reject(
   'TOO_MANY_KEYS',
-  'your idempotency keys of the last 24 hours take your whole share of the state. Wait until some expire, or have --max-state raised on every member',
+  `your idempotency keys of the last ${LIFETIME_HOURS} hours take your whole share of the state. Wait until some expire, or have --max-state raised on every member`,
 );
 
 export const KEYS_FILL_STATE = reject(
@@ -54,7 +55,7 @@ export function answerForKey(transaction: Transaction, call: KeyedCall): Answer 
 
   const limit = call.caller === undefined ? MAX_KEYS_OF_OTHERS : MAX_KEYS_OF_CALLER;
   if (countOf(transaction, ['keys', call.key[0]]) < limit) return undefined;
-  const message = `you have used ${limit} idempotency keys within 24 hours. Wait until some expire`;
+  const message = `you have used ${limit} idempotency keys within ${LIFETIME_HOURS} hours. Wait until some expire`;
   return encodeAnswer(reject('TOO_MANY_KEYS', message));
 }
 

@@ -22,6 +22,7 @@ import { errorOf } from '../evaluation/supervised.ts';
 import type { Call, EndOfRun } from '../operations.ts';
 import type { RowView } from '../rows/layout.ts';
 import { type Ending, Performer, type Run } from './performer.ts';
+import { formatBytes } from '../../format-limit.ts';
 
 /** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;
@@ -110,7 +111,7 @@ export class EffectRunner {
         result: ending.result,
       });
       if (call[1]!.length > MAX_RESULT_BYTES)
-        throw new RangeError('its result has more than 1 MiB');
+        throw new RangeError(`its result has more than ${formatBytes(MAX_RESULT_BYTES)}`);
       return [{ call, effect: key, ...(row.computed && { computed: row.computed }) }, null];
     } catch (thrown) {
       return [

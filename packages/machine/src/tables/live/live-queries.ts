@@ -19,6 +19,7 @@ import { exceeded } from '../transactions/limits.ts';
 import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
+import { formatBytes, formatCount } from '../../format-limit.ts';
 
 /** The manual's page on live queries states the first two limits. */
 const MAX_SUBSCRIBERS = 50_000;
@@ -39,10 +40,10 @@ const WORK_OF_RUN = 10;
 const TOO_MANY = encodeAnswer(
   reject(
     'TOO_MANY_LIVE_QUERIES',
-    'this member has 50,000 live queries. End some, or ask another member',
+    `this member has ${formatCount(MAX_SUBSCRIBERS)} live queries. End some, or ask another member`,
   ),
 );
-const TOO_LARGE = encodeAnswer(exceeded('the input of a live query has at most 4 KiB'));
+const TOO_LARGE = encodeAnswer(exceeded(`the input of a live query has at most ${formatBytes(MAX_INPUT_BYTES)}`));
 /**
  * This replaces a refused request, which then neither waits for a log index nor holds its input.
  */
