@@ -2,9 +2,9 @@
 import { defineMachine, RejectedError, reject } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { MeasuredSize } from '../../packages/machine/src/measured-size.ts';
+import { MeasuredSize } from '../../packages/machine/src/replayed/measured-size.ts';
 import { encodeRequest, isRequest } from '../../packages/machine/src/protocol.ts';
-import { validatedCall } from '../../packages/machine/src/validation.ts';
+import { validatedCall } from '../../packages/machine/src/replayed/validation.ts';
 import {
   decodeState,
   decodeValue,

@@ -1,6 +1,6 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
 import { callsOf, type Transport } from './calls.ts';
-import { DefinedMachine } from './machine.ts';
+import { DefinedMachine } from './replayed/machine.ts';
 import { RejectedError, type TableRejection } from './rejection.ts';
 import { type Spec, specOf } from './spec.ts';
 import { TableMachine } from './tables/machine.ts';

@@ -16,7 +16,7 @@ export {
   type TableDefinition,
 } from './define.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
-export { DefinedMachine } from './machine.ts';
+export { DefinedMachine } from './replayed/machine.ts';
 export {
   type Answer,
   decodeAnswer,
@@ -33,7 +33,8 @@ export {
 export { type Culprit, culpritIn, RejectedError, Rejection, reject } from './rejection.ts';
 export { sendUntilRun } from './retries.ts';
 export { parseInput, type Schema } from './schema.ts';
-export { assertRestorable, SnapshotError, writerOf } from './snapshot.ts';
+export { assertRestorable } from './replayed/snapshot.ts';
+export { SnapshotError, writerOf } from './snapshot.ts';
 export { needsTables, type Operation, publicNames, type Spec, specOf } from './spec.ts';
 export type { EffectRow } from './tables/built-in/effects.ts';
 export { isBuiltInName } from './tables/built-in/tables.ts';
@@ -94,7 +95,7 @@ export type {
   Timer,
   TimerContext,
 } from './types.ts';
-export type { Validation } from './validation.ts';
+export type { Validation } from './replayed/validation.ts';
 export { decodeState, decodeWritten, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';

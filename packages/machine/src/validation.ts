@@ -1,8 +1,4 @@
-/**
- * From feature level 3 an entry records whether each of its commands was valid for the member that
- * proposed it. So the log decides what is rejected, and not the code that replays it.
- */
-import { isDeepStrictEqual } from 'node:util';
+/** Finds the operation that a request names, and validates its input. */
 import {
   type Answer,
   checkedBy,
@@ -15,21 +11,11 @@ import { type Rejection, reject } from './rejection.ts';
 import { invalid, type Parsed, parseInput, rejectInput } from './schema.ts';
 import { type Operation, publicNames, type Spec } from './spec.ts';
 
-/**
- * - `true`: valid
- * - `2@22`: valid for version 2 of the machine on Node 22, whose schema returned the input as it
- *   was
- * - `[code, message]`: rejected
- */
-export type Validation = true | string | readonly [code: string, message: string];
-
 /** A request that a handler can run. */
 export interface Call {
   readonly operation: Operation;
   readonly input: unknown;
 }
-
-const NODE = Number.parseInt(process.versions.node, 10);
 
 type Operations = ReadonlyMap<string, Operation>;
 
@@ -65,48 +51,3 @@ function parseRequest({ input: schema }: Operation, request: Request, mayEscape:
   }
 }
 
-/** `whoLacks` describes a voter whose version lacks a command, or returns null. */
-export function validate(
-  { commands, version }: Spec,
-  request: unknown,
-  whoLacks: (name: string) => string | null,
-): Validation {
-  const call = callOf(commands, request);
-  if ('code' in call) return [call.code, call.details];
-  const voter = whoLacks((request as Request)[0]);
-  if (voter !== null) return ['UNKNOWN_OPERATION', `${voter} lacks it: upgrade that member first`];
-  return isDeepStrictEqual(call.input, inputOf(request as Request)) ? `${version}@${NODE}` : true;
-}
-
-/** The call of a command that was valid when it was proposed, or why this code cannot read it. */
-export function validatedCall(
-  { commands, version }: Spec,
-  request: Request,
-  validation: true | string,
-): Call | Rejection<string, string> {
-  const call = callOf(commands, request);
-  if (validation === true) return call;
-
-  const proposer = Number.parseInt(validation, 10);
-  if (!('code' in call)) {
-    const key = proposer > version ? droppedKey(inputOf(request), call.input) : null;
-    return key === null ? call : reject('INVALID_INPUT', `its schema drops input${key}`);
-  }
-  // Schemas such as that of a URL differ between versions of Node, so there the proposer's counts.
-  const isOnlyNode = proposer === version && validation !== `${version}@${NODE}`;
-  if (call.code !== 'INVALID_INPUT' || !isOnlyNode) return call;
-  return { operation: commands.get(request[0])!, input: inputOf(request) };
-}
-
-/** The path of a key that a schema has stripped, as object schemas do with unknown ones. */
-function droppedKey(input: unknown, parsed: unknown): string | null {
-  if (!isContainer(input) || !isContainer(parsed)) return null;
-  for (const [key, value] of Object.entries(input)) {
-    const inner = Object.hasOwn(parsed, key) ? droppedKey(value, parsed[key as never]) : '';
-    if (inner !== null) return `.${key}${inner}`;
-  }
-  return null;
-}
-
-const isContainer = (value: unknown): value is object =>
-  Array.isArray(value) || (value != null && Object.getPrototypeOf(value) === Object.prototype);

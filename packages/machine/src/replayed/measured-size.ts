@@ -1,5 +1,5 @@
 /** Keeps the size of a state up to date, at a constant cost for each command. */
-import { type Size, sizeOf } from './values/size.ts';
+import { type Size, sizeOf } from '../values/size.ts';
 
 /** The steps of a measurement that one command pays for, beside a quarter of its input's bytes. */
 const STEPS_PER_CHANGE = 32;

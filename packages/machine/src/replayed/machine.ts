@@ -1,4 +1,4 @@
-/** The StateMachine of a definition. */
+/** The StateMachine of a definition without tables. Every member runs each of its commands. */
 import type { Digest } from 'seedraft/codec';
 import {
   type ApplyContext,
@@ -16,20 +16,14 @@ import {
   isRequest,
   type Request,
   unsendable,
-} from './protocol.ts';
-import { Rejection, reject } from './rejection.ts';
+} from '../protocol.ts';
+import { Rejection, reject } from '../rejection.ts';
 import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
-import { assertReplayable, infoOf, type Spec } from './spec.ts';
-import type { HandlerContext, Timer } from './types.ts';
-import {
-  answerToCheck,
-  type Call,
-  callOf,
-  type Validation,
-  validate,
-  validatedCall,
-} from './validation.ts';
-import { digestOfState, unorderedDigest } from './values/digest.ts';
+import { assertReplayable, infoOf, type Spec } from '../spec.ts';
+import type { HandlerContext, Timer } from '../types.ts';
+import { answerToCheck, type Call, callOf } from '../validation.ts';
+import { digestOfState, unorderedDigest } from '../values/digest.ts';
+import { type Validation, validate, validatedCall } from './validation.ts';
 
 /** Timers that run this often without moving on would hang the member. */
 const MAX_RUNS_AT_ONE_TIME = 100_000;
