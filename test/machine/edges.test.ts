@@ -2,8 +2,8 @@
 import { defineMachine, RejectedError, reject } from 'seedraft';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { MeasuredSize } from '../../packages/machine/src/replayed/measured-size.ts';
 import { encodeRequest, isRequest } from '../../packages/machine/src/protocol.ts';
+import { MeasuredSize } from '../../packages/machine/src/replayed/measured-size.ts';
 import { validatedCall } from '../../packages/machine/src/replayed/validation.ts';
 import {
   decodeState,

@@ -1,7 +1,7 @@
 /** `defineMachine`: one definition for members, clients and the simulator. */
 import { callsOf, type Transport } from './calls.ts';
-import { DefinedMachine } from './replayed/machine.ts';
 import { RejectedError, type TableRejection } from './rejection.ts';
+import { DefinedMachine } from './replayed/machine.ts';
 import { type Spec, specOf } from './spec.ts';
 import { TableMachine } from './tables/machine.ts';
 import { hasTables } from './tables/state.ts';

@@ -16,7 +16,6 @@ export {
   type TableDefinition,
 } from './define.ts';
 export { type Indexed, type LiveEnd, type LivePort, LiveQuery } from './live-query.ts';
-export { DefinedMachine } from './replayed/machine.ts';
 export {
   type Answer,
   decodeAnswer,
@@ -31,9 +30,11 @@ export {
   UnsendableResult,
 } from './protocol.ts';
 export { type Culprit, culpritIn, RejectedError, Rejection, reject } from './rejection.ts';
+export { DefinedMachine } from './replayed/machine.ts';
+export { assertRestorable } from './replayed/snapshot.ts';
+export type { Validation } from './replayed/validation.ts';
 export { sendUntilRun } from './retries.ts';
 export { parseInput, type Schema } from './schema.ts';
-export { assertRestorable } from './replayed/snapshot.ts';
 export { SnapshotError, writerOf } from './snapshot.ts';
 export { needsTables, type Operation, publicNames, type Spec, specOf } from './spec.ts';
 export type { EffectRow } from './tables/built-in/effects.ts';
@@ -95,7 +96,6 @@ export type {
   Timer,
   TimerContext,
 } from './types.ts';
-export type { Validation } from './replayed/validation.ts';
 export { decodeState, decodeWritten, encodeState } from './values/cbor.ts';
 export { digestOfState } from './values/digest.ts';
 export { fromJson, toJson } from './values/json.ts';

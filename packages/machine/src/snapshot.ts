@@ -39,4 +39,3 @@ export function assertOwnSnapshot(own: Omit<Writer, 'version'>, head: unknown): 
     throw new SnapshotError(`the snapshot ${own.hasTables ? HAS_NO_TABLES : HAS_TABLES}`);
   }
 }
-

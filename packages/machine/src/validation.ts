@@ -50,4 +50,3 @@ function parseRequest({ input: schema }: Operation, request: Request, mayEscape:
     return invalid((thrown as Error).message);
   }
 }
-

@@ -30,8 +30,9 @@ export const APPLICATIONS: readonly ProgramMutant[] = [
     also: [
       {
         file: `${TABLES}/evaluation/leader.ts`,
-        find: '  /** The oldest entry was applied. */',
-        replace: '  get uncommitted(): Overlay {\n    return this.#overlay;\n  }',
+        find: '  settle(): void {',
+        replace:
+          '  get uncommitted(): Overlay {\n    return this.#overlay;\n  }\n  public settle() {',
       },
     ],
     test: CHANGING,

@@ -37,8 +37,9 @@ export const HANDLERS: readonly ProgramMutant[] = [
     id: 'PAUSE-STORED',
     title: 'the answer to a paused command is stored under its idempotency key (S31.answer)',
     file: `${EVALUATION}/bookkeeping.ts`,
-    find: 'thrown instanceof Postponed ||',
-    replace: "(thrown instanceof Postponed && !thrown.reason.includes('delayed')) ||",
+    find: "return kind === 'error' &&",
+    replace:
+      "return (failure.kind === 'postponed' ? failure.thrown.reason.includes('delayed') : kind === 'error') &&",
     test: PAUSE,
   },
   {

@@ -72,7 +72,9 @@ export class LiveStreams {
     const requester = identifyRequester(this.#spec, caller, request);
     const isVisitor = requester === 'visitor';
     if (this.#open.size >= MAX_STREAMS)
-      throw tooMany(`This member has ${MAX_STREAMS.toLocaleString('en-US')} streams: ask another one.`);
+      throw tooMany(
+        `This member has ${MAX_STREAMS.toLocaleString('en-US')} streams: ask another one.`,
+      );
     const release = isVisitor ? this.#reserveForVisitor(wanted.length) : this.#reserve(caller);
     const stream: Stream = new Stream({
       isList: name === null,

@@ -7,7 +7,6 @@ import {
   MemberStopped,
   type StateMachine,
 } from 'seedraft/replica';
-import { MeasuredSize } from './measured-size.ts';
 import {
   type Answer,
   digestOfAnswers,
@@ -18,11 +17,12 @@ import {
   unsendable,
 } from '../protocol.ts';
 import { Rejection, reject } from '../rejection.ts';
-import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
 import { assertReplayable, infoOf, type Spec } from '../spec.ts';
 import type { HandlerContext, Timer } from '../types.ts';
 import { answerToCheck, type Call, callOf } from '../validation.ts';
 import { digestOfState, unorderedDigest } from '../values/digest.ts';
+import { MeasuredSize } from './measured-size.ts';
+import { chunksOf, heapBytesIn, readSnapshot } from './snapshot.ts';
 import { type Validation, validate, validatedCall } from './validation.ts';
 
 /** Timers that run this often without moving on would hang the member. */

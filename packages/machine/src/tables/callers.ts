@@ -1,5 +1,6 @@
 /** Authenticates tokens, outside any transaction. Only the caller is passed on, never the token. */
 import type { Refusal, Supervisor } from 'seedraft/replica';
+import { formatBytes } from '../format-limit.ts';
 import { Rejection } from '../rejection.ts';
 import { parseInput } from '../schema.ts';
 import type { CallerSpec } from '../spec.ts';
@@ -9,7 +10,6 @@ import { Pacer } from './evaluation/time/pacer.ts';
 import { fieldsOf } from './operations.ts';
 import { traced } from './traced.ts';
 import { isSameBytes } from './transactions/stored-row.ts';
-import { formatBytes } from '../format-limit.ts';
 
 export interface Caller {
   readonly id: string;
@@ -197,6 +197,7 @@ export function callerOf(value: unknown): Caller {
       `a caller must be an object whose id is a number, or a string of 1 to ${MAX_ID_LENGTH} characters`,
     );
   const bytes = encodeRow(value, MAX_CALLER_BYTES, () => 'caller');
-  if (bytes === null) throw new TypeError(`a caller must have at most ${formatBytes(MAX_CALLER_BYTES)}`);
+  if (bytes === null)
+    throw new TypeError(`a caller must have at most ${formatBytes(MAX_CALLER_BYTES)}`);
   return { id: typeof id === 'number' ? `#${id}` : `:${id}`, bytes };
 }

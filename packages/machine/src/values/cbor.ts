@@ -3,12 +3,12 @@
  * and not canonical: equal values may differ in them.
  */
 import { copyBytes } from 'seedraft/codec';
+import { formatBytes } from '../format-limit.ts';
 import { readCbor, writeCbor } from './cbor-x.ts';
 import { isSafeCbor } from './scan.ts';
 import { assertStorable, type Traits, UnstorableError } from './storable.ts';
 import { overlapping, withTags } from './tags.ts';
 import { unwrapReferences } from './wrapped-references.ts';
-import { formatBytes } from '../format-limit.ts';
 
 /**
  * The decoder makes a DataView for each new source, which costs more than a small value. So small
@@ -47,7 +47,10 @@ export function decodeWritten(bytes: Uint8Array): unknown {
 export function encodeValue(value: unknown, root: string): Uint8Array {
   const traits = assertStorable(value, root);
   if (traits.expandedLength > MAX_VALUE_LENGTH) {
-    throw new UnstorableError(root, `it is larger than ${formatBytes(MAX_VALUE_LENGTH)}. Split it into parts`);
+    throw new UnstorableError(
+      root,
+      `it is larger than ${formatBytes(MAX_VALUE_LENGTH)}. Split it into parts`,
+    );
   }
   return encode(traits.needsEscapes ? withTags(value) : value, traits);
 }

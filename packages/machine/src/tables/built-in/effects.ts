@@ -5,13 +5,13 @@
  */
 import { hash64 } from 'seedraft/codec';
 import type { BuiltInStatus, EffectsStatus } from 'seedraft/replica';
+import { formatCount } from '../../format-limit.ts';
 import { reject } from '../../rejection.ts';
 import { AFTER, decodeKey, encodeKey, encodePrefix, endOfKey } from '../rows/keys.ts';
 import { layoutOf, type RowView } from '../rows/layout.ts';
 import { table } from '../table.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { addToCount, builtIn, countersIn, countOf, rowOfCount } from './tables.ts';
-import { formatCount } from '../../format-limit.ts';
 
 const MAX_WAITING_EFFECTS = 100_000;
 /** A name with fewer waiting effects is exempt from that limit, so one backlog blocks no others. */

@@ -5,6 +5,7 @@
  * least once.
  */
 import type { Supervisor } from 'seedraft/replica';
+import { formatBytes } from '../../format-limit.ts';
 import { encodeRequest, retryDelayOf } from '../../protocol.ts';
 import type { Spec } from '../../spec.ts';
 import { decodeWritten } from '../../values/cbor.ts';
@@ -22,7 +23,6 @@ import { errorOf } from '../evaluation/supervised.ts';
 import type { Call, EndOfRun } from '../operations.ts';
 import type { RowView } from '../rows/layout.ts';
 import { type Ending, Performer, type Run } from './performer.ts';
-import { formatBytes } from '../../format-limit.ts';
 
 /** A result whose proposal has failed is proposed again after this many ms. */
 const PROPOSE_AGAIN = 100;

@@ -1,11 +1,12 @@
 /** Implements `emit` for one run of a command or timer. */
+
+import { formatBytes } from '../../format-limit.ts';
 import { parseInput } from '../../schema.ts';
 import type { Spec } from '../../spec.ts';
 import { addEffects, type Emitted, MAX_EFFECT_BYTES } from '../built-in/effects.ts';
 import { CHANGES_TOO_MANY, exceeded, MAX_ROWS_CHANGED } from '../transactions/limits.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { pinInput } from './effect-input.ts';
-import { formatBytes } from '../../format-limit.ts';
 
 const NONE = Object.freeze({});
 
@@ -44,7 +45,9 @@ export class Emitter {
     transaction.assertOpen();
     if (input.length > MAX_EFFECT_BYTES)
       transaction.fail(
-        exceeded(`the input of the effect ${name} has more than ${formatBytes(MAX_EFFECT_BYTES)}. Store the data elsewhere`),
+        exceeded(
+          `the input of the effect ${name} has more than ${formatBytes(MAX_EFFECT_BYTES)}. Store the data elsewhere`,
+        ),
       );
     this.#computedBytes += emitted.computed?.length ?? 0;
     if (this.#emitted.push(emitted) > MAX_ROWS_CHANGED) transaction.fail(CHANGES_TOO_MANY);

@@ -7,6 +7,7 @@
  */
 import { Hash64 } from 'seedraft/codec';
 import type { LiveQueries as Port } from 'seedraft/replica';
+import { formatBytes, formatCount } from '../../format-limit.ts';
 import { type Answer, encodeAnswer, type Request } from '../../protocol.ts';
 import { reject } from '../../rejection.ts';
 import { answerOf } from '../evaluation/answers.ts';
@@ -19,7 +20,6 @@ import { exceeded } from '../transactions/limits.ts';
 import { keyOf, ownKeyOf, toLatin1 } from './query-key.ts';
 import { isSameReadSet, NO_READS, type ReadSet, RecordingView } from './read-set.ts';
 import { Readers } from './readers.ts';
-import { formatBytes, formatCount } from '../../format-limit.ts';
 
 /** The manual's page on live queries states the first two limits. */
 const MAX_SUBSCRIBERS = 50_000;
@@ -43,7 +43,9 @@ const TOO_MANY = encodeAnswer(
     `this member has ${formatCount(MAX_SUBSCRIBERS)} live queries. End some, or ask another member`,
   ),
 );
-const TOO_LARGE = encodeAnswer(exceeded(`the input of a live query has at most ${formatBytes(MAX_INPUT_BYTES)}`));
+const TOO_LARGE = encodeAnswer(
+  exceeded(`the input of a live query has at most ${formatBytes(MAX_INPUT_BYTES)}`),
+);
 /**
  * This replaces a refused request, which then neither waits for a log index nor holds its input.
  */

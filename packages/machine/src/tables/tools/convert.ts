@@ -2,6 +2,8 @@
  * Converts the state of a definition without tables into rows. Both forms are held in memory, which
  * is acceptable because members have always held the old state in memory.
  */
+
+import { readWritten } from '../../replayed/snapshot.ts';
 import { SnapshotError, writerOf } from '../../snapshot.ts';
 import type { MigrationContext } from '../../types.ts';
 import { decodeWritten, encodeRow } from '../../values/cbor.ts';
@@ -17,7 +19,6 @@ import { encodeKey, type Key } from '../rows/keys.ts';
 import type { TableDeclaration } from '../transactions/declarations.ts';
 import { assertKey } from '../transactions/range.ts';
 import { mapInTime, type TimeLimit } from './in-time.ts';
-import { readWritten } from '../../replayed/snapshot.ts';
 
 export interface ConversionOptions {
   /** The index of the snapshot. */

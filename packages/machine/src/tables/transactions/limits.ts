@@ -1,6 +1,7 @@
 /** The limits of one command, query, timer or row migration. The manual states them too. */
-import { type Rejection, reject } from '../../rejection.ts';
+
 import { formatBytes, formatCount } from '../../format-limit.ts';
+import { type Rejection, reject } from '../../rejection.ts';
 
 export const MAX_KEY_LENGTH = 1000;
 export const MAX_ROWS_READ = 50_000;
@@ -17,12 +18,18 @@ export const exceeded = (message: string): Rejection<'LIMIT_EXCEEDED', string> =
 
 export const SMALLER_STEPS = 'Do the work in several calls, each with a range or a limit';
 export const TIME_IS_OVER = exceeded(`it has reached its time limit. ${SMALLER_STEPS}`);
-export const READS_TOO_MANY = exceeded(`it reads more than ${formatCount(MAX_ROWS_READ)} rows. ${SMALLER_STEPS}`);
+export const READS_TOO_MANY = exceeded(
+  `it reads more than ${formatCount(MAX_ROWS_READ)} rows. ${SMALLER_STEPS}`,
+);
 export const COUNTS_TOO_MANY = exceeded(
   `it reads more than ${formatCount(MAX_ROWS_READ)} rows, where ${COUNTED_PER_READ} counted ones are one. Give count a limit, or keep the number in a row`,
 );
-export const READS_TOO_MUCH = exceeded(`it reads more than ${formatBytes(MAX_BYTES_READ)}. ${SMALLER_STEPS}`);
-export const CHANGES_TOO_MANY = exceeded(`it changes more than ${formatCount(MAX_ROWS_CHANGED)} rows. ${SMALLER_STEPS}`);
+export const READS_TOO_MUCH = exceeded(
+  `it reads more than ${formatBytes(MAX_BYTES_READ)}. ${SMALLER_STEPS}`,
+);
+export const CHANGES_TOO_MANY = exceeded(
+  `it changes more than ${formatCount(MAX_ROWS_CHANGED)} rows. ${SMALLER_STEPS}`,
+);
 
 export function changesTooMuch(maxBytes: number): Rejection {
   return exceeded(
