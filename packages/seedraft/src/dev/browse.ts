@@ -4,7 +4,7 @@ import type { RowsPage, RowsRequest } from '#viewer';
 import { showValue } from './show-value.ts';
 
 const PAGE_SIZE = 50;
-/** Rows with more properties are maps rather than records, and get one column. */
+/** Rows with more properties than this are treated as maps, and shown in a single column. */
 const MAX_COLUMNS = 20;
 
 type Entry = readonly [key: string, row: unknown];
@@ -32,7 +32,7 @@ export function browse(
   return { hasMore: shown.length < entries.length, ...inColumns(shown) };
 }
 
-/** Pages go by position, since no bound can lie between equal keys of an index. */
+/** Pagination uses offsets, since a key bound cannot separate rows with equal index keys. */
 function readPage(table: State[string], { index, bounds, reverse, page }: RowsRequest): Entry[] {
   const ordered = index === '' ? table : table.by[index];
   if (ordered === undefined) throw new Error(`There is no index ${index}.`);

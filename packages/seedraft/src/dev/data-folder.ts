@@ -1,6 +1,6 @@
 /**
- * The folder of `--data`. Rows are only ever copied or moved here, never deleted. Its methods
- * expect that no member runs.
+ * Manages the folder given by `--data`. Rows are only ever copied or moved, never deleted. The
+ * member must be stopped while that happens.
  */
 import {
   cpSync,
@@ -26,7 +26,7 @@ export class DataFolder {
   constructor(root: string) {
     this.#root = root;
     this.current = path.join(root, 'current');
-    // The file moves with the rows, so it is also right for a folder that is put back by hand.
+    // The file lives beside the rows, so it stays correct if the user restores a folder by hand.
     this.#versionFile = path.join(this.current, 'dev-version');
     try {
       const isNew = mkdirSync(root, { recursive: true }) !== undefined;
@@ -36,7 +36,7 @@ export class DataFolder {
     }
   }
 
-  /** The version of the rows, or 0. It is needed before the member starts, which migrates them. */
+  /** The version of the rows, or 0. It must be known before the member starts and migrates them. */
   get version(): number {
     return existsSync(this.#versionFile) ? Number(readFileSync(this.#versionFile, 'utf8')) : 0;
   }
@@ -47,7 +47,9 @@ export class DataFolder {
       replaceFile(this.#versionFile, `${version}\n`);
   }
 
-  /** Copies the rows before a migration, since `migrate` may be unfinished when it is saved. */
+  /**
+   * Backs up the rows before a migration, since the user may have saved a half-written `migrate`.
+   */
   keepCopy(): string {
     const copy = this.#pathOfCopy(this.version);
     const unfinished = mkdtempSync(`${copy}-`);

@@ -1,6 +1,6 @@
 /**
- * The log of `dev`: the terminal gets it, and the page gets its last lines with what handlers
- * print.
+ * The log of `dev`. It is printed to the terminal, and its last lines are kept for the page,
+ * together with the output of handlers.
  */
 import { stripVTControlCharacters } from 'node:util';
 import pc from 'picocolors';
@@ -16,10 +16,10 @@ const COLOURS = { info: String, warn: pc.yellow, error: pc.red };
 const OWN_FRAME =
   /\n +at .*(packages[/\\](machine|replica|node|api|support|server|testbed|seedraft)[/\\](dist|src)[/\\]|node:|evalmachine).*/g;
 
-/** Shortens the stacks in a message to the user's code. */
+/** Removes the stack frames of seedraft and Node from a message. */
 export const withoutOwnFrames = (message: string): string => message.replace(OWN_FRAME, '');
 
-/** Leaves out the routine of a member, such as its start and its election. */
+/** Returns a log function that omits routine events, such as the member's start and election. */
 export function memberLog(logger: Logger): (event: NodeEvent) => void {
   const write = eventWriter(logger);
   return (event) => {
@@ -44,7 +44,7 @@ export class DevLog {
     this.logger = createLogger('dev', { 'log-level': 'info', 'log-format': 'json' }, { write });
   }
 
-  /** From now on, the page also gets what the process prints. */
+  /** Starts copying the process's stdout and stderr into the page's log. */
   captureOutput(): void {
     for (const stream of [process.stdout, process.stderr]) {
       const { write } = stream;

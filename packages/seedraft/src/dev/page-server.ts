@@ -1,7 +1,8 @@
 /**
- * The port of the page. Its routes bypass every rule of the application, so no other web page may
- * reach them. The token is in the fragment of the page's URL, which no request carries. It is not
- * in a cookie, which browsers share among the ports of a host.
+ * The HTTP server of the `dev` page. Its routes bypass every rule of the application, so they
+ * require a token that other web pages cannot obtain. The token is in the fragment of the page's
+ * URL, which browsers do not send. A cookie would not do, since browsers share cookies among all
+ * ports of a host.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

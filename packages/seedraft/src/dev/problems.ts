@@ -6,12 +6,12 @@ import type { DevProblem } from '#viewer';
 import { withoutOwnFrames } from './log.ts';
 import { showValue } from './show-value.ts';
 
-/** docs/dev.md states these, in ms. */
+/** These timeouts are in ms. The manual's page on `dev` states them. */
 const INDEXES_TIMEOUT = 250;
 const INVARIANT_TIMEOUT = 1000;
 
 export interface Problem extends DevProblem {
-  /** The saved code runs in spite of it. */
+  /** If set, the saved code runs despite the problem. */
   readonly isWarning?: true;
 }
 
@@ -37,7 +37,7 @@ export const lowerVersion = (saved: number, stored: number, hasCopy: boolean): P
   choices: hasCopy ? ['restore', 'reset'] : ['reset'],
 });
 
-/** Tries the machine `saved`, which must not run, on the rows of the machine `running`. */
+/** Checks the machine `saved` against the rows of the running one. `saved` must not be in use. */
 export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Problem | null {
   if (spec.name !== null && spec.name !== saved.spec.name)
     return misfit(
@@ -66,6 +66,6 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
   });
   if (broken.length === 0) return null;
   const problem = misfit(broken.join('\n'), remedy);
-  // Within a version, the saved code may be the very fix for the bug that wrote these rows.
+  // Without a new version this is only a warning, as the save may fix the bug that wrote the rows.
   return isSwitch ? problem : { ...problem, title: 'The rows break an invariant', isWarning: true };
 }

@@ -32,15 +32,15 @@ interface Parts {
   readonly logger: Logger;
 }
 
-/** A member that is not ready after this many ms reports its reason itself. */
+/** How many ms to wait for the member. If it is not ready by then, its own log gives the reason. */
 const READY_TIMEOUT = 30_000;
 const NOT_RUNNING = 'No code is running. The terminal of the development server says why.';
 
-/** Its methods must not run concurrently. */
+/** The methods of a Reloader must not be called concurrently. */
 export class Reloader {
   running: Running | null = null;
   readonly #parts: Parts;
-  /** The version whose rows were copied since code last ran, or 0. A retry needs no new copy. */
+  /** The version backed up since the last successful load, or 0. A retry reuses that backup. */
   #copiedVersion = 0;
 
   constructor(parts: Parts) {
@@ -107,7 +107,7 @@ export class Reloader {
     const { running } = this;
     this.running = null;
     if (running === null) return;
-    // Otherwise each reload would apply the same log again.
+    // Without a snapshot, each reload would replay the same log entries.
     await running.node.request({ type: 'Snapshot' });
     await running.node.stop();
     this.#parts.data.version = running.machine.rows.head.version;

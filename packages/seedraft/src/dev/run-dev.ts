@@ -1,4 +1,4 @@
-/** Opens the ports of `seedraft dev`, and follows the saves until it is stopped. */
+/** Opens the ports of `seedraft dev`, and reloads the code at each save until it is stopped. */
 import { url as debuggerUrl } from 'node:inspector';
 import path from 'node:path';
 import { type Address, formatAddress } from 'seedraft/node';
@@ -32,14 +32,14 @@ export interface DevOptions {
   readonly port: number;
   readonly data: string;
   readonly isFuzzing: boolean;
-  /** The texts of flags that mean the same as for `serve`. */
+  /** The unparsed values of the flags that `dev` shares with `serve`. */
   readonly serveFlags: Readonly<Record<string, string>>;
   onReady(places: Readonly<Record<'api' | 'page' | 'clients' | 'data', string>>): void;
 }
 
 const CLUSTER = 'dev';
 
-/** It changes the listeners and the output of the process, which must end afterwards. */
+/** This takes over the process's listeners and output, so the process must exit afterwards. */
 export async function runDev({ file, port, ...given }: DevOptions): Promise<void> {
   const { signal } = listenForStop();
   const ports = port === 0 ? await freePorts(3) : [port, port + 1, port + 2];
@@ -80,7 +80,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
     origins: merged.settings['api-origin'],
     warn: (message) => logger.warn(message),
   });
-  // A stray error is only logged. As a problem in `status`, it would outlast its fix.
+  // Uncaught errors are only logged. A problem in `status` would remain after the code is fixed.
   const codeTracer = {
     around: origins.around,
     leave: origins.leave,
@@ -120,7 +120,7 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
   }
 }
 
-/** Survives stray errors and names code that hangs, as `serve` does. */
+/** Logs uncaught errors instead of exiting, and reports code that hangs, as `serve` does. */
 function traceUserCode(settings: ServeSettings, logger: Logger): Origins {
   const origins = new Origins();
   new StrayErrors(origins, logger);

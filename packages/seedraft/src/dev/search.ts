@@ -1,4 +1,4 @@
-/** Gives saved code a few seconds of the search without a cluster, and describes the result. */
+/** Fuzzes the saved code for a few seconds without a cluster, and describes the result. */
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { type RunResult, record } from 'seedraft/sim';
@@ -22,7 +22,7 @@ interface Subject {
   readonly config: Config;
 }
 
-/** Loads the code, and returns the function that searches. Neither of them rejects. */
+/** Loads the code, and returns a function that runs the search. Neither promise rejects. */
 export async function loadForSearch(code: SavedCode): Promise<() => Promise<FuzzReport>> {
   const loaded = runBundle(code);
   await loaded.catch(() => {});

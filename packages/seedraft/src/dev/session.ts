@@ -1,4 +1,6 @@
-/** Takes each save from its bundle to the member and the search, and reports what stops it. */
+/**
+ * Handles each save: bundles the code, reloads the member, starts fuzzing, and reports problems.
+ */
 import { createInterface, type Interface } from 'node:readline';
 import { machineFrom } from '#server/load-machine';
 import type { Logger } from '#server/serve/log';
@@ -44,13 +46,13 @@ export class Session {
     return this.#parts.trials.report;
   }
 
-  /** Waits for a reload that is under way. */
+  /** Returns the running member, after waiting for any reload in progress. */
   async running(): Promise<Running | null> {
     await this.#reloads;
     return this.#parts.reloader.running;
   }
 
-  /** Throws UsageError if the member cannot start for a reason that no edit removes. */
+  /** Throws UsageError if the member cannot start for a reason that editing the code cannot fix. */
   async loadSaved(): Promise<void> {
     const { trials, signal } = this.#parts;
     const began = performance.now();
@@ -82,7 +84,7 @@ export class Session {
     const { source, trials, origins } = this.#parts;
     const { file } = this;
     const bundle = { file, module: await source.build() };
-    // This loads the simulator, so it is imported while the first trial's process starts.
+    // This import loads the simulator. It is deferred to overlap with the child process's start.
     const { findDefaultConfig } = await import('#testbed/config/load');
     const configFile = findDefaultConfig(false);
     if (configFile !== undefined) source.watch(configFile);
@@ -106,7 +108,7 @@ export class Session {
       const problem = await reloader.load(definition, choice);
       if (problem === null || problem.isWarning)
         logger.info(`loaded ${this.file} in ${Math.round(performance.now() - began)} ms`);
-      // A choice runs the last code that loaded, so an error of the saved code remains.
+      // A reset or restore runs the last code that loaded, so the latest save's load error remains.
       const isUnloadable = choice !== undefined && this.problem?.choices.length === 0;
       if (!isUnloadable) this.problem = null;
       if (problem !== null) this.#report(problem);
@@ -131,7 +133,7 @@ export class Session {
     if (choices.length > 0) this.#terminal ??= this.#readChoices();
   }
 
-  /** Input is read only once there is a choice, since a shell stops a background job that reads. */
+  /** Stdin is read only when a choice is offered, since reading it suspends a background job. */
   #readChoices(): Interface {
     const { logger } = this.#parts;
     const warn = (error: Error): void => logger.warn(error.message);

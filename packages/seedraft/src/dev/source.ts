@@ -6,17 +6,20 @@ import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
 import { bundleModule } from '#support/bundle';
 
-/** Polling also sees an editor's atomic rename, and the files of a container's host. In ms. */
+/**
+ * The interval is in ms. Unlike `fs.watch`, polling reliably detects an editor's atomic rename, and
+ * changes made from outside a container.
+ */
 const POLL_INTERVAL = 50;
-/** A missing file or package has no known path, so a failed build is repeated after this time. */
+/** A failed build is retried after this many ms, since a missing import has no path to watch. */
 const RETRY_INTERVAL = 2000;
-/** These are most of a bundle, and hold no state. So they are loaded once, not at each save. */
+/** These libraries are large and stateless, so they are loaded once instead of being bundled. */
 const SCHEMA_LIBRARIES = /^(zod|valibot|arktype)(\/|$)/;
 
 export class Source {
   readonly #file: string;
   readonly #folder: string;
-  /** The files of the last build, each as it was just before it was read. */
+  /** For each file of the last build, its stamp from just before the build read it. */
   readonly #stamps = new Map<string, string>();
   #retryAt = Infinity;
   #builds = 0;
@@ -52,7 +55,7 @@ export class Source {
     while (!signal.aborted && performance.now() < this.#retryAt) {
       await sleep(POLL_INTERVAL);
       const current = [...this.#stamps.keys()].map(readStamp).join();
-      // An editor may write in several steps, or save several files.
+      // The files must be stable for one poll, since an editor may save in several steps.
       if (current !== built && current === previous) break;
       previous = current;
     }
@@ -64,7 +67,7 @@ export class Source {
     return this.#stamps.has(realpathSync(file));
   }
 
-  /** Makes a change of this file cause the next build. */
+  /** Adds a file whose change triggers the next build. */
   watch(file: string): void {
     if (!this.#stamps.has(file) && !isInstalled(file)) this.#stamps.set(file, readStamp(file));
   }

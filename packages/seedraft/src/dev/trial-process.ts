@@ -1,4 +1,4 @@
-/** The process that trials.ts starts. It loads one save, and then fuzzes it. */
+/** The child process that trials.ts starts. It loads the saved code, and then fuzzes it. */
 import { once } from 'node:events';
 import { preload } from '#support/preload';
 import { SIMULATOR_FLAGS } from '#support/simulator-flags';
@@ -9,7 +9,7 @@ process.on('disconnect', () => process.exit());
 for (const module of ['../index.js', './search.js']) preload(new URL(module, import.meta.url));
 const { loadForSearch } = await import('./search.ts');
 setV8Flags(SIMULATOR_FLAGS);
-// The member reports the stray errors of the same code.
+// Uncaught errors are ignored here, since the member runs the same code and reports them.
 process.on('uncaughtException', () => {});
 // Nobody reads this output, and printing a table in each call would slow the search down.
 for (const method of ['log', 'info', 'debug', 'dir', 'table', 'warn', 'error'] as const)

@@ -1,6 +1,6 @@
 /**
- * Gives each save a process of its own, which loads the code and then fuzzes it. Code that hangs or
- * exits while it loads never reaches the member. The next process is started ahead of its save.
+ * Each save is first loaded in a child process, which later fuzzes it. So code that hangs or exits
+ * while loading never reaches the member. A spare process is started in advance for the next save.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Logger } from '#server/serve/log';
@@ -13,27 +13,27 @@ export interface SavedCode extends Pick<Bundle, 'file' | 'module'> {
   readonly configFile: string | undefined;
 }
 
-/** These limits only end what hangs, in ms. */
+/** These timeouts, in ms, are generous: they serve only to end code that hangs. */
 const LOAD_TIMEOUT = 20_000;
 const SEARCH_TIMEOUT = 120_000;
 const INSPECT_FLAG = /--inspect\S*/g;
 const WAITING: FuzzReport = { status: 'off', text: 'The search waits for code that loads.' };
 
-/** The process answers its start, the code and the word `search` with one message each. */
+/** The child sends one message when it has started, one after loading, and one after the search. */
 class TrialProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<Error>;
   readonly #started: Promise<unknown>;
 
   constructor() {
-    // The search must not stop at the user's breakpoints, also if an editor attaches by itself.
+    // The search must not stop at the user's breakpoints, even if an editor attaches automatically.
     const { VSCODE_INSPECTOR_OPTIONS: _, NODE_OPTIONS = '', ...env } = process.env;
     this.#child = fork(new URL('./trial-process.js', import.meta.url), {
       env: { ...env, NODE_OPTIONS: NODE_OPTIONS.replace(INSPECT_FLAG, '') },
       execArgv: process.execArgv.filter((flag) => !flag.match(INSPECT_FLAG)),
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
-    // The watchdog names an endless handler there, just before it ends the process.
+    // The watchdog writes the name of a hanging handler to stderr just before it ends the process.
     let lastOutput = '';
     this.#child.stderr!.on('data', (text: Buffer) => {
       lastOutput = String(text);
@@ -93,7 +93,7 @@ export class Trials {
     if (this.#isEnabled) this.#spare ??= new TrialProcess();
   }
 
-  /** Ends the search of earlier code, which would compete with the reload. */
+  /** Stops the search on the previous code, which would compete with the reload for the CPU. */
   cancel(): void {
     this.#current?.kill();
     this.#current = null;

@@ -32,7 +32,10 @@ export interface ClusterFile {
 
 export const CLUSTER_FILE = path.join('.seedraft', 'cluster.json');
 
-/** Throws UsageError if a cluster runs there, or with `remedy` if the file cannot be written. */
+/**
+ * Throws UsageError if a cluster already runs in the directory, or if the cluster file cannot be
+ * written. In the second case the message includes `remedy`.
+ */
 export function claimDirectory(directory: string, remedy: string): void {
   const running = readClusterFile(directory);
   if (running !== null && isAlive(running)) {

@@ -23,7 +23,7 @@ function sample(): void {
     record(null);
     return;
   }
-  // An endless chain of promises shows no origin between its callbacks, so the count goes on.
+  // The count continues while no origin is set, as between the callbacks of endless promises.
   const handler = handlers.get(Atomics.load(running, 0));
   if (handler === undefined && samples === 0) return;
   samples += 1;
@@ -35,7 +35,7 @@ function sample(): void {
   logStuck(handler).catch(() => {});
 }
 
-/** The file needs no sync, since it has to survive only the process. */
+/** The file needs no fsync, since it must survive a crash of the process but not of the host. */
 function record(handler: string | null): void {
   if (handler === recorded) return;
   recorded = handler;
@@ -43,13 +43,13 @@ function record(handler: string | null): void {
     if (handler === null) rmSync(file);
     else writeFileSync(file, `${handler}\n`, { mode: 0o600 });
   } catch {
-    // The member reports a full or missing disk.
+    // The error is ignored, since the member itself reports a full or missing disk.
   }
 }
 
 async function logStuck(handler: string): Promise<void> {
   const { createLogger } = await import('../log.ts');
-  // A thread's process.stderr passes through the main thread.
+  // A worker's process.stderr goes through the main thread, which is blocked.
   const stderr = { write: (line: string) => writeSync(2, line) };
   createLogger(settings.name || 'seedraft', settings, stderr).error(
     { code: 'MACHINE_STUCK', handler },

@@ -1,7 +1,8 @@
 /**
- * Names the user's code in which a member hangs or dies. The main thread can do neither: even the
- * inspector cannot interrupt a native call, and V8 aborts the process when its heap is full. So the
- * main thread only shows in shared memory what it runs, and long-runs-thread.ts samples that.
+ * Identifies the user code in which a member hangs or crashes. The main thread cannot report either
+ * case: even the inspector cannot interrupt a native call, and V8 aborts the process when its heap
+ * is full. So the main thread only publishes in shared memory what it is running, and
+ * long-runs-thread.ts samples that.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -11,13 +12,13 @@ import type { ServeSettings } from '../settings.ts';
 import { describeOrigin, type Origin, type OriginObserver } from './origins.ts';
 
 export interface Sampled {
-  /** The number of the origin that runs, or 0. */
+  /** The id of the user code that is running, or 0 if none is. */
   readonly running: Int32Array;
-  /** It changes whenever the member's own code runs. */
+  /** This counter changes whenever the member's own code runs. */
   readonly progress: Int32Array;
-  /** The file that names the origin during a long run. */
+  /** During a long run, this file holds the name of the running code. */
   readonly file: string;
-  /** In ms. */
+  /** The ms after which the running code is logged as stuck. */
   readonly stuckAfter: number;
   readonly settings: Pick<ServeSettings, 'name' | 'log-level' | 'log-format'>;
 }
@@ -27,7 +28,7 @@ const MIN_STUCK_AFTER_MS = 1000;
 const sharedInteger = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 
 export class LongRuns implements OriginObserver {
-  /** Resolves once the thread samples, or has failed. A member works without it. */
+  /** Resolves once the sampling thread has started or failed. A member also works without it. */
   readonly ready: Promise<unknown>;
   readonly #running = sharedInteger();
   readonly #progress = sharedInteger();
@@ -49,7 +50,7 @@ export class LongRuns implements OriginObserver {
       running: this.#running,
       progress: this.#progress,
       file: this.#file,
-      // The time limit has ended every handler that it can end well within an election timeout.
+      // Any handler that the time limit can interrupt ends well within an election timeout.
       stuckAfter: Math.max(MIN_STUCK_AFTER_MS, settings['election-timeout']),
       settings: {
         name: settings.name,

@@ -1,13 +1,15 @@
 /**
- * Knows which of the user's functions has caused the code that runs now, also through promises,
- * timers and sockets. AsyncLocalStorage cannot serve here: it does not report when a callback
- * begins, and another thread must know that to name a callback that never ends.
+ * Tracks the origin of the running code: the user function that started it, directly or through
+ * promises, timers and sockets. AsyncLocalStorage is not enough, because it does not report when a
+ * callback begins, and the sampling thread needs that to name a callback that never returns.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { describeCode } from 'seedraft/node';
 import type { UserCode } from 'seedraft/replica';
 
-/** The origin of what the machine's file starts while it is loaded, such as a connection pool. */
+/**
+ * The origin of anything that the machine's file starts at load time, such as a connection pool.
+ */
 export const TOP_LEVEL = { kind: 'file', name: '' } as const;
 
 export type Origin = Omit<UserCode, 'kind'> & { readonly kind: UserCode['kind'] | 'file' };
@@ -16,9 +18,9 @@ export const describeOrigin = ({ kind, name }: Origin): string =>
   kind === 'file' ? "Code that the machine's file has started" : describeCode(kind, name);
 
 export interface OriginObserver {
-  /** The origin is undefined while the member's own code runs, or none. */
+  /** The origin is undefined while the member's own code runs, or while the thread is idle. */
   onSwitch(origin: Origin | undefined): void;
-  /** The member's own code has had the thread. */
+  /** This is called whenever the member's own code gets to run. */
   onProgress(): void;
 }
 
@@ -26,7 +28,7 @@ export class Origins {
   observer: OriginObserver | null = null;
   #current: Origin | undefined;
   #lastEnded: Origin | undefined;
-  /** The origins to return to, since callbacks can be nested. */
+  /** The stack of enclosing origins, since callbacks can be nested. */
   readonly #outer: (Origin | undefined)[] = [];
   readonly #byResource = new WeakMap<object, Origin>();
   readonly #hook = createHook({
@@ -48,7 +50,10 @@ export class Origins {
     return this.#current;
   }
 
-  /** Node reports an exception of `queueMicrotask` only after it has left the callback. */
+  /**
+   * Returns the origin of an uncaught exception. Node reports an exception from `queueMicrotask`
+   * only after the callback has ended, so the last origin is the fallback.
+   */
   ofException(): Origin | undefined {
     return this.#current ?? (this.#outer.length === 0 ? this.#lastEnded : undefined);
   }

@@ -1,6 +1,6 @@
 /**
- * Reports the exceptions and rejections that escape from the user's code, and lets the member go
- * on. All others go to the listeners that the process had before, which end it.
+ * Logs uncaught exceptions and unhandled rejections from user code, and keeps the member running.
+ * All other errors go to the process's previous listeners, which end the process.
  */
 import { describeError } from 'seedraft/node';
 import { errorOf } from '#machine';
@@ -8,7 +8,7 @@ import type { Logger } from '../log.ts';
 import { LogThrottle } from '../log-throttle.ts';
 import { describeOrigin, type Origin, type Origins } from './origins.ts';
 
-/** This is longer than the five minutes for which the alert on problems waits. */
+/** The problem must outlast the five minutes that the alert rule waits before it fires. */
 const PROBLEM_LASTS_MS = 600_000;
 const STACKS_PER_WINDOW = 3;
 
@@ -32,7 +32,7 @@ export class StrayErrors {
     process.on('uncaughtException', this.#onException).on('unhandledRejection', this.#onRejection);
   }
 
-  /** The messages leave the error out, since it may quote rows and problems are shown to anyone. */
+  /** The messages omit the error itself, since it may quote rows and anyone can read problems. */
   problems(): ReadonlyMap<string, string> {
     const recent = [...this.#latest].filter(
       ([, { at }]) => performance.now() - at < PROBLEM_LASTS_MS,

@@ -1,6 +1,6 @@
 /**
- * Loads the machine of `serve`, and traces the code of a definition from then on. Tracing takes
- * over the process's listeners for errors, which is why `createNode` does without it.
+ * Loads the machine for `serve`, and traces the user code of a definition from then on. Tracing
+ * replaces the process's error listeners, which is why `createNode` does not use it.
  */
 import { url as debuggerUrl } from 'node:inspector';
 import type { NodeOptions } from 'seedraft/node';
@@ -45,7 +45,8 @@ export async function loadTraced(settings: ServeSettings, logger: Logger): Promi
       await stop();
       return { options: { machine: create }, stop };
     }
-    // Without tables the member's watchdog names the entry. A breakpoint would look like a hang.
+    // Sampling is needed only with tables; otherwise the member's watchdog names the stuck entry.
+    // It is off under a debugger, where a breakpoint would look like a hang.
     if (form === 'tables' && debuggerUrl() === undefined) {
       longRuns = new LongRuns(settings, logger);
       await longRuns.ready;
