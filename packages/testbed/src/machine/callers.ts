@@ -1,6 +1,6 @@
 /**
- * The callers of simulated clients. `fromToken` is never called: a client sends what a member makes
- * of a valid token.
+ * The callers of simulated clients. `fromToken` is never called: a client directly sends the caller
+ * that a member would derive from a valid token.
  */
 import {
   type Caller,
@@ -22,7 +22,7 @@ import type { VersionedRows } from './tables/version.ts';
 import { callerFromJson } from './view.ts';
 
 export interface SimulatedCaller extends Caller {
-  /** Its form in a history. */
+  /** The caller's JSON form, as a history records it. */
   readonly json: unknown;
 }
 
@@ -32,7 +32,7 @@ export const simulatedCaller = (value: unknown): SimulatedCaller => ({
   json: toJson(value),
 });
 
-/** The callers that are drawn once for a definition, and those of them that one run has. */
+/** How many callers are generated for a definition, and how many of them one run uses. */
 const CANDIDATES = 200;
 const IN_A_RUN = 4;
 /** One client in this many has no caller. */
@@ -40,7 +40,7 @@ const WITHOUT = 8;
 /** One call of a public operation in this many is a visitor's. */
 const AS_VISITOR = 3;
 
-/** The caller of one call by a client: none where its server or a visitor makes that call. */
+/** Returns the caller for one call, or null if the call is sent as the server or as a visitor. */
 export function callerFor<Own>(
   operation: Operation,
   own: Own | null,
@@ -66,13 +66,13 @@ function isCaller(value: unknown): boolean {
   }
 }
 
-/** Returns undefined if what was drawn is no caller, as with an empty id. */
+/** Returns undefined if the generated value is not a valid caller, such as one with an empty id. */
 export function drawCaller(schema: Schema, draw: Draw, sources: Sources): unknown {
   const parsed = parseInput(schema, inputsOfCaller(schema)(draw, sources));
   return parsed.ok && isCaller(parsed.value) ? parsed.value : undefined;
 }
 
-/** `listed` are the only callers that exist, if that is known. */
+/** If `listed` is not null, only the callers in it are valid. */
 export function isValidCaller(
   { caller: declared }: Spec,
   caller: unknown,
@@ -83,8 +83,8 @@ export function isValidCaller(
 }
 
 /**
- * The callers that exist for these rows, by `callers` of the config or else by the examples of the
- * definition. It is null if any may. Throws UserMistake.
+ * Returns the callers that exist for these rows, from the config's `callers` or else the
+ * definition's examples. Returns null if any caller may exist. Throws UserMistake.
  */
 export function listedCallers(
   { config, spec }: TableApplication,
@@ -103,14 +103,14 @@ export function listedCallers(
         `callers of the config must return a list of objects with an id, not with ${shown(listed[wrong])}`,
       );
     } catch (thrown) {
-      // It is written for the rows and indexes of the current version.
+      // `callers` is written for the current version, so it may fail until the upgrade is complete.
       if (version.isEarlier || thrown instanceof IndexNotBuilt) return [];
       throw thrown;
     }
   });
 }
 
-/** A caller for each of so many clients, as in a run with a cluster. */
+/** Picks a caller for each of `count` clients, in the same way as a run with a cluster. */
 export function callersOfClients(
   candidates: readonly SimulatedCaller[],
   count: number,
@@ -120,7 +120,7 @@ export function callersOfClients(
   return Array.from({ length: count }, () => callerFromJson(callers.forClient()(draw)?.json));
 }
 
-/** Empty for a definition without callers. Throws UsageError if none can be drawn. */
+/** Returns the pool of callers, if the definition has any. Throws UsageError if none is valid. */
 export function candidatesOf({ caller }: Spec): SimulatedCaller[] {
   if (caller === undefined) return [];
   const { schema, examples } = caller;
@@ -151,13 +151,18 @@ export function candidatesOf({ caller }: Spec): SimulatedCaller[] {
   );
 }
 
-/** The callers of one run. They are few, so that they compete, and an id keeps its other fields. */
+/**
+ * The callers of one run. There are only a few, so that their calls conflict. The same id always
+ * comes with the same other fields.
+ */
 export class Callers {
   readonly #candidates: readonly SimulatedCaller[];
   readonly #listed: () => readonly unknown[] | null;
   readonly #used: SimulatedCaller[] = [];
 
-  /** `listed` returns what `callers` of the config does now, or null if it has none. */
+  /**
+   * `listed` evaluates the config's `callers` on the current state, or returns null without one.
+   */
   constructor(
     candidates: readonly SimulatedCaller[],
     listed = (): readonly unknown[] | null => null,
@@ -166,7 +171,7 @@ export class Callers {
     this.#candidates = candidates;
   }
 
-  /** Returns a function that gives a client its caller, which the first call draws. */
+  /** Returns a function that gives one client's caller, which is picked on the first call. */
   forClient(): (draw: { integer(least: number, most: number): number }) => SimulatedCaller | null {
     let own: SimulatedCaller | null | undefined = this.#candidates.length === 0 ? null : undefined;
     let position: number | undefined;

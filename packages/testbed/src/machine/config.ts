@@ -27,7 +27,7 @@ export interface AnyCaller {
 type Call<All, Options = unknown> = {
   [F in keyof All]: {
     readonly f: All[F] extends { readonly internal: true } ? never : F;
-    /** Default: the one that was drawn for this client. With undefined the call has none. */
+    /** Default: the caller that was picked for this client. Pass undefined to call without one. */
     readonly caller?: AnyCaller | undefined;
   } & Options &
     (undefined extends Input<All[F]>
@@ -44,7 +44,7 @@ type Completed<All> = {
   );
 }[keyof All];
 
-/** Returns a call as it is drawn without a workload: of any operation, or of this one. */
+/** Generates a call from the schemas, as the default workload does. `f` selects the operation. */
 interface Drawn<All> {
   (): Call<All>;
   <F extends keyof All>(f: F): Call<Pick<All, F>>;
@@ -65,9 +65,9 @@ type Called<All> = {
   [F in keyof All]: {
     readonly f: F;
     readonly timer?: undefined;
-    /** As the handler has got it, after its schema. */
+    /** The input as the handler received it, after parsing by its schema. */
     readonly input: ParsedInput<All[F]>;
-    /** It is undefined if the call was rejected. */
+    /** The result is undefined if the call was rejected. */
     readonly result: Result<All[F]> | undefined;
   };
 }[keyof All];
@@ -88,7 +88,7 @@ type RuledStep<State, All> = (
   /** The state before and after the step, to be read as in a query. */
   readonly before: State;
   readonly after: State;
-  /** The rows that it has added, changed or deleted. */
+  /** The rows that the step added, changed or deleted. */
   readonly changes: readonly RowChange<State>[];
 };
 
@@ -116,7 +116,7 @@ export interface AnyClient {
   learn?(operation: object): void;
 }
 
-/** With tables a model gets these too. What it emits is dropped. */
+/** With tables, a model's handlers also get `caller` and `emit`. Emitted effects are ignored. */
 interface ModelContext extends HandlerContext {
   readonly caller: Any;
   readonly emit: Any;
@@ -154,7 +154,8 @@ export interface DefinitionConfig<
   /** Creates a client for each number. Default: inputs are drawn from the schemas. */
   readonly workload?: (client: number) => Client<NoInfer<Commands>, NoInfer<Queries>>;
   /**
-   * Says which results are right. Default: one copy of the machine, which finds no wrong answer.
+   * Decides which results are correct. The default is a single copy of the machine itself, which
+   * cannot detect mistakes in the machine's logic.
    */
   readonly model?: Specification<ModelState, NoInfer<Commands>, NoInfer<Queries>> | Model<Any>;
   /** With tables: conditions that must hold for every command, query and run of a timer. */

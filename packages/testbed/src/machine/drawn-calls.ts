@@ -19,25 +19,25 @@ export type Menu = Record<'commands' | 'queries', readonly Item[]> & {
   readonly isEarlier: boolean;
 };
 
-/** For so many operations of a run one command is favoured, so that states also fill and drain. */
+/** Each command in rotation is favoured for this many operations, so that states fill and drain. */
 const PHASE = 64;
-/** The accepted operations that are remembered. */
+/** This many accepted operations are remembered as a source of input values. */
 const MAX_RECENT = 12;
-/** An operation is rare if it is rejected so many times as often as it is accepted. */
+/** An operation is rare if its rejections outnumber its successes by more than this factor. */
 const RARE = 4;
-/** A search copies the state. These keep its share of a run's time constant. */
+/** A search for an input copies the state, so searches are spaced out in proportion to cost. */
 const TRIES_PER_CALL = 3;
 const BYTES_PER_CALL = 256;
 const MAX_BACKOFF = 6;
 
 export class DrawnCalls {
-  /** Absent outside of the simulator, where the state cannot be read. */
+  /** This is undefined outside the simulator, where the state cannot be read. */
   readonly #progress: Progress | undefined;
   readonly #guided: GuidedCalls | undefined;
   readonly #recent: (() => readonly unknown[])[] = [];
   readonly #sources: Sources = { row: (field, below) => this.#row(field, below) };
   readonly #eager: Sources = { ...this.#sources, prefersKnown: true };
-  /** By operation: the call from which it may be searched again, and its searches in vain. */
+  /** For each operation: the call number at which searching resumes, and its failed searches. */
   readonly #searches = new Map<string, { readonly from: number; readonly misses: number }>();
   #calls = 0;
 
@@ -46,7 +46,7 @@ export class DrawnCalls {
     this.#progress = progress;
   }
 
-  /** Undefined for a read that asks the machine nothing. */
+  /** Returns undefined to request an empty read, which runs no query. */
   next(
     menu: Menu,
     draw: UserDraw,
@@ -66,13 +66,15 @@ export class DrawnCalls {
     return { f: item[0], input: this.#input(item, draw, caller?.bytes), caller };
   }
 
-  /** `values` returns the input and the result. Most are never asked for. */
+  /**
+   * Remembers an accepted call. `values` lazily decodes its input and result, as few are needed.
+   */
   accepted(values: () => readonly unknown[]): void {
     if (this.#recent.push(values) > MAX_RECENT) this.#recent.shift();
   }
 
   #choose({ commands, queries }: Menu, draw: UserDraw): Item | undefined {
-    // All of them may be internal.
+    // The list is empty if all commands are internal.
     if (commands.length === 0) return queries.length > 0 ? draw.pick(queries) : undefined;
     const roll = draw.integer(0, 99);
     if (roll < 38) return draw.pick(commands);

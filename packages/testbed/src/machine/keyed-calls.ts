@@ -1,6 +1,7 @@
 /**
- * Gives some drawn commands an idempotency key, and uses keys again as clients of HTTP do: rightly
- * and wrongly. Any client repeats a command, so its first request may be open, lost or answered.
+ * Gives some generated commands an idempotency key, and reuses keys as HTTP clients do, both
+ * correctly and incorrectly. Any client may repeat a command, so the first request may still be in
+ * flight, be lost, or have been answered.
  */
 import type { UserDraw } from 'seedraft/sim';
 import type { SimulatedCaller } from './callers.ts';
@@ -12,7 +13,7 @@ export interface Sending {
   readonly key?: string;
 }
 
-/** Of a hundred rolls, from the lowest: no key, a new one, and the three ways to use one again. */
+/** These thresholds divide a roll from 0 to 99: no key, a new key, and three kinds of reuse. */
 const NEW_FROM = 84;
 const REPEAT_FROM = 92;
 const OTHER_INPUT_FROM = 97;

@@ -1,7 +1,7 @@
 /**
- * Tries things on a copy of a machine's state: to find an input that a command accepts, the time at
- * which a timer runs, and whether an outcome depends on the time being a date. What the user's code
- * throws here is not reported: the members meet it next.
+ * Runs handlers speculatively on a copy of a machine's state: to find an input that a command
+ * accepts, the time at which a timer runs, and whether a handler treats the time as a date.
+ * Exceptions from user code are not reported here, since the members will run into them next.
  */
 import {
   DefinedMachine,
@@ -77,15 +77,15 @@ export function searchInput(
   }
 }
 
-/** A timer that has run before, and is due sooner than this, needs no jump. */
+/** The clock does not jump for a timer that has run before and is due within this many ms. */
 export const NEAR = 30_000;
 /**
- * The runs of other timers that a jump may cause. A timer that has never run is worth a day of one
- * that runs each second.
+ * Limits the runs of other timers that a clock jump may cause. To reach a timer that has never run,
+ * the limit allows a day's runs of a timer that fires every second.
  */
 const OTHER_RUNS = { first: 100_000, later: 1_000 };
 
-/** A time by which each far or untried timer has run up to `runs` more times, or Infinity. */
+/** Returns a time by which each distant or untested timer runs up to `runs` times, or Infinity. */
 export function farDeadline(
   { spec, state }: MemberState,
   time: number,
@@ -126,12 +126,12 @@ export function farDeadline(
   }
 }
 
-/** Cluster times after every duration but before the drawn dates, and one after these dates. */
+/** Two cluster times beyond every duration but before all generated dates, and one after them. */
 const TIMES = [TIMER_HORIZON + 1e11, TIMER_HORIZON + 2e11, Date.UTC(2200, 0)];
 
 /**
- * Whether an operation behaves alike at any time that a cluster can reach, and otherwise once the
- * time has passed the dates in its inputs.
+ * Whether an operation behaves the same at two times before the dates in its input, but differently
+ * once the time has passed those dates.
  */
 export function comparesTimeWithDate({ spec, state }: MemberState, request: Request): boolean {
   const operation = operationNamed(spec, request[0]);
@@ -145,7 +145,7 @@ export function comparesTimeWithDate({ spec, state }: MemberState, request: Requ
         : [null, shown(returned, Infinity), shown(copy, Infinity)];
     });
     const [early, later, last] = outcomes as [unknown[], unknown[], unknown[]];
-    // A part that holds the time itself differs in all three.
+    // A part that merely contains the time differs in all three outcomes, and so does not match.
     return early.some((part, at) => part === later[at] && part !== last[at]);
   } catch {
     return false;

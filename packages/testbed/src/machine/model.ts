@@ -38,7 +38,7 @@ interface State {
   readonly value: object;
 }
 
-/** One copy of a machine. It accepts any result of a query that it does not have. */
+/** A model that runs one copy of the machine. It accepts any result for a query that it lacks. */
 export function copyModel(spec: Spec): Model<State> {
   let machine: DefinedMachine | undefined;
   const stateOf = (one: DefinedMachine): State => ({ snapshot: snapshotOf(one), value: one.state });
@@ -67,7 +67,7 @@ export function copyModel(spec: Spec): Model<State> {
   };
 }
 
-/** Like `copyModel`, but a step changes its state, so only one order can be checked with it. */
+/** Like `copyModel`, but it mutates its state, so it cannot backtrack and checks only one order. */
 export function inPlaceModel(spec: Spec): Model<DefinedMachine> {
   return {
     name: spec.name ?? 'machine',
@@ -93,7 +93,7 @@ function perform(machine: DefinedMachine, { f, input: timed }: Operation): unkno
   return decodeAnswer(takeStep(machine, { kind, request, time, index: 0 }));
 }
 
-/** The order of keys, and of the entries of a Map or Set, does not count. */
+/** Compares two results, ignoring the order of keys and of the entries of a Map or Set. */
 export function agree(expected: unknown, actual: unknown): boolean {
   const orderless = (returned: unknown): string => {
     if (!(returned instanceof Rejection)) return shown(sorted(returned, 'everything'), Infinity);
@@ -133,8 +133,8 @@ export function specificationOf(spec: Spec, specification: AnySpecification): Sp
 }
 
 /**
- * Gives a model of seedraft/check real values: inputs as handlers get them, and what they returned.
- * With `timed`, inputs also hold `time`. An operation that has a caller holds it as `caller`.
+ * Adapts a model of seedraft/check, so that it sees parsed inputs and decoded results instead of
+ * their JSON forms. With `timed`, inputs also hold `time`. An operation's caller is in `caller`.
  */
 export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
   const real = (operation: Operation): Operation => {
@@ -168,7 +168,7 @@ export function adaptedModel(spec: Spec, model: Model, timed: boolean): Model {
   };
 }
 
-/** Null if `state()` throws, which the first member of a run reports. */
+/** Whether the state has tables. Returns null if `state()` throws, which the run will report. */
 export function isTransactional({ state }: Spec): boolean | null {
   try {
     return hasTables(state());

@@ -10,7 +10,9 @@ import type { Step } from './step.ts';
 export interface MemberState {
   readonly spec: Spec;
   readonly state: object;
-  /** With tables `state` is only a copy, on which no handler can run. */
+  /**
+   * With tables, this tries a request, since `state` is then a copy on which no handler can run.
+   */
   readonly isRejected?: (request: Request, caller: Uint8Array | undefined) => boolean;
 }
 
@@ -23,10 +25,12 @@ export class Progress {
   readonly #timers = new Map<string, Count>();
   readonly #migrations = new Map<string, Count>();
   readonly #effects = new Map<string, Count>();
-  /** With tables: the earlier version's share of each count. It has tested no current handler. */
+  /**
+   * With tables: the runs by the earlier version, which are no coverage of the current handlers.
+   */
   readonly #ofEarlier = new Map<Count, { accepted: number; rejected: number }>();
   #position = 0;
-  /** False while a member takes a step that another has taken before. */
+  /** This is false while a member takes a step that another member has already taken. */
   #isNew = true;
 
   /** `migrations` are the tables and fields that the run's upgrade is to migrate. */
@@ -54,7 +58,7 @@ export class Progress {
     });
   }
 
-  /** Undefined for an operation that only the earlier version has. */
+  /** Returns undefined for an operation that only the earlier version has. */
   countOf(operation: string): HandlerCount | undefined {
     return this.#operations.get(operation);
   }
@@ -63,7 +67,7 @@ export class Progress {
     return this.#timers.get(timer)?.accepted ?? 0;
   }
 
-  /** The definition for a member, whose timers count their runs. */
+  /** Wraps a member's definition so that the runs of its timers are counted. */
   counting(spec: Spec): Spec {
     return withTimerRuns(spec, (name) => {
       if (this.#isNew) this.ran(name);
@@ -105,7 +109,7 @@ export class Progress {
   }
 }
 
-/** A definition whose timers call `onRun` first. */
+/** Wraps a definition so that each timer calls `onRun` before it runs. */
 export function withTimerRuns(spec: Spec, onRun: (timer: string) => void): Spec {
   const timers = Array.from(spec.timers, ([name, { at, run }]) => {
     const observed: typeof run = (state, context) => {
@@ -117,10 +121,10 @@ export function withTimerRuns(spec: Spec, onRun: (timer: string) => void): Spec 
   return { ...spec, timers: new Map(timers) };
 }
 
-/** More than a simulated client puts into one entry. */
+/** This exceeds the number of commands that a simulated client puts into one entry. */
 const COMMANDS_PER_ENTRY = 1024;
 
-/** Numbers the steps of a member as all members do: an entry's timers, then its commands. */
+/** Numbers steps identically on all members: first an entry's timers, then its commands. */
 export class Positions {
   #last = 0;
 

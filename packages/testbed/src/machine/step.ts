@@ -16,7 +16,7 @@ import { RESULT } from './checks/hooks.ts';
 import { noticingPromises } from './checks/promises.ts';
 import { showRequest, showReturned } from './view.ts';
 
-/** An outcome may depend on nothing but this and the state. */
+/** The outcome of a step must depend only on the step and the state. */
 export type Step = { readonly index: number; readonly time: number } & (
   | { readonly kind: 'command' | 'query'; readonly request: Request }
   | { readonly kind: 'timers' }
@@ -32,7 +32,7 @@ export function takeStep(machine: DefinedMachine, step: Step): Answer | null {
   });
 }
 
-/** The name of the command or query. Empty for timers. */
+/** Returns the name of the command or query, or '' for timers. */
 export const handlerOf = (step: Step): string => (step.kind === 'timers' ? '' : step.request[0]);
 
 /** Names the timer if one ran, and else the step: `book({"seat":3})`. */
@@ -42,21 +42,21 @@ export function stepText(step: Step | null, timer: string | null = null): string
   return step.kind === 'timers' ? `the time ${step.time}` : showRequest(step.request);
 }
 
-/** A state as a member has it after a snapshot: a copy on which handlers can run. */
+/** Copies a state by encoding and decoding it, as a snapshot and a restore would. */
 export function restored<State>(state: State): State {
   return decodeState(encodeState(state)) as State;
 }
 
 export interface Outcome {
-  /** Null for timers, and for the initial state. */
+  /** The answer is null for timers and for the initial state. */
   readonly answer: Answer | null;
   readonly state: object;
   readonly digest: Digest;
 }
 
 /**
- * Makes outcomes comparable. Members compare bytes, so the order of keys and entries counts, except
- * in a run with an upgrade, since `migrate` seldom keeps it.
+ * Makes outcomes comparable. Members compare bytes, so the order of keys and entries matters. A run
+ * with an upgrade ignores that order, since `migrate` seldom preserves it.
  */
 export class Outcomes {
   readonly #isUpgrade: boolean;
@@ -67,7 +67,8 @@ export class Outcomes {
 
   of(machine: Pick<DefinedMachine, 'state' | 'digest'>, answer: Answer | null): Outcome {
     const { state } = machine;
-    // It throws if the state cannot be stored, which `sorted` would hide.
+    // `digest` is always called, since it throws for an unstorable state, which `sorted` would
+    // hide.
     const exact = machine.digest();
     const digest = this.#isUpgrade ? digestOfState(this.#state(state)) : exact;
     return { answer: this.answer(answer), state, digest };

@@ -1,4 +1,4 @@
-/** Completes the config of a machine of `defineMachine` to a system for the simulator. */
+/** Builds the simulator's `UserSystem` from the config of a machine made by `defineMachine`. */
 import type { UserSystem } from 'seedraft/sim';
 import { isMachineDefinition, type Spec } from '#machine';
 import { UsageError } from '#support/exit-codes';
@@ -28,7 +28,7 @@ import { viewOf } from './view.ts';
 import { RunsWithoutCluster } from './without-cluster.ts';
 import { drawnWorkload, userWorkload } from './workload.ts';
 
-/** Preparing the schemas takes longer than a short run. */
+/** Systems are cached, since preparing the schemas takes longer than a short run. */
 const systems = new WeakMap<object, UserSystem>();
 
 /** Throws UsageError if the config is not valid, or if inputs cannot be drawn. */
@@ -121,7 +121,7 @@ function modelsOf(
   { model, timed = false }: DefinitionConfig,
 ): Pick<UserSystem, 'model' | 'inPlaceModel'> {
   if (isModel(model)) return { model: adaptedModel(spec, model, timed) };
-  // Members have run the machine itself before, but not a model, which may change built-in objects.
+  // A user's model is watched for changes to built-in objects. Members already check the machine.
   const copied =
     model === undefined ? spec : new Watch().of(specificationOf(spec, model as AnySpecification));
   return { model: copyModel(copied), inPlaceModel: inPlaceModel(copied) };

@@ -1,7 +1,7 @@
 /**
- * The operations of a machine in histories, and for people. A history holds JSON forms: the input,
- * or null if the operation takes none, and the result, or `{"$rejected": {code, details}}`. With a
- * caller or a key, the input is `{"$call": {input, caller, key}}`.
+ * Converts a machine's operations for histories and for display. A history holds JSON forms. The
+ * input is null if the operation takes none, and `{"$call": {input, caller, key}}` if the call has
+ * a caller or a key. The output is the result, or `{"$rejected": {code, details}}`.
  */
 import {
   type Call,
@@ -75,7 +75,7 @@ export function showRequest(request: unknown): string {
   return isRequest(request) ? showCall(request[0], inputOf(request)) : shown(request);
 }
 
-/** Enough of the key of an effect to tell it from the others of a run. */
+/** This prefix of an effect's key suffices to identify the effect within a run. */
 export const effectLabel = (key: string): string => key.slice(0, 8);
 
 export const showEffect = ({ key, name, input }: Pick<Run, 'key' | 'name' | 'input'>): string =>

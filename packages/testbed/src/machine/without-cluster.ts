@@ -1,6 +1,7 @@
 /**
- * Runs the plans of a definition with tables that need no cluster: a search, or given calls. The
- * result of a search that finds something is that of its shrunk calls.
+ * Runs the plans that need no cluster, for a definition with tables: a search, or a given list of
+ * calls. If a search finds a failure, its calls are shrunk, and the result of replaying them is
+ * returned.
  */
 import { Hash64 } from 'seedraft/codec';
 import type { Plan, Recorded, RunOptions, RunResult } from 'seedraft/sim';
@@ -124,7 +125,7 @@ function stepsOf(calls: readonly PlannedCall[]): Step[] {
   }
 }
 
-/** A scenario's calls may have been written for other code, and must not pass by doing nothing. */
+/** Rejects an impossible step, so that a scenario for other code cannot pass by doing nothing. */
 function assertTakable(
   { version: { spec, isEarlier }, waiting, session }: Runner,
   step: Step,
@@ -135,7 +136,7 @@ function assertTakable(
   };
   if ('upgrade' in step && !isEarlier)
     refuse('an upgrade needs before in the config, and can happen only once. Remove this step');
-  // A fix may well have kept the effect from being emitted.
+  // This is only a warning, since a fix may rightly have stopped emitting the effect.
   if ('effect' in step && !waiting.some(({ key }) => key === step.effect))
     session.parts.checker.watch.warn(
       'no effect',
@@ -160,7 +161,7 @@ function playedOf(plan: Plan, replayed: Replayed, asked: Asked): Played {
   const log = new ChoiceLog(asked.choices === true);
   log.add(EventKind.Boot, 0, 0, 0, 0);
   for (const one of taken) {
-    // With module state, the outcome of the failing step differs in each run.
+    // The failing step's outcome is not hashed, since module state makes it differ between runs.
     const isFailing = failure !== null && one === taken.at(-1);
     log.add(
       EventKind.ClientInvoke,

@@ -43,7 +43,7 @@ import {
 } from './view.ts';
 
 /**
- * Creates the clients of one run. Without `progress` they are real, and have no callers or keys.
+ * Creates a run's clients. Those for real members get no `progress`, and use no callers or keys.
  */
 export type Workload = (
   isUpgraded: () => boolean,
@@ -51,7 +51,7 @@ export type Workload = (
   guided?: GuidedCalls,
 ) => (client: number) => UserClient;
 
-/** Exercises the cluster's reads when there is nothing to ask. */
+/** This read exercises the cluster's read path when there is no query to send. */
 export const EMPTY_READ: UserOperation = {
   f: 'read nothing',
   input: null,
@@ -96,7 +96,7 @@ export function drawnWorkload(spec: Spec, before: Spec | undefined, hasKeys: boo
   };
 }
 
-/** Unlike commands, queries are not in the log, so one that nobody asks may be removed. */
+/** Unlike commands, queries are not in the log, so an upgrade may safely remove an unused one. */
 function withoutRemovedQueries(before: Spec, spec: Spec): Spec {
   return { ...before, queries: new Map([...before.queries].filter(([f]) => spec.queries.has(f))) };
 }
@@ -124,7 +124,7 @@ export function userWorkload(
       const drawn = (draw: UserDraw, named?: string): ReturnType<AnyClient['next']> => {
         assertDrawable(spec, named);
         const { commands, queries } = menuOf(spec, '', named);
-        // Without any query, some draws would be reads that ask nothing.
+        // Commands stand in for missing queries, since `drawn` must not return an empty read.
         const menu = {
           commands,
           queries: queries.length > 0 ? queries : commands,
@@ -154,7 +154,7 @@ export function userWorkload(
           if (f === EMPTY_READ.f) return;
           const input = inputFromJson(spec, f, json);
           const returned = outputFromJson(output);
-          // As with a request that was lost, there is nothing to learn.
+          // A call that timed out or was postponed is treated like a lost request.
           if (hadNoTime(returned)) return;
           if (!(returned instanceof Rejection)) calls.accepted(() => [input, returned]);
           client.learn?.(completed(f, input, returned));
@@ -164,7 +164,7 @@ export function userWorkload(
   };
 }
 
-/** What `learn` of a client gets. */
+/** Builds the argument for a client's `learn`. */
 export const completed = (f: string, input: unknown, returned: unknown): object =>
   returned instanceof Rejection
     ? { f, input, rejection: returned }
@@ -234,7 +234,7 @@ export function understands(operation: Operation | undefined, input: unknown): b
   return parsed?.ok === true && !dropsKeys(input, parsed.value);
 }
 
-/** Schemas drop the keys that they do not know, such as an option of a later version. */
+/** Whether a schema has stripped unknown keys, such as an option that a later version added. */
 function dropsKeys(input: unknown, parsed: unknown): boolean {
   const areAlike = Array.isArray(input)
     ? Array.isArray(parsed)

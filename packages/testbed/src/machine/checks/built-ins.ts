@@ -1,6 +1,6 @@
 /**
- * Prototype pollution. With the name `__proto__`, `(users[name] ??= {}).age = 3` gives every object
- * of the process an age. That would break the simulator, so it is undone at once.
+ * Detects prototype pollution. With the name `__proto__`, `(users[name] ??= {}).age = 3` gives
+ * every object of the process an age. That would break the simulator, so it is undone immediately.
  */
 import { stepOf } from '#simulator';
 
@@ -8,7 +8,7 @@ import { stepOf } from '#simulator';
 export const INHERITED = ['constructor', '__proto__', 'toString', 'valueOf', 'hasOwnProperty'];
 
 export class BuiltInChanged extends Error {
-  /** Such as `Object.prototype.age`. */
+  /** The changed property, such as `Object.prototype.age`. */
   readonly path: string;
 
   constructor(path: string) {
@@ -21,7 +21,10 @@ type Bag = Record<string, unknown>;
 
 const PROTOTYPE = Object.prototype as Bag;
 
-/** What inherited keys lead to, as it was at the construction: polyfills have run by then. */
+/**
+ * Remembers the built-in objects that inherited keys can reach. The baseline is taken at
+ * construction, when any polyfills have already run.
+ */
 export class BuiltIns {
   readonly #methods = INHERITED.filter((key) => key !== '__proto__').map((key) => ({
     key,
@@ -35,7 +38,7 @@ export class BuiltIns {
       object: method,
     })),
   ].map((one) => ({ ...one, keys: new Set(Object.keys(one.object)) }));
-  /** An assignment to one of these leaves it hidden from `for in`. */
+  /** These properties are compared by value, since `for in` misses them even when overwritten. */
   readonly #functions = this.#reached.slice(0, 2).flatMap(({ path, object }) =>
     Object.entries(Object.getOwnPropertyDescriptors(object))
       .filter(([, { writable }]) => writable)

@@ -1,11 +1,11 @@
-/** Calls the checks of a run, and knows what is running, so that an exception can be blamed. */
+/** Calls the checks of a run. It tracks which handler is running, to attribute exceptions to it. */
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
 import { locationOf, MachineFailure } from '#simulator';
 import { restored, type Step, stepText } from '../step.ts';
 import type { HookArguments, Hooks, MachineCheck, Thrown } from './hooks.ts';
 import { Watch } from './watch.ts';
 
-/** In one step. A timer that stays due runs far more often before the machine gives up. */
+/** At most this many timer runs per step are checked, since a stuck timer runs far more often. */
 const CHECKED_TIMER_RUNS = 1_000;
 
 const NO_SOURCE = {
@@ -17,15 +17,15 @@ const NO_SOURCE = {
   isRollback: false,
 };
 
-/** All methods throw MachineFailure at a finding. */
+/** All methods throw MachineFailure when a check fails. */
 export class Checker {
   readonly watch = new Watch();
-  /** The index in the log that a finding names. */
+  /** The log index to report in a finding. */
   index = 0;
   /** The timer that ran last in the current step, if any. */
   timer: string | null = null;
   readonly #checks: readonly MachineCheck[];
-  /** Null while a machine starts. */
+  /** The current step, or null while a machine is being created. */
   #step: Step | null = null;
   #timerRuns = 0;
 
@@ -40,7 +40,7 @@ export class Checker {
     }
   }
 
-  /** Says what runs next: a step, or with null `state()`. */
+  /** Declares which step runs next. Null stands for `state()`. */
   begin(step: Step | null, timer: string | null = null): void {
     this.#step = step;
     this.timer = timer;
@@ -48,7 +48,7 @@ export class Checker {
     this.watch.failedTimer = null;
   }
 
-  /** Runs code of the user, and blames what it throws on what has begun. */
+  /** Runs user code, and attributes any exception to the step given to `begin`. */
   guarded<T>(action: () => T, isEarlier = false): T {
     try {
       return action();
@@ -76,8 +76,9 @@ export class Checker {
   }
 
   /**
-   * The definition, with `checkState` after each accepted command and each run of a timer. A step
-   * can have several of these, and a later one could hide what an earlier one broke.
+   * Wraps a definition so that `checkState` runs after each accepted command and each run of a
+   * timer. One step can contain several of these, and a later one could repair what an earlier one
+   * broke.
    */
   withStateChecks(spec: Spec, access: 'copy' | 'in place'): Spec {
     const checkState = (state: object): void => this.checkState(spec, state, access);
@@ -101,7 +102,9 @@ export class Checker {
     return { ...spec, commands: new Map(commands), timers: new Map(timers) };
   }
 
-  /** Members do not run invariants, so one that sorts a list must get a copy. */
+  /**
+   * Invariants may mutate the state, as by sorting a list. Members never run them, hence `copy`.
+   */
   checkState({ invariants }: Spec, state: object, access: 'copy' | 'in place'): void {
     let given = access === 'copy' ? null : state;
     this.call('onState', {
@@ -124,7 +127,7 @@ export class Checker {
   readonly #running = (): string => stepText(this.#step, this.timer);
 }
 
-/** The machine's own errors say what is wrong, and their place is of no use. */
+/** Returns null for seedraft's own errors, whose source location would not help the user. */
 function userLocationOf(thrown: unknown): string | null {
   if (!(thrown instanceof Error)) return null;
   const frame = /^\s+at .*/m.exec(thrown.stack ?? '')?.[0] ?? '';

@@ -1,7 +1,6 @@
 /**
- * The checks of a machine of `defineMachine`: when each looks (hooks.ts), and what it says. Of two
- * checks with the same hook, the earlier in the list is asked first, and the first finding ends the
- * run.
+ * The checks for a machine made by `defineMachine`. Each implements hooks from hooks.ts, and words
+ * its own finding. Checks run in the order of this list, and the first finding ends the run.
  */
 import {
   AmbientAccess,
@@ -62,11 +61,11 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     },
   },
   {
-    // Module state makes any two outcomes differ, so it is ruled out before another cause is named.
+    // Module state can explain any mismatch, so it is ruled out before other causes are considered.
     id: 'MACHINE.module-state',
     onStart: sharedInitialState,
-    // A query that reads what commands wrote into the module agrees with itself when it is repeated
-    // at once, but not later.
+    // The previous step is repeated now, because a query that reads module state changes its answer
+    // only after other commands have run.
     beforeStep: (previous) => notRepeatable(previous, 1),
     afterStep(step) {
       if (mayChange(step) || !step.isChanged || step.change() !== null) return null;
@@ -242,7 +241,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     },
   },
   {
-    // It takes every mismatch that is left: the reference has restored a snapshot, the member not.
+    // This is the fallback for mismatches: unlike the member, the reference restored a snapshot.
     id: 'MACHINE.snapshot',
     onMismatch: ({ trial, difference }) =>
       differs(trial.operation(), difference, {
@@ -252,7 +251,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       }),
   },
   {
-    // It takes every exception that is left.
+    // This is the fallback for exceptions.
     id: 'MACHINE.exception',
     onThrow(given) {
       const { operation, deadlineOf, canReject, hasTables } = given;
@@ -328,7 +327,7 @@ function differsBetweenHosts(trial: Repeatable): MachineFinding | null {
   for (const host of others) {
     const difference = trial.repeat(host);
     if (difference === null) continue;
-    // Then it is module state, which shows when a member runs the same.
+    // If it also differs on the same host, the cause is module state, which another check reports.
     if (notRepeatable(trial, TOGGLE_REPETITIONS) !== null) return null;
     return differs(trial.operation(), difference, {
       sides: [`on a host with ${usual.name}`, `on one with ${host.name}`],
@@ -343,12 +342,12 @@ function mayChange({ trial, rejection }: Taken): boolean {
   return trial.kind !== 'query' && rejection === undefined;
 }
 
-/** So many results must look like a new state before a machine is taken for a reducer. */
+/** A machine is reported as a reducer once this many results have looked like a new state. */
 const RETURNED_STATES = 5;
-/** By run: such results so far. Null once a step has changed the state in place. */
+/** Counts those results for each run. The count is null once a step has mutated the state. */
 const returnedStates = new WeakMap<object, number | null>();
 
-/** A reducer breaks no other rule: its state stays the initial one. */
+/** A reducer needs its own check, since a state that never changes breaks no other rule. */
 function isReducer(step: Taken): boolean {
   const { run, state } = step;
   if (!step.isInitial) returnedStates.set(run, null);
@@ -373,7 +372,7 @@ function inheritedKeyAdvice(operation: string): string | undefined {
   return key && `Likely cause: every object, even {}, inherits the key "${key}". ${USE_A_MAP}`;
 }
 
-/** The finding that an operation, or the `at` that ran after it, did this. */
+/** Builds the finding "OPERATION `did`", or blames a timer's `at` if that threw afterwards. */
 function blamed({ operation, deadlineOf, location }: Thrown, did: string): MachineFinding {
   const problem =
     deadlineOf === null

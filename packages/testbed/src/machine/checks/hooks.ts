@@ -1,14 +1,14 @@
 /**
- * When the checks of a definition are called, and what they get. What takes time is a method, so a
- * check that finds nothing costs nearly nothing.
+ * The hooks through which checks observe a run, and their arguments. Expensive values are methods,
+ * so that a check which finds nothing costs almost nothing.
  */
 import type { Difference, Host, MachineCheckId, MachineFinding, Path } from '#simulator';
 
-/** The argument of each hook, in the order in which a step meets them. */
+/** The argument of each hook, in the order in which the hooks are called during a step. */
 export interface HookArguments {
   /** A member has created its machine. */
   onStart: Start;
-  /** The reference is about to take a step. This is its latest one of the same operation. */
+  /** The reference is about to take a step. The argument is its previous run of that operation. */
   beforeStep: Trial;
   /** The reference is in its initial state, or has run an accepted command or a timer. */
   onState: State;
@@ -43,9 +43,9 @@ export const RESULT = 'the result';
 export interface Repeatable {
   /** What ran last: `book({"seat":3})`, `the timer expire` or `state()`. */
   operation(): string;
-  /** Whether it used the time zone or the locale. */
+  /** Whether the operation used the time zone or the locale. */
   readonly usesHost: boolean;
-  /** Runs it again, and returns how the outcome differs from the first. */
+  /** Runs the operation again, and returns how the outcome differs from the first. */
   repeat(host?: Host): Difference | null;
   /** With tables: the advice for outcomes that differ, if the reference can find their cause. */
   cause?(): string | null;
@@ -74,13 +74,15 @@ export interface State {
   readonly invariants: readonly string[];
   /** Returns what an invariant returns for this state. */
   evaluate(invariant: string): unknown;
-  /** With tables: the rows at which an invariant has failed, unless the state shows them well. */
+  /**
+   * With tables: the rows that a failed invariant read last, or null if the state is clear enough.
+   */
   readLast?(invariant: string): { readonly text: string; readonly rows: readonly Path[] } | null;
 }
 
 export interface RuledStep {
   operation(): string;
-  /** Its result or rejection as text, or null for a timer. */
+  /** Returns the step's result or rejection as text, or null for a timer. */
   answer(): string | null;
   /** The names of the user's rules. */
   readonly rules: readonly string[];
@@ -90,11 +92,11 @@ export interface RuledStep {
 
 export interface Taken {
   readonly trial: Trial;
-  /** The same for all steps of a run: a key for what a check remembers. */
+  /** This object identifies the run, so that a check can keep data per run in a WeakMap. */
   readonly run: object;
   /** The command or query, even if a timer ran after it. */
   operation(): string;
-  /** The code, if it was rejected. */
+  /** The rejection code, if the step was rejected. */
   readonly rejection: string | undefined;
   result(): unknown;
   readonly state: object;
@@ -112,36 +114,38 @@ export interface Mismatch {
   readonly difference: Difference;
   /** The member runs the earlier version. */
   readonly isEarlier: boolean;
-  /** The reference began with the same entries as this member, but in another order. */
+  /** The reference's state had the same entries as the member's, but in a different order. */
   readonly isReordered: boolean;
-  /** The member ran the step first, and the reference then on the committed rows. */
+  /** With tables, the member runs a step first, and the reference repeats it on committed rows. */
   readonly hasTables: boolean;
 }
 
 export interface Rows {
   operation(): string;
-  /** The first of these rows whose entries in an index are not what its function returns. */
+  /**
+   * Returns the first written row whose index entries differ from what the index function returns.
+   */
   misindexed(): Misindexed | null;
   /** Another deployment of the same `version` has written rows before. */
   readonly isRedeployed: boolean;
 }
 
 export interface Misindexed extends Difference {
-  /** Such as `holds.end`. */
+  /** The name of the index, such as `holds.end`. */
   readonly index: string;
 }
 
 export interface EffectRun {
   readonly name: string;
-  /** Such as `the effect 3f2a91c0, charge({"seat":3})`. */
+  /** Describes the run, such as `the effect 3f2a91c0, charge({"seat":3})`. */
   operation(): string;
-  /** Why this version cannot run it, or cannot take its result. */
+  /** Why this version cannot run the effect or accept its result, or null if it can. */
   readonly misfit: string | null;
-  /** The earlier version has emitted it. */
+  /** Whether the earlier version emitted the effect. */
   readonly isOfEarlier: boolean;
-  /** If it reaches the outside once more: who has run it, and why it runs again. */
+  /** If an earlier run already reached the external system: who ran it, and why it runs again. */
   readonly repeat: string | null;
-  /** Its handler may see `key`, or is declared idempotent. */
+  /** Whether a repeat is acceptable: the handler may use `key`, or is declared idempotent. */
   readonly mayRepeat: boolean;
 }
 
@@ -150,18 +154,18 @@ export interface Thrown {
   readonly operation: string;
   /** The timer whose `at` threw after the operation, if the operation itself did not. */
   readonly deadlineOf: string | null;
-  /** It came from a command or a query, which could have returned a rejection. */
+  /** Whether a command or query threw, which could have returned a rejection instead. */
   readonly canReject: boolean;
   /** The place in the user's code: `machine.ts:7:3`. */
   readonly location: string | null;
-  /** The path of a value, if it is seedraft's error that this cannot be stored. */
+  /** If an UnstorableError was thrown, the path of the offending value. */
   readonly unstorable: string | null;
-  /** It is seedraft's error that a snapshot cannot be opened. */
+  /** Whether a SnapshotError was thrown, which means that a snapshot cannot be opened. */
   readonly isUnreadable: boolean;
   readonly hasTables: boolean;
-  /** With tables: the message of the limit that it has exceeded, if that is what was thrown. */
+  /** With tables: the message of the exceeded limit, if that is what was thrown. */
   readonly limit: string | null;
-  /** With tables: it came from the dry run, or from the migration of a row. */
+  /** With tables: whether the dry run or the migration of a row threw. */
   readonly isMigration: boolean;
   /** With tables: the earlier version has thrown, on rows that the current one has written. */
   readonly isRollback: boolean;

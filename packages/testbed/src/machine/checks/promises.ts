@@ -23,7 +23,7 @@ export function noticingPromises<T>(run: () => T, onPromise?: () => void): T {
   }
 }
 
-/** Setting the hook costs more than most handlers, and a simulation runs thousands in a row. */
+/** The hook stays until the next microtask, since installing it costs more than most handlers. */
 function hookUntilIdle(): void {
   isHooked = true;
   const unhook = promiseHooks.onInit((promise) => void created?.push(promise));

@@ -1,6 +1,6 @@
 /**
- * Watches every function of a definition while it runs: what it takes from its host, whether it
- * changes built-in objects, and whether it takes the cluster time for a date.
+ * Observes every function of a definition while it runs, to detect whether it depends on the host,
+ * changes built-in objects, or mistakes the cluster time for a date.
  */
 import type { Operation, Schema, Spec } from '#machine';
 import {
@@ -24,15 +24,15 @@ const NO_PROMISE =
 const blockingText = (handler: string, called: string): string =>
   `${handler} calls ${called}, which blocks. A member answers nobody meanwhile, and ends a handler at its time limit. Do that work before the call, or in an effect`;
 
-/** So many Dates just after the cluster time are no coincidence of drawn numbers. */
+/** The warning needs this many distinct Dates, since a few could come from random inputs. */
 const DATES_OF_TIME = 5;
-/** Deadlines in the years 2000 to 2100. A larger one may stand for never. */
+/** A deadline in the years 2000 to 2100 is taken to be a date. A later one may mean "never". */
 const CALENDAR = [Date.UTC(2000, 0), Date.UTC(2100, 0)] as const;
 
 export class Watch extends HostUses {
   /** The timer whose `at` has thrown, or has returned no time. */
   failedTimer: string | null = null;
-  /** The calls of password hashes and of other programs, which take milliseconds each. */
+  /** Counts slow calls, such as password hashing and child processes. */
   slowCalls = 0;
   /** The cluster time that the running handler was given. */
   #time = Infinity;
@@ -40,7 +40,9 @@ export class Watch extends HostUses {
   readonly #builtIns = new BuiltIns();
   readonly #dates = new Map<string, Set<number>>();
 
-  /** For trials at times that no cluster reaches, from which no warning must come. */
+  /**
+   * Suppresses warnings about the host and dates, as for probes at times that no cluster reaches.
+   */
   quietly<T>(action: () => T): T {
     this.#isQuiet = true;
     try {
@@ -50,7 +52,9 @@ export class Watch extends HostUses {
     }
   }
 
-  /** For code that may use its host: an invariant, or any function of a definition with tables. */
+  /**
+   * Runs code that may depend on the host: an invariant, or any function of a machine with tables.
+   */
   anywhere<T>(handler: string, run: () => T): T {
     return this.quietly(() => this.#handle(handler, Infinity, run));
   }
@@ -128,12 +132,14 @@ export class Watch extends HostUses {
       );
     } finally {
       this.#time = Infinity;
-      // Whatever else went wrong, this is the cause.
+      // If this throws, it replaces any other exception, since the pollution is the likely cause.
       this.#builtIns.restore();
     }
   }
 
-  /** A handler runs whose source names a blocking function of a library, which has no trap. */
+  /**
+   * Reports a blocking library function that cannot be intercepted, but is in a handler's source.
+   */
   noteBlocking(handler: string, called: string): void {
     this.slowCalls += 1;
     this.warn(`${handler} ${called}`, () => blockingText(handler, called));
@@ -141,7 +147,7 @@ export class Watch extends HostUses {
 
   #heardBlocking(use: HostUse): void {
     const [{ called }, { handler }] = [use, current];
-    // Node reads files for source maps and lazy modules, so their number differs between runs.
+    // File calls are not counted: Node's own, for source maps and lazy modules, vary between runs.
     if (!called.startsWith('fs.')) this.slowCalls += 1;
     this.warn(`${handler} ${called}`, () =>
       isFromNode(callerOf(use)) ? null : blockingText(handler!, called),

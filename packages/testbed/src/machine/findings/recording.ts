@@ -1,11 +1,11 @@
-/** The recording of steps without a cluster, from which `explain` and the report page work. */
+/** Builds the recording of a run without a cluster, for `explain` and the report page. */
 import type { Diagnosis, Plan, Recording, RunResult, StateComparison } from 'seedraft/sim';
 import { FIRST_DATE, headerOf, type MachineFailure } from '#simulator';
 import { kindOfFailure, needsRepeats, type Replayed } from './replay.ts';
 import { testBody } from './test-source.ts';
 import { describeStep, originOfCallers, transcriptLines } from './transcript.ts';
 
-/** Event 0 is the start, so each step has its own number. A search that has passed has no steps. */
+/** Event 0 is the initial state, so event n is step n. A search that passed records no steps. */
 export function recordingOf(plan: Plan, result: RunResult, replayed: Replayed | null): Recording {
   const taken = replayed?.taken ?? [];
   const calls = taken.map(describeStep);
@@ -41,7 +41,7 @@ function diagnosisOf(
   const { problem, state, advice, invariant, rule, operation } = failure.finding;
   const { taken, runner } = replayed;
   const name = invariant ?? rule ?? `${operation.replace(/\(.*/s, '')} keeps ${failure.check}`;
-  // The steps show every row, except for the initial ones.
+  // The state is printed only if there are no steps, since steps already show their rows.
   const details = [calls.length === 0 && state && `State: ${state}`, advice].filter(
     (line) => typeof line === 'string',
   );

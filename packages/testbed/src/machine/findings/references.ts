@@ -7,21 +7,21 @@ import { type Leaf, stemOf } from '../search/leaves.ts';
 import { mapStep, type Product, productsOf } from '../search/products.ts';
 
 export interface Reference {
-  /** The position of the step that has made the value, and its label there. */
+  /** The position of the step that produced the value, and the value's label within that step. */
   readonly step: number;
   readonly label: string;
 }
 
 export type LinkedStep = Step & {
   readonly position: number;
-  /** By `placeOf` a value. */
+  /** The origin of each value that the step uses, keyed by `placeOf`. */
   readonly references: ReadonlyMap<string, Reference>;
 };
 
 export const placeOf = (leaf: Leaf, field: string): string =>
   `${field} ${typeof leaf} ${leaf.valueOf()}`;
 
-/** `lookups` holds the names that each step has read. */
+/** Links each step to the origins of its ids. `lookups` holds the row names that each step read. */
 export function linked(
   taken: readonly Taken[],
   lookups: readonly ReadonlySet<string>[],
@@ -44,7 +44,7 @@ export function linked(
   });
 }
 
-/** Several counters make the same numbers, so the rows that were read and the names decide. */
+/** Different counters produce equal numbers, so this prefers rows that were read, then names. */
 function originOfNumber<Made extends Product>(
   all: readonly Made[],
   field: string,

@@ -5,7 +5,7 @@ import type { Session } from '../runner/session.ts';
 import { hasUpgrade, type Step, type Taken } from '../runner/steps.ts';
 
 export interface Replayed {
-  /** If there is a failure, the last of these has met it, unless the initial state has. */
+  /** On a failure, the last step is the one that failed. The list is empty if the start failed. */
   readonly taken: readonly Taken[];
   readonly failure: MachineFailure | null;
   readonly runner: Runner;
@@ -40,16 +40,19 @@ export function replay<Given extends Step>(
   }
 }
 
-/** A failure on the earlier version needs an upgrade after it, to begin on that version again. */
+/**
+ * A replay starts on the earlier version only if its steps contain an upgrade. So one is appended
+ * if the failure came before the upgrade.
+ */
 export const trailingUpgrade = ({ taken, startsEarlier }: Replayed): { upgrade: true }[] =>
   startsEarlier && !hasUpgrade(taken.map(({ step }) => step)) ? [{ upgrade: true }] : [];
 
-/** Equal for failures that most likely come from one mistake. */
+/** Returns a key that is equal for failures that most likely have the same cause. */
 export function kindOfFailure({ check, finding }: MachineFailure): string {
   const { invariant, rule, location, effect, operation } = finding;
   return `${check} ${invariant ?? rule ?? location ?? effect ?? operation.replace(/\(.*/s, '')}`;
 }
 
-/** These show only when a handler runs twice, which a unit test does not do. */
+/** These failures appear only when a handler runs twice, which a unit test does not do. */
 export const needsRepeats = ({ check }: MachineFailure): boolean =>
   ['MACHINE.module-state', 'MACHINE.transaction', 'MACHINE.index'].includes(check);

@@ -13,9 +13,9 @@ import { isValidInput } from '../workload.ts';
 import { type LinkedStep, linked, placeOf } from './references.ts';
 import { kindOfFailure, needsRepeats, type Replayed, replay, trailingUpgrade } from './replay.ts';
 
-/** In operations, like that of a search. */
+/** The budget for shrinking is counted in operations, like that of a search. */
 const BUDGET = 20_000;
-/** Pairs and values are tried only in sequences up to this length. */
+/** Only sequences up to this length have pairs of steps removed and their values simplified. */
 const SHORT = 40;
 const MAX_DISTANCE = 4;
 const LETTERS = [...'abcdefghijklmnopqrstuvwxyz'];
@@ -26,8 +26,9 @@ export function shrinkSteps(
   steps: readonly Step[],
   failure: MachineFailure,
 ): readonly Step[] {
-  // Invariants are first checked only after the last step, which is much quicker. That misses a
-  // state that a timer repairs, and one that the earlier version is to blame for.
+  // The first attempt checks invariants only after the last step, which is much faster. It misses a
+  // violation that a timer repairs or that the earlier version causes, so the second checks all
+  // steps.
   for (const invariants of [false, true]) {
     const session = new Session(application);
     const shrunk = new Shrinker(session, steps, failure, invariants).run();
@@ -78,13 +79,16 @@ class Shrinker {
       this.#simplify();
       ddmin(this.#linked(), fails);
     }
-    // With the default seeds, the printed test needs to set none.
+    // If the steps also fail with the default seeds, the printed test does not have to set any.
     this.#limit = Infinity;
     fails(this.#linked().map((step) => ({ ...step, seed: undefined })));
     return this.#best;
   }
 
-  /** A burst interleaves needless steps with needed ones, so that no chunk of it can be removed. */
+  /**
+   * Tries to remove all steps of one operation together. A burst interleaves irrelevant steps with
+   * necessary ones, so `ddmin` finds no contiguous chunk to remove.
+   */
   #removeOperations(): void {
     const kindOf = (step: Step): string =>
       'f' in step ? `f ${step.f}` : 'wait' in step ? 'wait' : 'other';
@@ -97,7 +101,7 @@ class Shrinker {
     }
   }
 
-  /** Gives all calls of an operation the input of its middle one, so that they print as a loop. */
+  /** Gives all calls of an operation the input of the middle call, so that they print as a loop. */
   #makeUniform(): void {
     if (this.#session.application.workload !== undefined) return;
     for (const f of new Set(this.#best.flatMap((step) => ('f' in step ? step.f : [])))) {
@@ -114,7 +118,7 @@ class Shrinker {
     }
   }
 
-  /** Some steps can only go together, as a lock and its release do. */
+  /** Some steps can only be removed together, such as a lock and its release. */
   #removePair(): void {
     const steps = this.#linked();
     for (let distance = 1; distance <= MAX_DISTANCE; distance += 1) {
@@ -123,7 +127,9 @@ class Shrinker {
     }
   }
 
-  /** Inputs from a workload or from examples stay, since the user may have ruled others out. */
+  /**
+   * Inputs from a workload or examples are not simplified, since the user may have excluded others.
+   */
   #simplify(): void {
     const { workload, spec } = this.#session.application;
     const isFree = (step: Step): boolean =>
@@ -174,7 +180,7 @@ class Shrinker {
   /** If these steps fail in the same way, they become the best ones. */
   #fails(steps: readonly LinkedStep[]): boolean {
     if (this.#session.cost >= this.#limit) return false;
-    // It makes no difference which of a hundred equal calls is removed.
+    // Equal candidates are tried once: removing any of a hundred equal calls gives the same list.
     const text =
       steps.length > SHORT && this.#limit < Infinity
         ? steps.map((step) => this.#textOf(step)).join()
@@ -238,7 +244,7 @@ class Shrinker {
     try {
       const replayed = play();
       if (replayed.failure === null || kindOfFailure(replayed.failure) !== this.#kind) return false;
-      // A call that has lost its rows is rejected, and is dropped at once.
+      // Calls that wrote nothing, as when their rows are gone, are dropped without another replay.
       const isNeeded = (one: Taken): boolean =>
         !('f' in one.step) ||
         hasWritten(one) ||
@@ -260,7 +266,7 @@ class Shrinker {
 function simplerSteps(step: LinkedStep, all: readonly Step[]): LinkedStep[] {
   if ('wait' in step) return step.wait > 0 ? [{ ...step, wait: 0, afterTimer: true }] : [];
   if (!('f' in step)) return [];
-  // A caller who takes no further part is noise, as that of a sign-up is.
+  // A caller that appears in no other step, as in a sign-up, is probably irrelevant.
   const isAlone = all.every(
     (other) => other === step || !('f' in other && isSame(other.caller, step.caller)),
   );

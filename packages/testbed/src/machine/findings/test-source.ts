@@ -7,7 +7,10 @@ import type { Replayed } from './replay.ts';
 import { repetitionAt } from './transcript.ts';
 
 const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;
-/** A text of this length that a call has made is referred to, so the test survives new ids. */
+/**
+ * A generated string of at least this length is treated as an id. The test reads it from the
+ * earlier result instead of quoting it, so that it still works when ids change.
+ */
 const MIN_ID = 8;
 const MAX_DEPTH = 3;
 
@@ -16,7 +19,7 @@ interface Result {
   isUsed: boolean;
 }
 
-/** Only printable ASCII stays as it is, so that no terminal or CI runner can misread the text. */
+/** Escapes all but printable ASCII, and `::` and `##`, which CI runners read as commands. */
 export function quoted(text: string): string {
   const escaped = (character: string): string =>
     /['\\]/.test(character)
@@ -27,7 +30,7 @@ export function quoted(text: string): string {
 
 const member = (name: string): string => (IDENTIFIER.test(name) ? `.${name}` : `[${quoted(name)}]`);
 
-/** `refer` may return an expression for a text. */
+/** Returns a value as JavaScript source. `refer` may replace a string with an expression. */
 function sourceOf(root: unknown, refer: (text: string) => string | undefined): string {
   const list = (items: Iterable<unknown>): string => `[${Array.from(items, source).join(', ')}]`;
   const keyOf = (key: string): string =>
@@ -52,7 +55,7 @@ function sourceOf(root: unknown, refer: (text: string) => string | undefined): s
 /** The test expects the config or the definition in the variable `config`. */
 export function testBody({ taken, startsEarlier, runner }: Replayed): string[] {
   const ids = new Map<string, { readonly result: Result; readonly path: string }>();
-  // A fix may make a call return null, so most paths are optional.
+  // Most paths use optional chaining, since a fix may make the earlier call return null.
   const source = (value: unknown, mayBeMissing = true): string =>
     sourceOf(value, (text) => {
       const id = ids.get(text);

@@ -11,7 +11,7 @@ import { showCall, showReturned, showSender } from '../view.ts';
 
 const MAX_ROWS = { report: 30, terminal: 4 };
 const MAX_VALUE = 160;
-/** A longer series of the same operations is shown by its ends. */
+/** If operations repeat more often than this, only the first and last rounds are shown. */
 const MAX_REPEATS = 4;
 const MAX_UNFOLDED_STEPS = 24;
 const MAX_PERIOD = 6;
@@ -129,7 +129,7 @@ function rowText({ path, values: [before, after] }: StateComparison['rows'][numb
   return before === NOTHING ? `${path} = ${after}` : `${path}: ${before} -> ${after}`;
 }
 
-/** The items from `at` that repeat at least `minRounds` times, or else that one item once. */
+/** Finds a block at `at` that repeats at least `minRounds` times. Otherwise both numbers are 1. */
 export function repetitionAt(
   items: readonly string[],
   at: number,
@@ -144,7 +144,10 @@ export function repetitionAt(
   return { period: 1, rounds: 1 };
 }
 
-/** A finding is a false alarm if no token can stand for its callers, which only the user knows. */
+/**
+ * Explains where the callers of a finding come from. The finding is a false alarm if no real token
+ * can produce them, which only the user can judge.
+ */
 export function originOfCallers(
   { config, spec }: TableApplication,
   taken: readonly Taken[],

@@ -15,34 +15,35 @@ export interface Domain {
 }
 
 export interface Sources {
-  /** Replaces a value that was drawn from a pool. Enums and examples are never replaced. */
+  /** May replace a value that was drawn from a pool. Enums and examples are never replaced. */
   readonly choose?: (dice: Dice, domain: Domain, drawn: unknown) => unknown;
-  /** Returns values that the machine knows, and that belong together. */
+  /** Returns related values from the machine's state or its recent calls. */
   readonly row?: (field: string, below: Below) => readonly Known[];
-  /** Makes known values the usual ones. */
+  /** If set, most values are taken from `row` instead of the pools. */
   readonly prefersKnown?: boolean;
-  /** Any known number may be tried, since only an accepted input is sent. */
+  /** If set, known numbers of any size are used, since each input is tried before it is sent. */
   readonly isSearch?: boolean;
 }
 
 /**
- * Of a hundred rolls: the first four of a pool, known values, odd ones, and the rest of the pool.
+ * These thresholds divide a roll from 0 to 99. In rising order it selects: one of the first four
+ * values of a pool, a known value, an odd value, and one of the pool's other values.
  */
 const KNOWN_FROM = 50;
 const ODD_FROM = 70;
 const RARE_FROM = 76;
 const EDGE_FROM = 88;
 
-/** The optional keys and the lists that one input may fill in its depth. This ends recursion. */
+/** An input fills at most this many deeply nested optional keys and lists, which ends recursion. */
 const DEEP_PARTS = 32;
-/** An input fills one deep part in so many. The sparse ones reach the end of a wide schema. */
+/** Each input fills one in N deep parts. A large N saves budget for the end of a wide schema. */
 const DEEP_ODDS = [2, 2, 6, 40];
 
 /** One draw decides most values, and 0 gives the simplest, so that fast-check can shrink them. */
 export class Dice {
   /** The key whose value is being drawn. */
   field = '';
-  /** While above 0, values nest until they have reached this depth. */
+  /** The target depth of a dive, which generates a deeply nested value. It is 0 outside a dive. */
   dive = 0;
   /** The depth that a dive has added. */
   dived = 0;
@@ -61,7 +62,7 @@ export class Dice {
     this.below = (limit) => draw.integer(0, limit - 1);
   }
 
-  /** Mostly one of the first four. Sometimes a known value of the type, or one of the odd ones. */
+  /** Usually picks one of the pool's first four values, and sometimes a known, odd or rare one. */
   from<T>(pool: readonly T[], type?: string, odd: readonly T[] = []): T {
     const roll = this.below(100);
     const first = this.#sources.prefersKnown ? 5 : KNOWN_FROM;
@@ -97,7 +98,7 @@ export class Dice {
   #known(type: string): unknown {
     const { row, isSearch = false } = this.#sources;
     if (row === undefined) return undefined;
-    // Some inputs name two rows, as a transfer does.
+    // A new row is sometimes picked, since an input such as a transfer refers to two rows.
     if (this.#row === null || this.below(4) === 3) this.#row = row(this.field, this.below);
     return knownFor(this.#row, { type, field: this.field, mayBeLarge: isSearch }, this.below);
   }

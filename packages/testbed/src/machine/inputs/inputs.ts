@@ -16,14 +16,14 @@ import { type ZodSchema, zodGenerator } from './zod.ts';
 
 export type Inputs = (draw: Draw, sources?: Sources) => unknown;
 
-/** Attempts at the start, to see whether the schema can be drawn, and later for each input. */
+/** The number of attempts to generate a valid value: initially, and later for each input. */
 const FIRST_ATTEMPTS = 300;
 const ATTEMPTS = 20;
-/** One input in this many nests deeply, if its schema allows that; up to what a member accepts. */
+/** One input in this many is deeply nested, if its schema allows it, within a member's limit. */
 const DIVE_EVERY = 100;
 const DIVES = [40, 40, 120, 250, 480];
 
-/** Throws UsageError if there are none. `path` names the operation: `commands.book`. */
+/** Throws UsageError if no valid input is found. `path` names the operation: `commands.book`. */
 export function inputsOf(
   path: string,
   { input: schema, examples }: Pick<Operation, 'input' | 'examples'>,
@@ -76,7 +76,7 @@ function generatorFor(path: string, schema: Schema): Generate {
   const { jsonSchema } = (schema as unknown as ZodSchema)['~standard'];
   try {
     if ('_zod' in schema) return zodGenerator(schema as unknown as ZodSchema);
-    // Valibot would throw for a step such as trim(). What is drawn is validated anyway.
+    // Valibot would otherwise throw for an action such as trim(). All values are validated later.
     const libraryOptions = { errorMode: 'ignore' };
     const json = jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
     if (json !== undefined) return generatorOf(json as JsonSchema);

@@ -40,14 +40,14 @@ export interface JsonSchema extends NumberConstraints, StringConstraints {
   readonly minItems?: number | undefined;
   readonly maxItems?: number | undefined;
   readonly uniqueItems?: boolean;
-  /** Our own keyword, for a type that JSON lacks: the position of its generator. */
+  /** This non-standard keyword marks a type that JSON lacks. It is an index into `generators`. */
   readonly generator?: number;
 }
 
-/** This attempt leads to no value. */
+/** This is thrown when an attempt cannot produce a value. */
 export class DeadEnd extends Error {}
 
-/** From this depth, lists are short, and only some of them and of the optional keys are filled. */
+/** From this depth on, lists are short, and only some lists and optional keys are filled. */
 const SHALLOW = 4;
 const MAX_DEPTH = 32;
 
@@ -141,7 +141,7 @@ function oneAmong(options: readonly Generate[]): Generate {
   return (dice, depth) => {
     const first = dice.below(options.length);
     let value = options[first]!(dice, depth);
-    // A dive looks for an option that nests.
+    // During a dive, further options are tried until one reaches the target depth.
     for (let next = 1; dice.dive > 0 && next < options.length; next += 1) {
       value = options[(first + next) % options.length]!(dice, depth);
     }
@@ -149,7 +149,7 @@ function oneAmong(options: readonly Generate[]): Generate {
   };
 }
 
-/** Lists of a drawn length. `at` gives the generator of each position. */
+/** Generates lists of random length. `at` returns the generator for each position. */
 export function listOf(
   at: (position: number) => Generate,
   { minItems = 0, maxItems = Infinity }: Pick<JsonSchema, 'minItems' | 'maxItems'>,

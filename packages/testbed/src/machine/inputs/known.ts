@@ -12,17 +12,17 @@ export interface Known {
   readonly field: string | null;
 }
 
-/** Longer texts, and larger numbers than ids, would grow with each use. */
+/** Longer strings and larger amounts are not reused, since they could grow with each reuse. */
 const MAX_TEXT = 100;
 const MAX_AMOUNT = 10_000;
-/** An object with more keys is a table. */
+/** An object with more keys than this is treated as a map, not as a record with fields. */
 const MAX_FIELDS = 24;
 const MAX_STEPS = 8;
 const STEM = 4;
 
 /**
- * Walks from `root` to a random place, and collects the values on the way. It mostly takes a way
- * that is named like `field`: `holds` for `holdId`.
+ * Walks from `root` along a random path, and collects the values that it passes. It prefers a
+ * property whose name resembles `field`, such as `holds` for `holdId`.
  */
 export function rowOf(root: unknown, field: string, below: Below): Known[] {
   const stem = field.slice(0, STEM).toLowerCase();
@@ -49,8 +49,8 @@ export function rowOf(root: unknown, field: string, below: Below): Known[] {
 }
 
 /**
- * An object may be a record with fields or a table with keys, so it counts as both. Only the root
- * has a stem.
+ * Collects an object's values and keys, since it may be a record or a map, and returns a random
+ * child. `stem` is the name prefix to prefer, and is null below the root.
  */
 function enter(
   object: Record<string, unknown>,
@@ -77,7 +77,7 @@ function enter(
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** Half of the time one of the last, which are the newest, and so most likely still open. */
+/** Half of the picks are among the last entries, which are the newest and most likely active. */
 function position(size: number, below: Below): number {
   if (size === 0) return 0;
   return below(2) === 0 ? below(size) : size - 1 - below(Math.min(size, 4));
@@ -91,7 +91,7 @@ function pick<T>(all: Iterable<T>, size: number, below: Below): T | undefined {
 
 const IS_ID = /(^|_)id$|I[dD]$/;
 
-/** A value of the row for a field: mostly one of the same name, or else mostly a key. */
+/** Picks a value of the row for a field. It prefers a field of the same name, and then a key. */
 export function knownFor(
   row: readonly Known[],
   { type, field, mayBeLarge }: { type: string; field: string; mayBeLarge: boolean },

@@ -68,7 +68,7 @@ class Parser {
     const most = isExact ? least : sign === '?' ? 1 : Number(to || Infinity);
     return (below, extra) => {
       const length = least + below(Math.min(most - least, extra) + 1);
-      // Nested repetitions would multiply.
+      // Inner repetitions are kept short, since the lengths of nested ones multiply.
       return Array.from({ length }, () => part(below, Math.min(extra, 2))).join('');
     };
   }

@@ -1,7 +1,7 @@
 /**
- * The few numbers, strings and dates from which inputs are drawn, so that operations collide. The
- * first four of a pool are drawn most, and edge cases follow. Fields with equal constraints have
- * equal pools, so `cancel` meets the seats of `book`.
+ * Inputs are drawn from small pools of numbers, strings and dates, so that operations collide. The
+ * first four values of a pool are drawn most often, and edge cases follow them. Fields with equal
+ * constraints have equal pools, so `cancel` is called with the same seats as `book`.
  */
 
 import { INHERITED } from '../checks/built-ins.ts';
@@ -40,7 +40,7 @@ export function fixedRandom(seed = 1): Below {
   };
 }
 
-/** Libraries give every integer the bounds of a safe one, which the user has not chosen. */
+/** Tells the user's bounds from the safe-integer bounds that libraries add to every integer. */
 const isChosen = (n: number): boolean => Math.abs(n) < Number.MAX_SAFE_INTEGER / 4;
 
 export function numberDomain(constraints: NumberConstraints, isInteger: boolean): Domain {
@@ -61,7 +61,7 @@ export function numberPool(constraints: NumberConstraints, isInteger: boolean): 
   const step = multipleOf ?? 1;
   const { fits } = numberDomain(constraints, false);
 
-  // Everything below is counted in steps.
+  // The numbers below are in multiples of `step`.
   const low = Math.max(Math.ceil(minimum / step), Math.floor(above / step) + 1);
   const high = Math.min(Math.floor(maximum / step), Math.ceil(under / step) - 1);
   const first = Math.max(low, Math.min(1, high - 2));
@@ -79,8 +79,8 @@ export function numberPool(constraints: NumberConstraints, isInteger: boolean): 
 }
 
 /**
- * Dates as callers send them: an afternoon, the last moment of a year, a leap day, the end of a
- * long month, the past, and the time after 32 bits of seconds. None is near the cluster time.
+ * Realistic dates: an afternoon, the last moment of a year, a leap day, the end of a long month, a
+ * past date, and the overflow of 32-bit Unix time. None is near the cluster time.
  */
 const CALENDAR = [
   '2030-06-15T13:45:30.123Z',
@@ -103,7 +103,7 @@ export function datePool(least = -Infinity, most = Infinity): Date[] {
 const isoTime = (n: number): string =>
   CALENDAR[n - 4] ?? new Date(Date.UTC(2030, 0, 1 + n, n)).toISOString();
 
-/** What a form in a browser sends. Each member would read it in its own time zone. */
+/** Browser forms send times without a zone, which each member would parse in its own time zone. */
 export const LOCAL_TIMES = ['2030-01-01T09:00', '2030-01-01T09:00:00'];
 
 const FORMATS: ReadonlyMap<string, (n: number) => string> = new Map([
@@ -135,13 +135,13 @@ function filterFor(constraints: StringConstraints): (all: readonly string[]) => 
   return (all) => [...new Set(all)].filter(fits);
 }
 
-/** Longer than the usual limits at which texts are cut. */
+/** This length exceeds the usual limits at which applications truncate text. */
 const LONG_TEXT = 300;
 
 /**
- * Strings that break real handlers: keys that every object inherits, emoji that a cut at any
- * position splits in one of two texts, half an emoji, and letters whose order depends on the
- * locale.
+ * Returns strings that tend to break handlers: keys that every object inherits, a lone surrogate,
+ * letters whose order depends on the locale, and two runs of emoji. The runs are offset by one code
+ * unit, so truncating at any position splits an emoji in one of them.
  */
 export function oddStrings(constraints: StringConstraints): string[] {
   const { maxLength = Infinity, format } = constraints;
@@ -152,7 +152,7 @@ export function oddStrings(constraints: StringConstraints): string[] {
     (start) => start + '😀'.repeat(Math.max(0, length - start.length) >> 1),
   );
   const fitting = filterFor(constraints);
-  // The first two are the most harmful, so they count twice.
+  // The first two keys are the most harmful, so they are listed twice.
   return fitting(INHERITED.slice(0, 2)).concat(
     fitting([...INHERITED, ...emoji, '\ud83d', '\ufeffa', 'ä', 'I']),
   );

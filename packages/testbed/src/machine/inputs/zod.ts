@@ -27,7 +27,7 @@ interface Check {
   readonly size?: number;
 }
 
-/** For `z.instanceof` and `z.custom`, whose own check picks what fits. */
+/** The candidates for `z.instanceof` and `z.custom`. Validation discards those that do not fit. */
 const INSTANCES = [
   ...[[1], [2, 3], [], [0, 255]].map((bytes) => Uint8Array.from(bytes)),
   ...[Float64Array, Float32Array, Int32Array, Uint32Array, Int16Array, Uint16Array, Int8Array].map(
@@ -90,7 +90,7 @@ function richGenerator(definition: Definition): Generate | null {
         coerce ? LOCAL_TIMES : [],
       );
     case 'bigint': {
-      // The bounds may be too large for a number.
+      // The bounds are also added as bigints, since a number may not hold them exactly.
       const bounds = [find('greater_than'), find('less_than')].flatMap((one) => one?.value ?? []);
       const small = numberPool({ minimum, maximum }, true).map(BigInt);
       return fromPool([...new Set([...small.slice(0, 2), ...bounds, ...small])], {
@@ -112,7 +112,7 @@ function richGenerator(definition: Definition): Generate | null {
   }
 }
 
-/** A schema may contain itself. */
+/** The generator is built on first use, since a schema may be recursive. */
 function lazily(schema: ZodSchema): Generate {
   let generate: Generate | undefined;
   return (dice, depth) => {

@@ -4,7 +4,7 @@ import { NO_DATE, type Watch } from '../checks/watch.ts';
 import { comparesTimeWithDate, hasDate } from '../look-ahead.ts';
 import type { MemberState } from '../progress.ts';
 
-/** A probe copies the state three times, so only these calls of an operation get one. */
+/** Only the calls with these ordinals are probed, since a probe copies the state three times. */
 const PROBED_CALLS = new Set([1, 2, 3, 4, 6, 8, 12, 16, 24, 32]);
 
 export class DateProbe {

@@ -43,7 +43,7 @@ export interface Shared {
   readonly reference: Reference;
   readonly progress: Progress;
   readonly dates: DateProbe;
-  /** Null if every step is checked. */
+  /** This is null if every step is checked. */
   readonly sampled: { readonly sampler: Sampler; readonly sampling: Sampling } | null;
 }
 
@@ -61,8 +61,8 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   readonly machineInfo: MachineInfo;
   readonly definedMachine: Definition;
   /**
-   * Of `#current`, so that members of both versions can be compared. A failed step leaves it. Null
-   * after a step that was not checked; a converted copy is then outdated too.
+   * The digest of `#current`, so that members of both versions can be compared. A failed step does
+   * not update it. It is null after an unchecked step, and a converted copy is then stale too.
    */
   #digest: Digest | null = null;
 
@@ -90,8 +90,9 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
   }
 
   /**
-   * What the replica's guards ask of a definition, with `apply` leading through the checks. Timers
-   * always behave as in a new cluster, since the reference and the model have no level.
+   * Returns the interface that the replica's guards use, with `apply` routed through the checks.
+   * Timers always behave as in a new cluster, since the reference and the model have no feature
+   * level.
    */
   #forGuards(): Definition {
     const real = this.#machine.definedMachine;
@@ -99,7 +100,7 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
       ...real,
       setLevel: () => {},
       validate: (command) => {
-        // Clients send new commands once all members are upgraded, also those that are down.
+        // No voter lacks a command: clients send new ones only once every member is upgraded.
         const validation = this.#shared.checker.guarded(() => real.validate(command, () => null));
         // The version of Node must not enter the log of a run.
         return typeof validation === 'string' ? true : validation;
@@ -231,8 +232,9 @@ export class MemberMachine implements StateMachine, SampledMachine, FarDeadlines
 }
 
 /**
- * With sampled checks, it applies the whole log at the end. It leaves out the commands that members
- * rejected, so its state differs if one changed theirs.
+ * With sampled checks, this machine applies the whole log at the end of the run. It skips the
+ * commands that members rejected, so its state differs if a rejected command changed a member's
+ * state.
  */
 export class ReplayingMachine extends MemberMachine {
   readonly #rejections: Sampler['rejections'];

@@ -1,9 +1,10 @@
 /**
- * The reference of a run: the current version of the machine, which restores a member's snapshot
- * and takes each step before the member does. What is wrong with a step in itself shows here, at
- * once. What depends on anything but the state shows when the member then gets another outcome.
+ * The reference is an extra instance of the machine's current version. Before a member takes a
+ * step, the reference restores that member's snapshot and takes the same step. A bug in the step
+ * itself appears here immediately. A dependence on anything but the state appears when the member
+ * then gets a different outcome.
  *
- * It judges nothing: it tells the checks (../checks/checks.ts) what happened.
+ * The reference makes no verdicts. It reports what happened to the checks in ../checks/checks.ts.
  */
 import type { Digest } from 'seedraft/codec';
 import { DefinedMachine, decodeAnswer, digestOfState, type Spec } from '#machine';
@@ -23,9 +24,9 @@ import {
 
 /** A member before a step. */
 export interface Before {
-  /** Holds its state in the current version. */
+  /** This machine holds the member's state, converted to the current version. */
   readonly machine: DefinedMachine;
-  /** The digest of its last outcome. */
+  /** The digest of the member's last outcome. */
   readonly digest: Digest;
   readonly isEarlier: boolean;
 }
@@ -44,31 +45,31 @@ interface KeptTrial extends Trial {
   readonly timer: string | null;
 }
 
-/** Trials are kept for the other members, which mostly take the same step soon. */
+/** Trials are cached for the other members, which usually take the same step soon afterwards. */
 const KEPT_TRIALS = 128;
 
 /**
- * What `state()` returned in the first run of this thread. An object that it shares would otherwise
- * begin later runs as an earlier one left it, and be found by its consequences only.
+ * Caches what `state()` returned in this thread's first run. If `state()` returns a shared object,
+ * later runs would otherwise start from a mutated baseline, and report only the consequences.
  */
 const initialStates = new WeakMap<Spec, object>();
 
-/** All methods throw MachineFailure at a finding. */
+/** All methods throw MachineFailure when a check fails. */
 export class Reference {
-  /** The definition, watched. */
+  /** The definition, wrapped by `Watch`. */
   readonly spec: Spec;
-  /** After a step that failed here, before any member took it: the machine as it left it. */
+  /** If a step has failed on the reference, this is the machine as that step left it. */
   failed: DefinedMachine | null = null;
   /** The size of the state in the latest trial. */
   stateBytes = 0;
   readonly #given: Spec;
   readonly #checker: Checker;
   readonly #outcomes: Outcomes;
-  /** By the state and the step. */
+  /** The cached trials, keyed by the state's digest and the step. */
   readonly #trials = new Map<string, KeptTrial>();
   /** The latest trial of each operation. */
   readonly #latest = new Map<string, KeptTrial>();
-  /** These are set when the first member starts, so that a finding is that member's. */
+  /** These are set when the first member starts, so that a failure is attributed to that member. */
   #machine!: DefinedMachine;
   #initial!: Initial;
 
@@ -170,7 +171,7 @@ export class Reference {
       state,
       isInitial: !isChanged && isSameDigest(after, this.#initial.exact),
       isChanged,
-      // A member keeps the digest that its last step left, so this takes a new one.
+      // The digest is recomputed, since the member's cached one dates from its last step.
       change: () =>
         isSameDigest(after, digestOfState(member.state))
           ? null

@@ -107,7 +107,7 @@ function execute(machine: StateMachine, operation: UserOperation, context: Apply
 function throughSnapshot(machine: StateMachine, create: () => StateMachine): StateMachine {
   const chunks: unknown[] = [];
   const all = machine.snapshot();
-  // A machine may use one object for every chunk.
+  // Each chunk is cloned, since a machine may reuse one object for all chunks.
   for (let next = all.next(); !next.done; next = all.next())
     chunks.push(structuredClone(next.value));
   for (const chunk of chunks) encodedOr('a chunk of the snapshot', chunk, brokenBy('snapshot()'));

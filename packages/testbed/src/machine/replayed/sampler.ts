@@ -1,6 +1,6 @@
 /**
- * The checks of a definition in a run with sampled checks. The reference checks only some steps,
- * fewer as the state grows. Invariants still run after every command, but only once.
+ * Chooses which steps the reference checks in a run with sampled checks: the larger the state, the
+ * fewer. Invariants still run after every command, but once in total instead of on each member.
  */
 import { type Answer, DefinedMachine } from '#machine';
 import { MachineFailure } from '#simulator';
@@ -8,10 +8,10 @@ import type { Checker } from '../checks/checker.ts';
 import { handlerOf, type Step, stepText, takeStep } from '../step.ts';
 import type { Reference } from './reference.ts';
 
-/** A check copies the state several times. These keep its share of a run's time constant. */
+/** A check copies the state several times, so the interval between checks grows with its size. */
 const FEWEST_STEPS = 64;
 const BYTES_PER_STEP = 4;
-/** The further steps of an operation that are checked once it has used the time zone or locale. */
+/** Once an operation has used the time zone or locale, this many of its next steps are checked. */
 const HOST_TRIALS = 100;
 
 export class Sampler {
@@ -19,9 +19,11 @@ export class Sampler {
   readonly rejections = new Map<number, Answer>();
   readonly #reference: Reference;
   readonly #checker: Checker;
-  /** By operation: how many of HOST_TRIALS are left. */
+  /** How many of its `HOST_TRIALS` each operation has left. */
   readonly #hostTrials = new Map<string, number>();
-  /** Takes every step of the log in place, for the invariants. */
+  /**
+   * This machine takes every step of the log, and checks the invariants without copying the state.
+   */
   #follower: DefinedMachine | null = null;
   #steps = 0;
 
@@ -54,8 +56,8 @@ export class Sampler {
   }
 
   /**
-   * The first member has taken a step that changes the state. The invariants get no copy, and may
-   * change the state, so a failure here is only a reason to run every check (run/sampled.ts).
+   * Checks the invariants after the first member has taken a step. They get no copy and may mutate
+   * the state, so a failure here only triggers a rerun with full checks (run/sampled.ts).
    */
   taken(position: number, step: Step, answer: Answer | null): void {
     if (answer?.[1] !== undefined) this.rejections.set(position, answer);

@@ -13,7 +13,7 @@ import { ALL_CHECKS, Runner } from './runner.ts';
 import { Session } from './session.ts';
 import type { Step, Taken } from './steps.ts';
 
-/** Effects may emit one another without end. */
+/** Runs are limited, since the results of effects may emit further effects endlessly. */
 const MAX_EFFECT_RUNS = 300;
 
 /** Throws MachineFailure, also if the model disagrees. `onOperation` gets JSON forms. */
@@ -50,7 +50,7 @@ export function playDrawnSteps(
   }
   const take = (step: Step): void => follow(runner.take(step, ALL_CHECKS));
 
-  /** Before each run, the rest stays waiting with the probability `leaves`. */
+  /** Completes random effects. Before each one, it stops with the probability `leaves`. */
   function endEffects(leaves: number): void {
     for (
       let n = 0;
@@ -70,7 +70,7 @@ export function playDrawnSteps(
   withoutAmbient(() => {
     follow(runner.start(ALL_CHECKS));
     for (const step of steps) {
-      // Rows are always stored, so a snapshot could change nothing.
+      // Restores are skipped: rows are always stored encoded, so a snapshot would change nothing.
       if (typeof step === 'string') continue;
       take({ wait: FIRST_DATE + step.time - runner.time });
       endEffects(0.5);
@@ -87,7 +87,7 @@ export function playDrawnSteps(
       });
       client.learn?.({ f, input }, outputToJson(decodeAnswer(runner.last.answer)));
     }
-    // A cluster may be down for longer than any timeout, so the last results come after a timer.
+    // The last results arrive after a timer has run, as they can when a cluster was down for long.
     if (runner.waiting.length > 0 && runner.untilTimer < TIMER_HORIZON)
       take({ wait: runner.time - FIRST_DATE, afterTimer: true });
     endEffects(0);

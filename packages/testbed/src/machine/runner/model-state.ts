@@ -1,4 +1,7 @@
-/** Follows a runner with the user's model. It is immutable, so checkpoints can share it. */
+/**
+ * The state of the user's model, kept in step with a runner. It is immutable, so checkpoints can
+ * share it.
+ */
 
 import type { Operation } from 'seedraft/check';
 import {
@@ -67,7 +70,9 @@ export class ModelState {
     this.#timers = timers;
   }
 
-  /** A simpler machine decodes so many bytes for each call. */
+  /**
+   * The size of the model's encoded state, which is decoded for each call. It is 0 if not encoded.
+   */
   get bytes(): number {
     const state = this.#states.get(null);
     return state instanceof Uint8Array ? state.length : 0;

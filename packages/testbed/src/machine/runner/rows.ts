@@ -3,7 +3,7 @@ import { firstFrom } from 'seedraft/codec';
 import { CATALOG, type RowView, type Write } from '#machine';
 import type { ListedRows } from '../tables/rows.ts';
 
-/** What all copies of some rows have read, which a search counts towards its budget. */
+/** The reads of all copies of the rows together. A search charges them to its budget. */
 export interface Reads {
   rows: number;
   bytes: number;
@@ -27,7 +27,7 @@ export class SortedRows implements ListedRows {
   get(name: string): Uint8Array | undefined {
     const bytes = this.#values.get(name);
     this.#reads.rows += 1;
-    // Each transaction reads the catalog, but does not decode it.
+    // The catalog's bytes are free, since every transaction reads it but its decoding is cached.
     if (name !== CATALOG) this.#reads.bytes += bytes?.length ?? 0;
     return bytes;
   }

@@ -1,9 +1,9 @@
 /**
- * Runs a definition with tables without a cluster: the production leader's evaluation, on rows in
- * memory, with the checks of a simulated run. The clock moves only by a step, and effects wait for
- * one. The search, its shrinker, replays and unit tests all drive this.
+ * Runs a definition with tables without a cluster. It uses the production leader's evaluation on
+ * rows in memory, with the checks of a simulated run. The clock advances and effects complete only
+ * through explicit steps. The search, its shrinker, replays and unit tests all use it.
  *
- * Its methods need the simulator's traps (`withoutAmbient`), and throw MachineFailure at a finding.
+ * Its methods must be called inside `withoutAmbient`, and throw MachineFailure when a check fails.
  */
 import {
   answerOf,
@@ -37,7 +37,7 @@ import type { CallStep, EffectStep, Step, Taken, WaitingEffect, WaitStep } from 
 
 /** What a step checks besides exceptions, rules and the model. */
 export interface Checks {
-  /** Without this, the invariants wait for the next step that has it, or for `checkInvariants`. */
+  /** If false, invariants are deferred to the next step that sets it, or to `checkInvariants`. */
   readonly invariants: boolean;
   /** Runs each handler twice, and computes the indexes again, which finds module state. */
   readonly repeats: boolean;
@@ -46,11 +46,11 @@ export interface Checks {
 export const ALL_CHECKS: Checks = { invariants: true, repeats: true };
 
 const EFFECTS = layoutOf('$effects').rows;
-/** After so many runs in one step, timers that are behind go on with the next, as on a leader. */
+/** After this many runs in one step, due timers are deferred to the next, as on a leader. */
 const MAX_TIMER_RUNS = 2000;
-/** Later runs in one step have their invariants checked together, since one may scan a table. */
+/** Further timer runs in a step share one check of the invariants, which may scan whole tables. */
 const CHECKED_TIMER_RUNS = 20;
-/** Asking a model takes about as long as these operations, besides decoding its state. */
+/** One call of a model costs about this many operations, besides decoding its state. */
 const COST_OF_MODEL = 2;
 const REPEAT = 'its run threw after it had reached the outside, and the leader ran it again';
 
@@ -63,19 +63,21 @@ export class Runner {
   dueAt = -Infinity;
   /** The default seed of the next step. */
   seed = 0;
-  /** In the order in which they were emitted. */
+  /** The waiting effects, in the order in which they were emitted. */
   waiting: readonly WaitingEffect[] = [];
   last!: Taken;
   readonly #judge: Judge;
   #model: ModelState | null;
-  /** The tables that were written since the invariants were last checked, and by what. */
+  /**
+   * The tables written since the invariants were last checked, and the operation that wrote last.
+   */
   #changed: Set<string>;
   #operation = (): string => named('state()', this.version);
   #checks: Checks = { invariants: true, repeats: false };
   #changedIndexes = NO_CONDITIONS.changedIndexes;
   #timerRuns = 0;
 
-  /** It begins on a version, and then needs `start`, or is a copy of another runner. */
+  /** Copies another runner, or creates an empty one for a version, which then needs `start`. */
   constructor(session: Session, from: Version | Runner) {
     const other = from instanceof Runner ? from : undefined;
     const { application, parts, reads } = session;
@@ -100,9 +102,7 @@ export class Runner {
     return this.#finish();
   }
 
-  /**
-   * `onLookup` gets the names that a call reads. The end of an effect that is gone does nothing.
-   */
+  /** `onLookup` gets the row names that a call reads. Completing an unknown effect does nothing. */
   take(step: Step, checks: Checks, onLookup?: (name: string) => void): Taken {
     this.#begin(step, checks);
     if ('f' in step) this.#call(step, onLookup ? new WatchedRows(this.rows, onLookup) : this.rows);
@@ -112,7 +112,7 @@ export class Runner {
     return this.#finish();
   }
 
-  /** It is 0 if no timer is set. */
+  /** The ms until the next timer is due, or 0 if no timer is set. */
   get untilTimer(): number {
     return this.dueAt === Infinity ? 0 : Math.max(0, Math.ceil(this.dueAt - this.time));
   }
@@ -121,12 +121,12 @@ export class Runner {
     return this.time + wait + (afterTimer ? this.untilTimer : 0);
   }
 
-  /** A date beyond the horizon most likely stands for never. */
+  /** A deadline beyond the horizon most likely means "never", so no step may wait for it. */
   mayWait(step: WaitStep): boolean {
     return this.endOfWait(step) <= FIRST_DATE + TIMER_HORIZON;
   }
 
-  /** The rows as they are stored, for people and for drawing inputs. */
+  /** The stored rows as a plain state, for display and for generating inputs. */
   get state(): object {
     return this.#judge.stateOf(this.rows);
   }
@@ -145,7 +145,7 @@ export class Runner {
     const thrown = outcome.failure?.thrown;
     if (outcome.failure !== null)
       throw thrown instanceof Rejection ? new RejectedError('write()', thrown) : thrown;
-    // The model cannot know of these rows.
+    // The model is switched off, since it has not seen these writes.
     this.#model = null;
     this.#put(writtenOver(this.rows, outcome.writes));
     this.#operation = () => 'write()';
@@ -270,7 +270,7 @@ export class Runner {
     const context = { time, changedIndexes: this.#changedIndexes };
     const entry = session.leader(version).evaluate(view, commands, context, dueAt);
 
-    // A finding ends the loop below, and a unit test may go on after it.
+    // A finding aborts the loop below, and a unit test may continue to use the runner afterwards.
     this.dueAt = -Infinity;
     const isBehind = entry.dueAt <= time || this.#judge.lacksTimers(version);
     for (const { task, outcome } of entry.steps) {
@@ -342,7 +342,7 @@ export class Runner {
       this.rows.put([one.name, one.after ?? null]);
       if (isOwn) this.#changed.add(tableOfName(one.name));
       if (!one.name.startsWith(EFFECTS)) continue;
-      // Checkpoints share the list, so it is copied, once for a transaction.
+      // Checkpoints share the list, so each transaction copies it before its first change.
       waiting ??= this.waiting.slice();
       this.#putEffect(waiting, one);
     }

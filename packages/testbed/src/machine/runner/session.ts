@@ -1,4 +1,4 @@
-/** What all copies of a runner share: the versions with their leaders, and the counts. */
+/** The state that all copies of a runner share: each version's leader, and the work counters. */
 import { Executor, LocalLeader, type Outcome, type RowView, type Task } from '#machine';
 import { ENTRY_BYTES } from '#simulator';
 import type { RunParts, TableApplication } from '../tables/application.ts';
@@ -7,17 +7,15 @@ import { type Reads, WatchedRows } from './rows.ts';
 
 type Around = (task: Task, run: () => Outcome) => Outcome;
 
-/** About so many rows, or bytes, take as long to read as a small handler takes to run. */
+/** Reading this many rows, or bytes, takes about as long as running a small handler. */
 const ROWS_PER_OPERATION = 16;
 const BYTES_PER_OPERATION = 2000;
 /** A password hash takes as long as hundreds of handlers. */
 const COST_OF_BLOCKING_CALL = 200;
-/** A module may derive a key once, which must not make a worker's first search differ. */
+/** The first calls are free, so that a key derived once per process does not change a search. */
 const FREE_BLOCKING_CALLS = 3;
 
-/**
- * The table of a row, an index entry or a count. The fields and the catalog stand for themselves.
- */
+/** Returns the table of a row, index entry or count. The fields and the catalog count as tables. */
 export const tableOfName = (name: string): string =>
   name.length === 1 ? name : name.slice(1, name.indexOf('\0') + 1);
 
@@ -25,14 +23,14 @@ export class Session {
   readonly application: TableApplication;
   readonly parts: RunParts;
   readonly reads: Reads = { rows: 0, bytes: 0 };
-  /** The commands, queries and timers that have run. */
+  /** The number of commands, queries and timers that have run. */
   operations = 0;
   /** Other work, in units of an operation. */
   overhead = 0;
-  /** The runner that takes a step sets this. */
+  /** This hook wraps each task. The runner that is taking a step sets it. */
   around: Around = (_, run) => run();
   readonly #leaders = new Map<Version, LocalLeader>();
-  /** By invariant: every table that it has ever read. */
+  /** For each invariant, all tables that it has ever read. */
   readonly #readTables = new Map<string, Set<string>>();
 
   constructor(application: TableApplication) {
@@ -40,7 +38,9 @@ export class Session {
     this.parts = application.forRun();
   }
 
-  /** The work so far, in operations. It stands in for time, which differs between hosts. */
+  /**
+   * The work so far, in operations. Budgets use this instead of time, which depends on the host.
+   */
   get cost(): number {
     const { rows, bytes } = this.reads;
     const reading = rows / ROWS_PER_OPERATION + bytes / BYTES_PER_OPERATION;

@@ -7,7 +7,7 @@ export interface CallStep {
   readonly f: string;
   readonly input?: unknown;
   readonly caller?: unknown;
-  /** The number of its client, which only a model can see. Default: 0. */
+  /** The number of the calling client, which only a model can see. Default: 0. */
   readonly client?: number;
 }
 
@@ -15,25 +15,27 @@ export interface CallStep {
 export interface EffectStep {
   readonly effect: string;
   readonly result?: unknown;
-  /** The run throws after it has reached the outside, so the effect runs again. */
+  /** The run throws after it has reached the external system, so the effect runs again. */
   readonly fails?: true;
 }
 
-/** The clock jumps by these ms. With `afterTimer`, they count from the next timer's deadline. */
+/**
+ * Advances the clock by `wait` ms. With `afterTimer`, they count from the next timer's deadline.
+ */
 export interface WaitStep {
   readonly wait: number;
   readonly afterTimer?: true;
 }
 
-/** Steps with an upgrade among them begin on the earlier version. */
+/** A sequence that contains this step starts on the earlier version. */
 interface UpgradeStep {
   readonly upgrade: true;
 }
 
 export type Step = (CallStep | EffectStep | WaitStep | UpgradeStep) & {
   /**
-   * The random values of a step depend on this alone, so they stay when other steps are removed. By
-   * default it is that of the previous step plus one.
+   * The random values of a step depend only on its seed, so removing other steps does not change
+   * them. The default is the previous step's seed plus one.
    */
   readonly seed?: number | undefined;
 };
@@ -53,7 +55,7 @@ export interface Transaction {
   readonly written: readonly Written[];
 }
 
-/** What a step has done. After a finding, it holds what had happened until then. */
+/** The record of what a step did. If a check has failed, it covers the step up to that point. */
 export interface Taken {
   readonly step: Step;
   readonly seed: number;
@@ -87,6 +89,6 @@ export function toPlanned({ step, seed, waited }: Taken): PlannedCall {
   return convert({ ...exact, seed }, (value) => toJson(value)) as PlannedCall;
 }
 
-/** Throws TypeError for a value that is no JSON form. */
+/** Throws TypeError if a value is not in seedraft's JSON encoding. */
 export const fromPlanned = (call: PlannedCall, at: number): Step =>
   convert(call, (value, key) => fromJson(value, `calls[${at}].${key}`)) as Step;

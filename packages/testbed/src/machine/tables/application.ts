@@ -1,4 +1,4 @@
-/** A config with tables, as all its runs use it: in a cluster, in a search and in unit tests. */
+/** The prepared config of a machine with tables, shared by clusters, searches and unit tests. */
 import type { Model } from 'seedraft/check';
 import type { Spec } from '#machine';
 import { isRecord } from '#simulator';
@@ -26,7 +26,7 @@ export class TableApplication {
   readonly config: DefinitionConfig;
   readonly spec: Spec;
   readonly earlier: Spec | undefined;
-  /** Without a model of the user's, it only compares each answer with its entry. */
+  /** If the user gives no model, this one only compares each answer with its log entry. */
   readonly model: Model;
   readonly workload: ((client: number) => AnyClient) | undefined;
   readonly #effects: readonly [current: DrawnEffects, earlier: DrawnEffects | undefined];
@@ -50,7 +50,7 @@ export class TableApplication {
     return this.#callers;
   }
 
-  /** Throws UsageError if the results of an effect cannot be drawn. Unit tests need none. */
+  /** Throws UsageError if no result can be generated for an effect. Unit tests skip this check. */
   assertDrawable(): void {
     for (const effects of this.#effects) effects?.assertDrawable();
   }

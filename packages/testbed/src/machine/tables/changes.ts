@@ -11,7 +11,7 @@ import {
   type Write,
 } from '#machine';
 
-/** A write, with the bytes that it has replaced. Undefined stands for no row. */
+/** A write together with the bytes that it replaced. Undefined means that the row is absent. */
 export interface Written {
   readonly name: string;
   readonly before: Uint8Array | undefined;
@@ -19,7 +19,7 @@ export interface Written {
 }
 
 export interface RowChange {
-  /** It is null for the fields that are no tables, which are stored as one row. */
+  /** The table is null for the state's other fields, which are stored as one row. */
   readonly table: string | null;
   readonly key: Key;
   readonly before: unknown;
@@ -32,7 +32,7 @@ export const writtenOver = (rows: RowView, writes: readonly Write[]): Written[] 
 export const decodeRow = (bytes: Uint8Array | undefined): unknown =>
   bytes && decodeWritten(decodeStored(bytes).value);
 
-/** It leaves out index entries, counts and the built-in tables. */
+/** Decodes the writes, except for index entries, row counts and the built-in tables. */
 export function rowChanges(written: readonly Written[]): RowChange[] {
   return written.flatMap(({ name, before, after }) => {
     const table = tableOfRow(name);

@@ -1,6 +1,6 @@
 /**
- * The effects of a run, from their commit to their end. It stands in for the outside when a member
- * runs one, and checks S30.
+ * Tracks each effect of a simulated run from its commit to its completion. This plays the external
+ * system when a member runs an effect, and checks rule S30.
  */
 import { hash64 } from 'seedraft/codec';
 import type { Randomness, Stream } from 'seedraft/sim';
@@ -31,12 +31,14 @@ interface Effect {
   readonly name: string;
   readonly input: unknown;
   readonly isOfEarlier: boolean;
-  /** The indexes between which it waits. */
+  /** The log indexes at which the effect was emitted and completed. */
   readonly from: number;
   until: number;
   dueAt: number;
   readonly runs: DrawnRun[];
-  /** Where its command has taken a result, or 0; and how often it has failed with one. */
+  /**
+   * The log index at which `onResult` accepted a result, or 0, and how often that command failed.
+   */
   resultAt: number;
   failedResults: number;
 }
@@ -49,7 +51,7 @@ interface DrawnRun extends Course {
   end(): void;
 }
 
-/** A member, with the last entry that has changed its rows. */
+/** A member, and the index of the last entry that changed its rows. */
 export interface Place {
   readonly host: MachineHost;
   readonly version: Version;
@@ -66,13 +68,13 @@ interface Parts {
 }
 
 const ROWS = layoutOf('$effects').rows;
-/** Shares (ppm) of the runs that are late or fail, of which a seed takes one. */
+/** Each seed picks one of these probabilities, in ppm, for a run to be late or to fail. */
 const TROUBLE = [50_000, 200_000, 500_000];
-/** Later runs of an effect succeed, since each failure doubles the wait. */
+/** After this many runs an effect always succeeds, since each failure doubles the backoff. */
 const MAX_TROUBLED_RUNS = 4;
-/** The share (ppm) of seeds with a pause, the most effects before it, and its most ms. */
+/** In `share` ppm of seeds, effects pause after up to `after` emits, for up to `length` ms. */
 const PAUSE = { share: 250_000, after: 30, length: 500 };
-/** The dates of members differ by less, in ms. */
+/** An upper bound on the difference between the members' clocks, in ms. */
 const SKEW = 5000;
 
 const REASONS = {
@@ -81,7 +83,7 @@ const REASONS = {
 };
 
 export class Effects {
-  /** The number of runs. */
+  /** The number of effect runs that were checked. */
   checks = 0;
   readonly #parts: Parts;
   readonly #all = new Map<string, Effect>();
@@ -102,7 +104,7 @@ export class Effects {
     this.pauseLength = draw.between('resume', 1, PAUSE.length);
   }
 
-  /** Simulated clusters are never restored, so in some runs a leader is told that it was. */
+  /** Simulated clusters are never restored, so some runs fake a restore to test the pause. */
   get seemsRestored(): boolean {
     return this.#all.size >= this.#pauseAfter && this.#pauses.length === 0 && !this.#isHealed;
   }
@@ -111,7 +113,7 @@ export class Effects {
     return this.#pauses.some(({ from, until }) => from <= index && index < until);
   }
 
-  /** A transaction takes effect. `text` names it. */
+  /** Call this when a transaction is applied. `text` describes the transaction. */
   follow(task: Task, kept: Outcome, place: Place, text: () => string): void {
     const { index, host } = place;
     if (task.kind === 'bookkeeping' && task.name === 'pause' && !this.isPausedAt(index))
@@ -162,7 +164,7 @@ export class Effects {
     if (failure !== null) {
       effect.failedResults += 1;
       note('makes its command fail');
-      // Any other failure is a finding. This one may pass, or keep the effect waiting for ever.
+      // Other failures are findings. A duplicate key may be transient, so it gets only a warning.
       if (answerOf(kept)[1] === 'DUPLICATE_KEY') {
         this.#parts.checker.watch.warn(
           `result ${name}`,
@@ -293,7 +295,9 @@ export class Effects {
     return this.backlog().left() > 0;
   }
 
-  /** One whose command fails has been run, which is all that a cluster can do. */
+  /**
+   * An effect whose `onResult` command fails counts as done, since the cluster has done its part.
+   */
   backlog(): Backlog {
     let waiting = Array.from(this.#all.values(), (effect) => ({
       effect,
@@ -307,17 +311,17 @@ export class Effects {
     };
     const wait = (): number => {
       const dueAt = waiting.reduce((first, { effect }) => Math.min(first, effect.dueAt), Infinity);
-      // A failure that is on its way into the log adds a back-off.
+      // A failure that is not committed yet may add one more backoff.
       return Math.max(0, dueAt - this.#parts.date()) + MAX_BACKOFF + PAUSE.length + SKEW;
     };
     return { left, wait, describe: () => `${showEffect(waiting[0]!.effect)}, still waits` };
   }
 }
 
-/** As the manual states it, in ms. */
+/** The longest backoff of an effect that the manual allows, in ms. */
 const MAX_BACKOFF = 300_000;
 
-/** An earlier version may lack an effect, which then waits for the next upgrade. */
+/** The outcome on an earlier version that cannot run the effect, which then awaits the upgrade. */
 const UNFIT: Course = { ending: 'unreached', delay: 0 };
 
 const FAILURES = {
@@ -327,7 +331,7 @@ const FAILURES = {
   timeout: 'times out',
 };
 
-/** Why a run that has reached the outside is followed by another. */
+/** Explains why an effect ran again after it had already reached the external system. */
 function storyOf({ host, ending, hasEnded, effect }: DrawnRun, next: MachineHost): string {
   const { name } = host;
   const hasFailed = hasEnded && (ending === 'timeout' || ending === 'failed');

@@ -1,4 +1,4 @@
-/** Draws how a run of an effect ends. Its handler is never called. */
+/** Picks a random outcome for each run of an effect. The effect's real handler is never called. */
 import type { Stream } from 'seedraft/sim';
 import { parseInput, type Schema, type Spec } from '#machine';
 import { FIRST_DATE, isRecord, withSubstitutes } from '#simulator';
@@ -8,17 +8,17 @@ import { seeded } from './seeded.ts';
 import { mayUseKey } from './uses-key.ts';
 
 export interface Course {
-  /** `unreached` throws before the outside has got the request, and `failed` after that. */
+  /** `unreached` throws before the external system gets the request, and `failed` afterwards. */
   readonly ending: 'result' | 'unreached' | 'failed' | 'timeout';
-  /** In ms. */
+  /** The duration of the run, in ms. */
   readonly delay: number;
 }
 
-/** The ms within which a usual run, a failure and a slow run end. */
+/** The longest durations of a normal, a failing and a slow run, in ms. */
 const QUICK = 20;
 const FAILURE = 100;
 const SLOW = 1500;
-/** A command may take other results for each input, so that few of the drawn ones fit. */
+/** Many attempts may be needed, since which results are valid can depend on the effect's input. */
 const RESULT_ATTEMPTS = 1000;
 
 export const quickCourse = (stream: Stream, timeout: number): Course => ({
@@ -70,7 +70,7 @@ export function seededSchema(schema: Schema | undefined): Schema | undefined {
 export class DrawnEffects {
   readonly #spec: Spec;
   readonly #prefix: string;
-  /** By the name of an effect's command: its inputs. */
+  /** The input generator of each `onResult` command, by the command's name. */
   readonly #inputs = new Map<string, Inputs>();
   readonly #mayRepeat = new Set<string>();
 
@@ -82,7 +82,7 @@ export class DrawnEffects {
       if (isIdempotent || mayUseKey(run)) this.#mayRepeat.add(name);
   }
 
-  /** `resultOf` needs this first. Throws UsageError if the results of an effect cannot be drawn. */
+  /** Call this before `resultOf`. Throws UsageError if no result can be generated for an effect. */
   assertDrawable(): void {
     for (const { onResult } of this.#spec.effects.values()) {
       if (onResult === undefined) continue;
@@ -99,7 +99,7 @@ export class DrawnEffects {
     return this.#mayRepeat.has(name);
   }
 
-  /** Why this version cannot run an effect, or cannot take this result. Null if it can. */
+  /** Returns why this version cannot run an effect or accept this result, or null if it can. */
   misfitOf(name: string, input: unknown, result: unknown): string | null {
     const onResult = this.#spec.effects.get(name)?.onResult;
     const misfit = this.#misfitOfInput(name, input);
@@ -112,7 +112,7 @@ export class DrawnEffects {
     return effect ? refusalOf(name, effect.input, input) : `this version has no effect ${name}`;
   }
 
-  /** A result that its command accepts, or else one with the reason why no run can end. */
+  /** Generates a result that `onResult` accepts. If none is found, `misfit` gives the reason. */
   resultOf(
     name: string,
     input: unknown,

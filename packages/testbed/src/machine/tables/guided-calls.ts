@@ -1,7 +1,7 @@
 /**
- * Gets the clients of a cluster past a login. If drawn calls keep being rejected, the guide of the
- * search tries others on the committed rows, and learns from these trials as it does in a search.
- * So a seed depends on no earlier search, and replays alone.
+ * Helps the clients of a simulated cluster past obstacles such as a login. If random calls keep
+ * being rejected, the search's guide tries other calls on the committed rows, and learns from those
+ * trials. It starts afresh in each run, so a seed can be replayed without any earlier search.
  */
 import type { Stream } from 'seedraft/sim';
 import {
@@ -27,9 +27,9 @@ import type { RunParts, TableApplication } from './application.ts';
 import { decodeRow } from './changes.ts';
 import type { VersionedRows } from './version.ts';
 
-/** The candidates for one call: while it is open whether the guide helps, and afterwards. */
+/** How many candidates are tried per call: before and after the guide has proved necessary. */
 const TRIALS = { first: 24, later: 4 };
-/** The drawn calls have failed if operations that never succeeded were rejected so often. */
+/** Random calls count as stuck after this many rejections of operations that never succeeded. */
 const MAX_REJECTIONS = 16;
 
 export class GuidedCalls {
@@ -39,9 +39,9 @@ export class GuidedCalls {
   readonly #progress: Progress;
   readonly #guide: Guide;
   readonly #known: Known;
-  /** Most runs never need the guide, so it reads these only when it is asked. */
+  /** Transactions are queued until the guide is first needed, which in most runs is never. */
   readonly #unread: (readonly [Task, Outcome])[] = [];
-  /** By operation: the number of rejections at which it is tried next. */
+  /** For each operation, the rejection count at which the guide tries it next. */
   readonly #nextTrial = new Map<string, number>();
   #isNeeded: boolean;
 
@@ -53,18 +53,18 @@ export class GuidedCalls {
     this.#isNeeded = application.config.callers !== undefined;
   }
 
-  /** A transaction has written rows. */
+  /** Call this when a transaction has written rows. */
   follow(task: Task, outcome: Outcome): void {
     this.#unread.push([task, outcome]);
   }
 
-  /** What `callers` of the config returns now, or null if it has none. */
+  /** Evaluates the config's `callers` on the latest rows. Returns null if the config has none. */
   callers(): readonly unknown[] | null {
     if (this.#application.config.callers === undefined) return null;
     return this.latest === null ? [] : listedCallers(this.#application, this.latest);
   }
 
-  /** Returns undefined if the call is to be drawn as usual. `isEarlier` tells its version. */
+  /** Returns a guided call, or undefined for a random one. `isEarlier` selects the version. */
   callFor(f: string, isEarlier: boolean): CallStep | undefined {
     const { latest } = this;
     if (
@@ -81,13 +81,13 @@ export class GuidedCalls {
       .map((one) => this.#progress.countOf(one)!)
       .filter((one) => one.accepted === 0);
     const isStuck = futile.reduce((sum, one) => sum + one.rejected, 0) >= MAX_REJECTIONS;
-    // The way in may lead through a call that never fails, such as one that counts wrong codes.
+    // The guide also takes over if most commands fail, since the login may never reject a call.
     const isLockedOut = 2 * futile.length > latest.version.spec.commands.size;
     this.#isNeeded = isAccepted ? isStuck || this.#isBehindLogin(call) : isStuck && isLockedOut;
     return this.#isNeeded ? call : undefined;
   }
 
-  /** Whether its caller is one that no client of this run could have, and that it needs. */
+  /** Whether the call succeeds only with a caller that no random client of this run could have. */
   #isBehindLogin(call: CallStep): boolean {
     const { drawnCallers } = this.#application;
     if (call.caller === undefined) return false;
@@ -115,7 +115,7 @@ export class GuidedCalls {
     }
   }
 
-  /** A call that throws counts as accepted, so that a member meets it next. */
+  /** A call that throws counts as accepted, so that it is sent and a member reports the error. */
   #accepts({ f, input }: CallStep, caller: Uint8Array | undefined, names: string[]): boolean {
     const { version, rows, time } = this.latest!;
     try {

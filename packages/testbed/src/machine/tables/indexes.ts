@@ -1,11 +1,11 @@
-/** Computes the entries of the indexes from the rows again, and compares. */
+/** Recomputes index entries from the rows, and compares them with the stored entries. */
 import { decodeKey, encodeKey, endOfKey, type Key, type Table, tableOfRow } from '#machine';
 import { shown } from '#simulator';
 import type { Misindexed } from '../checks/hooks.ts';
 import type { ListedRows } from './rows.ts';
 import type { Version } from './version.ts';
 
-/** Looks at the rows that `names` are, or whose entries they are. With null it looks at all. */
+/** Checks the rows to which `names` (rows or index entries) belong, or all rows if it is null. */
 export function misindexed(
   version: Version,
   rows: ListedRows,

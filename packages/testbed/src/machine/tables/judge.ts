@@ -1,6 +1,6 @@
 /**
- * Tells the checks (../checks/checks.ts) what the transactions of a definition with tables have
- * done. The reference of a cluster and the runner without one both use it.
+ * Reports the transactions of a definition with tables to the checks in ../checks/checks.ts. Both
+ * `TableReference`, in a cluster, and `Runner`, without one, use it.
  */
 import {
   answerOf,
@@ -36,28 +36,28 @@ import type { Conditions, Version } from './version.ts';
 export interface Ran extends Conditions {
   readonly task: Task;
   readonly outcome: Outcome;
-  /** It was held back, or has met a timeout, so there is no run to repeat. */
+  /** The task was held back or timed out, so there is no complete run to repeat. */
   readonly hadNoTime?: true;
 }
 
-/** Our own tests mark the exceptions with this that a run is to go on after. */
+/** Our own tests mark an exception with this symbol if it must not end the run. */
 const EXPECTED = Symbol.for('seedraft.expected');
-/** More than the rows that a run writes, which may all have one deadline. */
+/** This exceeds the number of rows that a run writes, all of which may share one deadline. */
 const MAX_RUNS_AT_ONE_TIME = 10_000;
 
-/** All methods throw MachineFailure at a finding. */
+/** All methods throw MachineFailure when a check fails. */
 export class Judge {
   readonly #parts: RunParts;
   readonly #checker: Checker;
   readonly #tables: Set<string>;
-  /** For each timer that is due: its latest deadline, and its runs since that moved. */
+  /** For each due timer: its latest deadline, and how often it has run with that deadline. */
   readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
   /** The versions that have written rows. */
   readonly #writers: Set<Version>;
-  /** Invariants and handlers with which the earlier version is wrong by itself. */
+  /** The invariants and handlers that already fail in the earlier version, without any upgrade. */
   readonly #known: Set<string>;
 
-  /** With `from` it is a copy, for a checkpoint. */
+  /** If `from` is given, the new judge is a copy of it, for a checkpoint. */
   constructor(parts: RunParts, from?: Judge) {
     this.#parts = parts;
     this.#checker = parts.checker;
@@ -151,7 +151,7 @@ export class Judge {
     });
   }
 
-  /** The current version may be there to correct it, so it is no finding. */
+  /** A bug of the earlier version is only a warning, since the current version may be its fix. */
   #excuse(key: string, warning: string): void {
     this.#known.add(key);
     this.#checker.watch.warn(key, () => warning);
@@ -201,7 +201,7 @@ export class Judge {
       return { path: RESULT, expected: first!, actual: second! };
     }
     if (isSameWrites(expected.writes, actual.writes)) return null;
-    // A row that only one of them has written or deleted keeps its value in the other.
+    // A row that only one of the two runs wrote or deleted keeps its old value in the other run.
     const unwritten = [...expected.writes, ...actual.writes].map(
       ([name]): Write => [name, view.get(name) ?? null],
     );
@@ -214,7 +214,9 @@ export class Judge {
     return { path: 'the list of written rows', expected: names(expected), actual: names(actual) };
   }
 
-  /** A leader gives up on a timer that stays due only after more runs than a simulation can do. */
+  /**
+   * Detects a timer that stays due. The leader's own limit is too high for a simulation to reach.
+   */
   checkTimer(version: Version, task: Task, { returned, failure }: Outcome): void {
     const { kind, name } = task;
     const overdue = this.#overdue.get(name);
@@ -227,7 +229,7 @@ export class Judge {
       this.checkFailure(version, { ...task, kind: 'timer' }, new Error(STAYS_DUE));
   }
 
-  /** Whether a timer has run so often for one deadline that it may stay due for ever. */
+  /** Whether a timer has run so often for one deadline that it may stay due forever. */
   get hasStuckTimer(): boolean {
     return [...this.#overdue.values()].some(
       ({ runs }) => runs > MAX_RUNS_AT_ONE_TIME / 10 && runs <= MAX_RUNS_AT_ONE_TIME,
@@ -256,7 +258,7 @@ export class Judge {
         `the earlier version breaks its own invariant "${name}", which is then not checked`,
       );
     }
-    // Until the switch, the rows have another shape than the current invariants expect.
+    // Until the version switch, the rows do not have the shape that the current invariants expect.
     if (writer.spec.version !== current.spec.version) return;
 
     this.#checker.call('onState', {
@@ -272,7 +274,7 @@ export class Judge {
     });
   }
 
-  /** Rules describe the current version, and the steps in which a handler has run. */
+  /** Rules apply only to the current version, and only to steps in which a handler has run. */
   checkStep(version: Version, step: CommittedStep): void {
     const { rules } = this.#parts;
     if (rules.size === 0 || version.isEarlier || !hasRunHandler(version, step)) return;
@@ -296,7 +298,7 @@ export class Judge {
     return this.#checker.blame(subject(), failure.thrown, { hasTables: true });
   }
 
-  /** Computes the index entries of these rows again, or with null those of all rows. */
+  /** Recomputes the index entries of the named rows, or of all rows if `names` is null. */
   checkRows(
     version: Version,
     rows: ListedRows,
@@ -305,7 +307,7 @@ export class Judge {
     names: readonly string[] | null,
   ): void {
     if (names?.length === 0) return;
-    // A pause can put the switch off to a later entry, which then has all rows checked.
+    // A pause can defer the version switch to a later entry. All rows are checked at that entry.
     if (version.executor.catalogOf(rows).version < version.spec.version) return;
     const { current } = this.#parts;
     this.#checker.call('onRows', {
@@ -314,7 +316,7 @@ export class Judge {
         (one) => one !== version && one.spec.version === current.spec.version,
       ),
       misindexed: () => {
-        // A function that throws for a row fails the next transaction that writes it.
+        // An exception from an index function is ignored here. The row's next write reports it.
         const { returned } = version.inspect('the function of an index', rows, date, (state) =>
           misindexed(version, rows, names, state),
         );

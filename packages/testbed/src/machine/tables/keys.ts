@@ -1,4 +1,4 @@
-/** Checks S31 on the committed commands. It keeps its own record of the keys, and reads no rows. */
+/** Checks rule S31 on committed commands, from its own record of the idempotency keys. */
 import {
   type Answer,
   answerOf,
@@ -20,19 +20,19 @@ interface First {
   readonly time: number;
 }
 
-/** As the manual states it, in ms. */
+/** The lifetime of an idempotency key that the manual promises, in ms. */
 const LIFETIME = 24 * 3_600_000;
-/** Refusals whose cause passes, so the key stays free. */
+/** These refusals are transient, so they do not use up the key. */
 const PASSING: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS', 'TOO_MANY_KEYS'];
-/** Refusals of a request before its handler. */
+/** These refusals occur before the handler runs. */
 const UNRUN: readonly unknown[] = ['INVALID_INPUT', 'UNKNOWN_OPERATION', 'TOO_MANY_KEYS'];
 
 export class Keys {
-  /** The number of commands whose key had been used. */
+  /** The number of commands that reused a key. */
   checks = 0;
   readonly #firsts = new Map<string, First>();
 
-  /** A command takes effect. `text` names it. */
+  /** Call this when a command is applied. `text` describes the command. */
   follow({ call, time }: Task, kept: Outcome, index: number, text: () => string): void {
     if (call?.key === undefined) return;
     const answer = answerOf(kept);

@@ -6,10 +6,10 @@
 import { callerOf } from '#simulator';
 
 const FILLS_BYTES = /^crypto\.(getRandomValues|randomFillSync|randomBytes)$/;
-/** Enough to use up a pool of the usual sizes, which is then filled again. */
+/** This many repetitions exhaust a pool of any usual size, so that its refill can be observed. */
 const MAX_REPETITIONS = 2000;
 
-/** The substitutes that one repetition has called, with the package that called each. */
+/** The clock and random functions called in one repetition, with the package that called each. */
 let calls: Map<string, string | null> | null = null;
 
 export function noteCall(name: string): void {

@@ -1,6 +1,6 @@
 /**
- * In some runs, clients follow queries that they have drawn, with the production `LiveQuery`. This
- * checks S32 on the results that they take.
+ * In some runs, clients also subscribe to their queries, through the production `LiveQuery`. This
+ * checks rule S32 on the results that they receive.
  */
 import type { Randomness } from 'seedraft/sim';
 import { type Answer, type Call, decodeAnswer, type Indexed, isRequest, LiveQuery } from '#machine';
@@ -14,23 +14,23 @@ import type { Version } from './version.ts';
 interface Parts {
   readonly randomness: Randomness;
   readonly results: LiveResults;
-  /** The current one first. */
+  /** The current version comes first. */
   readonly versions: readonly Version[];
-  /** Of the last entry that has taken effect. */
+  /** Returns the index of the last entry that has taken effect. */
   lastIndex(): number;
 }
 
-/**
- * The share (ppm) of runs with live queries: with callers, which they could confuse, and without.
- */
+/** The share of runs with live queries, in ppm. It is higher if callers' results could be mixed. */
 const SHARE = { withCallers: 750_000, without: 250_000 };
 const MAX_CLIENTS = 4;
 const QUERIES_OF_CLIENT = 2;
-/** The share (ppm) of a client's further queries that it follows, in place of its oldest. */
+/**
+ * The probability, in ppm, that a client subscribes to a further query, which evicts its oldest.
+ */
 const CHANGE = 100_000;
-/** The ms that a reader needs before it takes a result. */
+/** Each reader waits one of these delays, in ms, before it consumes a result. */
 const DELAYS = [0, 0, 20, 300];
-/** A member refuses much larger inputs. */
+/** Larger inputs are skipped, to stay well below a member's limit for live queries. */
 const MAX_INPUT_BYTES = 1024;
 
 export class LiveClients {
@@ -104,7 +104,7 @@ export class LiveClients {
   }
 }
 
-/** Well above the waits of a live query between its attempts, and of a reader, in ms. */
+/** This is well above a live query's retry delay plus a reader's delay, in ms. */
 const MAX_BACKOFF = 10_000;
 
 type Taken = Indexed & { readonly value: Answer };

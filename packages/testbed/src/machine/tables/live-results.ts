@@ -1,4 +1,4 @@
-/** What a live query must give: its result on the committed rows, and what that depends on. */
+/** Computes the expected result of a live query on the committed rows, and what the query reads. */
 import { type Answer, answerOf, type Call, callTask, IndexNotBuilt, type RowView } from '#machine';
 import type { Head } from './reference.ts';
 import type { Seeds } from './seeded.ts';
@@ -6,11 +6,13 @@ import { textOf } from './timeline.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 export interface LiveResult {
-  /** Null while an index is being built, and for a version that cannot read the rows. */
+  /** The answer is null while an index is being built, or if the version cannot read the rows. */
   readonly answer: Answer | null;
-  /** It may change without a write, since it has used the time or chance. */
+  /**
+   * Whether the query used the time or randomness, so that its result may change without a write.
+   */
   readonly isVolatile: boolean;
-  /** The number of rows and ranges that it has read. */
+  /** The number of rows and ranges that the query read. */
   readonly reads: number;
   hasRead(name: string): boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * The machine of a simulated member with tables: the real one, which tells the reference what it
- * has evaluated, applied and answered. Its entries carry the number of their evaluation.
+ * The machine of a simulated member with tables. It is the production machine, extended to tell the
+ * reference what it evaluates, applies and answers. Each log entry carries a number by which the
+ * reference finds the entry's evaluation.
  */
 import type { Evaluation } from 'seedraft/replica';
 import {
@@ -30,9 +31,7 @@ import { checkUniqueIndexes } from './unique-indexes.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 const NUMBER_BYTES = 8;
-/**
- * The longest wait of a leader before it tries a timer again: for an index, and after a failure.
- */
+/** A leader's longest delay before it retries a timer that lacked an index or failed, in ms. */
 const RETRY = { index: 1_000, failure: 60_000 };
 
 const NOTHING = { answer: encodeAnswer(null), readsTime: false };
@@ -42,7 +41,7 @@ interface Parts {
   readonly reference: TableReference;
   readonly effects: Effects;
   readonly results: LiveResults;
-  /** Counts the tasks of all members that have taken time. */
+  /** Counts the tasks, on all members, that a fault has slowed down. */
   readonly slowTasks: { checks: number };
 }
 
@@ -50,7 +49,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   readonly #reference: TableReference;
   readonly #effects: Effects;
   readonly #subscribers: Subscribers;
-  /** Set before it takes any step. */
+  /** `connect` sets this before the machine takes any step. */
   #host!: MachineHost;
   #slow: SlowHandlers | undefined;
   readonly #slowTasks: Parts['slowTasks'];
@@ -59,7 +58,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
   /** The tasks of the running evaluation or query. */
   readonly #ran = new Map<Task, Ran>();
   #maxBytes = Infinity;
-  /** Until this date, timers that are due may be waiting. */
+  /** Until this date, due timers may be waiting for a retry. */
   #retriesUntil = -Infinity;
 
   constructor({ reference, effects, results, slowTasks }: Parts, version: Version) {
@@ -139,7 +138,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     return dryRun ? new Set(dryRun.changedIndexes) : NO_CONDITIONS.changedIndexes;
   }
 
-  /** An operator who sees that effects are paused. */
+  /** Simulates an operator who notices that effects are paused, and resumes them. */
   #resumeLater(): void {
     if (this.#isResuming || !this.#effects.isPausedAt(this.rows.head.index)) return;
     this.#isResuming = true;
@@ -183,7 +182,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       this.#reference.checkQuery(this.#version, ran, this.rows.head.index);
   }
 
-  /** For people: the timers and commands of an entry. */
+  /** Describes the timers and commands of an entry, for display. */
   ranAt(index: number): string[] {
     return this.#reference.ranAt(index);
   }

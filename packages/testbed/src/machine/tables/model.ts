@@ -36,11 +36,14 @@ import { seeded } from './seeded.ts';
 import { hadNoTime } from './slow-handlers.ts';
 import type { EntryInput, Moment } from './timeline.ts';
 
-/** A model need not know the messages of these. */
+/** A model must match only the code of these rejections, not their message. */
 const BUILT_IN = ['DUPLICATE_KEY', 'MACHINE_ERROR'];
-/** These say nothing about the state. */
+/** These codes mean that the operation had no effect, so the model is not asked about them. */
 const NOT_RUN = ['TRY_AGAIN', 'STATE_LIMIT', 'TOO_MANY_KEYS'];
-/** A model cannot know which version has answered. With one version they are a handler's own. */
+/**
+ * During an upgrade these codes are not checked, since a model cannot know which version answered.
+ * Without an upgrade, only a handler can have returned them.
+ */
 const OF_OTHER_VERSION = ['UNKNOWN_OPERATION', 'INVALID_INPUT'];
 const MAX_TIMER_RUNS = 100_000;
 
@@ -66,8 +69,8 @@ function at<T>({ seed = [0, 0], time }: Partial<Moment> & Pick<Moment, 'time'>, 
 }
 
 /**
- * Requires that a command got the answer in its entry, which the reference has checked, and then
- * asks the user's model.
+ * Wraps the user's model. A command's answer must first equal the one in its log entry, which the
+ * reference has checked; only then is the model asked.
  */
 export function withEntries(spec: Spec, model: Model | null, hasNotRun: HasNotRun): Model {
   const isVoid = (operation: Operation): boolean => {
@@ -116,12 +119,12 @@ export function tableModelOf(spec: Spec, { model, timed = false }: DefinitionCon
 }
 
 /**
- * The user's simpler machine. Its commands are transactions too, and its timers run when the real
- * ones have. It accepts any result of a query that it does not have.
+ * Builds a model from the user's simpler machine. Its commands are transactional too, and its
+ * timers run when the real ones did. It accepts any result for a query that it lacks.
  */
 function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> {
   const builtIns = new BuiltIns();
-  // The results of the real effects come as commands of the history.
+  // `emit` does nothing, since the results of the real effects appear as commands in the history.
   const emit = Object.fromEntries(Array.from(effects, (name) => [name, (): void => {}]));
 
   function runTimer(state: object, moment: Moment, preferred = ''): boolean {
@@ -135,7 +138,7 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
     return next !== undefined;
   }
 
-  /** One run of a real timer may do the work of several here. */
+  /** Runs all due timers, since one run of a real timer may do the work of several in the model. */
   function catchUp(state: object, moment: Moment): void {
     for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
       if (runs > MAX_TIMER_RUNS)

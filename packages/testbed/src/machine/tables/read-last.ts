@@ -1,9 +1,9 @@
-/** The rows at which an invariant has failed, for its finding. */
+/** Finds the rows that a failed invariant read last, to show them in the finding. */
 import { describeRows, type ReadRow, type RowView, rowsReadLast } from '#machine';
 import { shown } from '#simulator';
 import type { Version } from './version.ts';
 
-/** Null if there is at most one, and the finding shows the whole state anyway. */
+/** Returns null if no row was read, or if only one was and the finding shows the whole state. */
 export function readLast(
   version: Version,
   name: string,

@@ -1,10 +1,10 @@
 /**
- * The reference of a run with tables. It follows the committed log: when an entry first takes
- * effect, it runs the leader's transactions again on its own rows, with the same version, date and
- * seeds. It runs each query again on the rows at the member's index.
+ * The reference checks the members of a run with tables against its own copy of the rows. When a
+ * committed entry first takes effect, it repeats the leader's transactions with the same version,
+ * date and seeds. It also repeats each query on the rows at the member's log index.
  *
- * Its judge tells the checks what happened. What no definition can cause is a
- * plain MachineError, which breaks S22.
+ * Its judge reports to the checks. A failure that no definition could cause is a bug in seedraft,
+ * and is thrown as a plain MachineError, which violates rule S22.
  */
 import { firstFrom } from 'seedraft/codec';
 import { MachineError } from 'seedraft/replica';
@@ -40,7 +40,7 @@ import { NO_CONDITIONS, type Version } from './version.ts';
 /** An entry as its leader has evaluated it. */
 interface Evaluated {
   readonly version: Version;
-  /** `kept` is a failure if the entry or the state had no room for the outcome. */
+  /** `kept` is the outcome in the entry: a failure if the entry or the state had no room. */
   readonly steps: readonly { readonly ran: Ran; readonly kept: Outcome }[];
   readonly results: readonly Answer[];
   readonly date: number;
@@ -66,13 +66,16 @@ interface Parts extends RunParts {
   readonly hasNotRun: HasNotRun;
 }
 
-/** In one entry. Overdue timers run hundreds of times, and an invariant may scan a table. */
+/**
+ * Only this many timer runs per entry are checked one by one, since overdue timers can run hundreds
+ * of times and an invariant may scan a table.
+ */
 const CHECKED_TIMER_RUNS = 20;
-/** The ms by which a jump may pass a timer, so that it passes those that were set after it too. */
+/** A clock jump may overshoot a deadline by this many ms, so that later timers become due too. */
 const MAX_OVERSHOOT = 30_000;
-/** As the manual states it, in ms. */
+/** The longest backoff of a timer that the manual allows, in ms. */
 const MAX_TIMER_RETRY = 60_000;
-/** All methods throw MachineFailure at a finding. */
+/** All methods throw MachineFailure when a check fails. */
 export class TableReference {
   readonly judge: Judge;
   readonly #parts: Parts;
@@ -81,7 +84,9 @@ export class TableReference {
   readonly #evaluated: Evaluated[] = [];
   readonly #heads: Head[] = [{ index: 0, date: 0, position: 0, rows: this.#rows.at(), steps: [] }];
   #last: { readonly index: number; readonly date: number; readonly version: Version };
-  /** Whether an entry has failed, so that people are shown the rows as it has left them. */
+  /**
+   * This stays true if a check fails within an entry, so the report shows the rows at that point.
+   */
   #isInEntry = false;
   #shown = { position: -1, state: {} };
   /** The latest trial of each operation. */
@@ -96,7 +101,7 @@ export class TableReference {
     this.#last = { index: 0, date: 0, version: parts.current };
   }
 
-  /** A query has one seed at each index, so that a model can know it. */
+  /** A query's seed depends only on its request and the log index, so a model can reproduce it. */
   seedOf({ kind, name, subject }: Task, index: number): Seed {
     const { seeds } = this.#parts;
     if (kind === 'query') return seeds.at(textOf(subject as Request), index);
@@ -104,7 +109,7 @@ export class TableReference {
     return kind === 'timer' ? seeds.next(name) : NO_CONDITIONS.seed;
   }
 
-  /** Returns the number by which `follow` finds it. */
+  /** Records an evaluated entry, and returns the number by which `follow` finds it. */
   evaluated(entry: Evaluated): number {
     const latest = this.#parts.latestDate();
     if (entry.date > latest) {
@@ -187,7 +192,7 @@ export class TableReference {
     const { task, outcome } = ran;
     this.#checker.index = index;
     const { position, date, rows } = this.headAt(index);
-    // The member's task reads its time from the member, which may have applied more entries.
+    // The task is rebuilt with a fixed time, since the member may have applied more entries by now.
     const again = callTask(version.spec, 'query', task.call ?? task.subject, { time: date });
     this.#repeat(version, { ...ran, task: again }, position);
     if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure.thrown);
@@ -206,21 +211,21 @@ export class TableReference {
   }
 
   /**
-   * A member has found an index edited. It would rebuild the index, but on a large table only after
-   * some wrong answers, so this remains a finding.
+   * Call this when a member has detected an edited index function. The member would rebuild the
+   * index, but on a large table only after giving wrong answers, so it is still a finding.
    */
   checkIndexes(version: Version, index: number): void {
     const operation = (): string => named('the check of the indexes', version);
     this.judge.checkRows(version, this.headAt(index).rows, this.#last.date, operation, null);
   }
 
-  /** The last one up to this index. */
+  /** Returns the last head at or before this log index. */
   headAt(index: number): Head {
     const heads = this.#heads;
     return heads[firstFrom(heads.length, (at) => heads[at]!.index <= index) - 1]!;
   }
 
-  /** For people: the timers and commands of an entry. */
+  /** Describes the timers and commands of an entry, for display. */
   ranAt(index: number): string[] {
     const head = this.headAt(index);
     return (head.index === index ? head.steps : [])
@@ -229,14 +234,14 @@ export class TableReference {
       .map(taskText);
   }
 
-  /** It must not be changed. */
+  /** The returned state is cached, and must not be mutated. */
   stateAt(index: number): object {
     return this.#stateAt(this.#isInEntry ? this.#rows.position : this.headAt(index).position);
   }
 
   /**
-   * A timer that has run before, and is due soon, needs no jump, unless an effect may be late for
-   * it.
+   * Returns how far the clock should jump, in ms. A timer that has run before and is due soon needs
+   * no jump, unless effects are waiting: then the jump lets the timer overtake their results.
    */
   untilFarDeadline(): number {
     const { progress, effects } = this.#parts;
@@ -246,7 +251,9 @@ export class TableReference {
     return wait + Math.min(wait, MAX_OVERSHOOT);
   }
 
-  /** The ms from the last entry until the first of these timers is due, or Infinity. */
+  /**
+   * Returns the ms from the last entry to the first deadline that `counts` accepts, or Infinity.
+   */
   untilDeadline(counts = (_timer: string, _wait: number): boolean => true): number {
     const { version, date, index } = this.#last;
     const waits = [...(index === 0 ? [] : version.spec.timers)].map(([name, timer]) => {
@@ -297,7 +304,7 @@ export class TableReference {
     const previous = this.#latest.get(key);
     if (previous !== undefined) this.#checker.call('beforeStep', previous);
     const trial = this.judge.repeat(version, ran, view);
-    // Only a query can agree with its member and still read module state: it is repeated at once.
+    // A query is repeated later too, since an immediate repeat sees the same module state.
     if (task.kind === 'query') this.#latest.set(key, trial);
   }
 

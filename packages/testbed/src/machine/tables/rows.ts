@@ -1,6 +1,6 @@
 /**
- * The committed rows of a run, with every value that they have had. It shares no code with the tree
- * and the overlay of a member. A position counts the transactions that have written.
+ * A multi-version store of the committed rows of a run. It deliberately shares no code with a
+ * member's tree and overlay. A position is the number of transactions that have written so far.
  */
 import { firstFrom } from 'seedraft/codec';
 import {
@@ -76,9 +76,7 @@ export class CommittedRows {
 
 const decoded = new WeakMap<Uint8Array, { key: unknown; row: unknown }>();
 
-/**
- * Rows as they are stored, for people and for drawing inputs: the fields, and a Map for a table.
- */
+/** Decodes stored rows into a plain state with a Map for each table, for display and for inputs. */
 export function stateOf(tables: readonly string[], rows: Iterable<Write>): object {
   const maps = new Map(
     tables.map((name) => [layoutOf(name).rows, asTable(new Map<unknown, unknown>())]),

@@ -7,8 +7,8 @@ import { noteCall } from './library-state.ts';
 export type Seed = readonly [hi: number, lo: number];
 
 /**
- * A seed depends on what runs, and on how often that has run before. So it stays when shrinking
- * removes other operations.
+ * A seed depends only on the operation and on how often it has run before. So the seed stays the
+ * same when shrinking removes other operations.
  */
 export class Seeds {
   readonly #root: Root;
@@ -72,7 +72,7 @@ function hrtime(source: Source, [seconds, nanoseconds] = [0, 0]): [number, numbe
   return [Math.floor(since / 1000), (since % 1000) * 1e6];
 }
 
-/** By the names of their traps. The time stands still while a handler runs. */
+/** The replacement for each intercepted function. Time stands still while a handler runs. */
 const SUBSTITUTES = new Map<string, (source: Source, ...given: never[]) => unknown>([
   ['Date', ({ date }) => date()],
   ['Date.now', ({ date }) => date()],

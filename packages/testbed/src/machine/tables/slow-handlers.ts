@@ -1,7 +1,7 @@
 /**
- * The clocks and the hard stop of a simulated member's supervisor. Under the fault slow-handlers it
- * draws the time of each task, and checks S33.blame. A simulated stop cannot skip `finally`, so
- * test/tables/hard-stops.system.test.ts makes real ones.
+ * Simulates the clocks and the hard stop of a member's supervisor. Under the fault `slow-handlers`,
+ * it gives tasks random durations and checks S33.blame. A simulated stop cannot skip `finally`
+ * blocks, so test/tables/hard-stops.system.test.ts covers real ones.
  */
 import { type Supervisor, type TransactionReport, timeLimitsOf } from 'seedraft/replica';
 import { type Answer, decodeAnswer, isRequest, type Outcome, Rejection, type Task } from '#machine';
@@ -9,12 +9,16 @@ import { BrokenRule, type HandlerFault, type HandlerTime, msg } from '#simulator
 
 const HARD_STOP = new Error('a simulated hard stop');
 const TIMED_OUT = 'it has not returned within';
-/** A handler may use the code TRY_AGAIN too, so the message tells the member's answers apart. */
+/** A handler may reject with TRY_AGAIN too, so the member's own answers are recognized by text. */
 const POSTPONED = /^(it|the leader|the member) (is busy|is held back|was delayed)/;
-/** Retries are bounded, so a handler that met a pause each time would fail. */
+/**
+ * Pauses are limited, since a handler that was paused in every attempt would run out of retries.
+ */
 const MAX_PAUSES_OF_HANDLER = 5;
 
-/** Whether an operation has had no time, which says nothing about the state. */
+/**
+ * Whether an operation timed out or was postponed, in which case it says nothing about the state.
+ */
 export function hadNoTime(returned: unknown): boolean {
   if (!(returned instanceof Rejection)) return false;
   const { code, details } = returned;
@@ -32,9 +36,7 @@ export class SlowHandlers {
   readonly #counts: { checks: number };
   readonly #pauses = new Map<string, number>();
   #cpuTime = 0;
-  /**
-   * Of the running job: its hard stop, and whether a pause or a task beyond its limit was in it.
-   */
+  /** The running job: when its hard stop is due, and whether it had a pause or an overlong task. */
   #job = { stopAt: -Infinity, wasPaused: false, isGuilty: false };
 
   constructor(member: string, time: HandlerTime, counts: { checks: number }) {
@@ -64,7 +66,7 @@ export class SlowHandlers {
     }
   }
 
-  /** The time passes first, so a task meets its deadline as soon as it uses the state. */
+  /** The time is spent before the task runs, so a late task fails at its first use of the state. */
   around(task: Task, run: () => Outcome): Outcome {
     const time = this.#time;
     if (time.faults.size === 0) return run();
@@ -81,7 +83,7 @@ export class SlowHandlers {
     return run();
   }
 
-  /** Returns 0 if the fault passes this task by. */
+  /** Returns the task's simulated duration in ms, or 0 if the fault spares this task. */
   #draw(kind: HandlerFault['kind'], task: Task, left: number): number {
     const job = this.#job;
     const percent = (low: number, high: number): number =>
@@ -97,8 +99,8 @@ export class SlowHandlers {
     const milliseconds = kind === 'duration' ? percent(1, 80) : percent(101, 120);
     if (task.kind === 'bookkeeping' || milliseconds >= left) return 0;
     if (kind === 'duration') return milliseconds;
-    // Any other failure would be a mistake of the definition, and after a pause the blame is
-    // unclear.
+    // Only clients' calls may exceed the limit: any other task's failure would be reported as a bug
+    // of the definition. After a pause, the cause of the timeout would be ambiguous.
     if (!isRequest(task.subject) || task.call?.effect !== undefined || job.wasPaused) return 0;
     job.isGuilty = true;
     return kind === 'stop' ? left : milliseconds;

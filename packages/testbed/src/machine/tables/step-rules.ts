@@ -30,7 +30,7 @@ export interface CommittedStep {
   readonly after: RowView;
 }
 
-/** A refusal by the member, such as a repeated key, a timeout or an invalid input, is no step. */
+/** Returns false if the member answered itself, as for a reused key, a timeout or invalid input. */
 export function hasRunHandler({ spec }: Version, { task, outcome }: CommittedStep): boolean {
   const { kind, name, subject } = task;
   if (kind === 'timer') return outcome.failure === null;
@@ -44,7 +44,7 @@ export function hasRunHandler({ spec }: Version, { task, outcome }: CommittedSte
   );
 }
 
-/** Each rule gets its own copy of all values, so that one which sorts a result harms no other. */
+/** Each rule gets its own copy of all values, so a rule that mutates one does not affect others. */
 export function evaluateRule(
   version: Version,
   name: string,
@@ -53,7 +53,7 @@ export function evaluateRule(
 ): Outcome {
   const { task, outcome } = step;
   const changed = rowChanges(writtenOver(step.before, outcome.writes));
-  // A stored row may await its migration, which only a table applies.
+  // `before` is read through the table, which migrates a row that still has an earlier version.
   const changesFrom = (state: object): object[] =>
     changed.flatMap(({ table, key, after }) =>
       table === null

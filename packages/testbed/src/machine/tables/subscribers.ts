@@ -1,6 +1,6 @@
 /**
- * Checks S32 on one member: what it sends to its live queries, and which of them it runs. A client
- * may skip results, so only here can each be compared.
+ * Checks rule S32 on one member: which live queries it runs, and which results it sends. A client
+ * may skip results, so only the member's side sees all of them.
  */
 import { type Answer, type Call, decodeAnswer, type Request, type Task } from '#machine';
 import { BrokenRule, msg, ref } from '#simulator';
@@ -13,7 +13,7 @@ import { textOf } from './timeline.ts';
 interface Subscriber {
   readonly call: Call & { readonly after: number };
   readonly text: string;
-  /** As of the last time that the member had no live query due. */
+  /** The expected result as of the last time that the member had no live query due. */
   known: LiveResult | null;
   isOutdated: boolean;
   sent: Answer | null;
@@ -22,17 +22,17 @@ interface Subscriber {
 interface Member {
   name(): string;
   resultAt(index: number, call: Call): LiveResult;
-  /** Blames the user's code if that explains a difference. */
+  /** Checks whether the user's code explains a mismatch, and throws that finding if it does. */
   suspect(): void;
 }
 
-/** The manual lets a query that reads more run for any write between its first and last row. */
+/** A query with more reads may rerun for any write between the first and last row that it read. */
 const MAX_EXACT_READS = 1000;
 
 export class Subscribers {
   readonly #member: Member;
   readonly #all = new Set<Subscriber>();
-  /** The requests that may run. Subscribers share runs, so they are not told apart. */
+  /** The requests that are allowed to rerun. Subscribers share runs, so they are not told apart. */
   readonly #due = new Set<string>();
   #sent: (readonly [Subscriber, Answer])[] = [];
 
@@ -82,7 +82,7 @@ export class Subscribers {
     }
 
     const texts = ran.map(({ subject }) => textOf(subject as Request));
-    // A run at another time may have read other rows.
+    // A query that depends on time or randomness may have read different rows in this run.
     for (const one of this.#all)
       one.isOutdated ||= one.known!.isVolatile && texts.includes(one.text);
     const needless = ran.find((_, at) => !this.#due.has(texts[at]!));
@@ -93,12 +93,12 @@ export class Subscribers {
     );
   }
 
-  /** The member has no live query due, so each must have its current result. */
+  /** Call this when no live query is due. Every subscriber must then have its current result. */
   settle(index: number): void {
     this.#due.clear();
     for (const subscriber of this.#all) {
       if (!subscriber.isOutdated || subscriber.call.after > index) continue;
-      // Its client ends this watch.
+      // After a timeout, the client ends the watch.
       if (subscriber.sent !== null && isTimeout(subscriber.sent)) continue;
       const known = this.#member.resultAt(index, subscriber.call);
       const { answer, isVolatile } = known;

@@ -27,17 +27,17 @@ export const isStateLimit = (thrown: unknown): boolean =>
 export const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;
 
-/** It has changed nothing, and is sent again. */
+/** Whether the task failed with a transient error. It has changed nothing, and will be retried. */
 export const isPutOff = ({ failure }: Outcome): boolean =>
   failure?.thrown instanceof Postponed || failure?.thrown instanceof IndexNotBuilt;
 
-/** It runs none of the user's code, and writes only the built-in tables. */
+/** Whether the task runs no user code, and writes only the built-in tables. */
 export const isBuiltIn = ({ kind, subject }: Task): boolean =>
   kind === 'bookkeeping' || (kind === 'command' && !isRequest(subject));
 
 /**
- * The result of a run on a member of the other version may fit no command of the leader. The effect
- * then runs again.
+ * Whether the task delivers an effect's result that this version cannot accept, because a member of
+ * the other version ran the effect. The effect then runs again.
  */
 export function isOfOtherVersion({ spec }: Version, { call }: Task): boolean {
   if (call?.effect === undefined) return false;
@@ -60,7 +60,7 @@ export function taskText(task: Task): string {
       : `the migration of ${name}`;
 }
 
-/** Whether a call was answered without a whole run of its handler. */
+/** Whether a call was answered although its handler did not run to completion. */
 export function isUnrun(version: Version, task: Task, { failure, returned }: Outcome): boolean {
   if (failure === null) return returned instanceof BuiltInAnswer;
   const { thrown } = failure;
@@ -79,7 +79,7 @@ export function countTask(progress: Progress, version: Version, task: Task, kept
   if (kind === 'timer') progress.ran(name, isEarlier);
   if (isEarlier) return;
   if (kind === 'migration') progress.migrated(name);
-  // The switch migrates all fields at once.
+  // The version switch migrates all fields in one transaction.
   if (kind === 'catalog' && kept.writes.some(([row]) => row === FIELDS))
     for (const field of version.executor.declarations.fields) progress.migrated(field);
 }

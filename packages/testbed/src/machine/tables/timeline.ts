@@ -1,4 +1,4 @@
-/** What the log of a run tells a model about each operation, besides its input. */
+/** Records what a model needs from the log about each operation: its time, seed and timers. */
 import {
   type Answer,
   type Call,
@@ -14,7 +14,7 @@ import type { InternalCommand, PlacedOperation } from '#simulator';
 import { inputFromJson, inputToJson, outputToJson, type Sent, sentFromJson } from '../view.ts';
 import type { Seed, Seeds } from './seeded.ts';
 
-/** The clock and chance of a handler. With `isBehind`, timers that were due may not have run. */
+/** The time and random seed of a handler. If `isBehind` is set, due timers may not have run. */
 export interface Moment {
   readonly time: number;
   readonly seed: Seed;
@@ -27,11 +27,13 @@ export interface TimerRun extends Moment {
 
 /** The input of an operation in a history. */
 export interface EntryInput extends Moment, Sent {
-  /** The timers that have run since the last command before it. */
+  /** The timers that ran between the previous command and this operation. */
   readonly timers: readonly TimerRun[];
-  /** Of a command: the output that its entry holds, or none if it is in no entry. */
+  /**
+   * For a command: the output in its log entry. The list is empty if no entry holds the command.
+   */
   readonly logged?: readonly unknown[];
-  /** Its handler has not run to its end, for a reason that a model does not know. */
+  /** The handler did not run to completion, for a reason that a model cannot know. */
   readonly isVoid?: true;
 }
 
@@ -119,7 +121,7 @@ export class Timeline {
       return { ...unrun, logged: [] };
     const logged = [outputToJson(decodeAnswer(results[at]))];
     if (command === undefined || command.isVoid) return { ...unrun, logged, isVoid: true };
-    // Equal commands whose outcomes are unknown may have each other's entries.
+    // The caller comes from the entry, since equal commands with unknown outcomes may be swapped.
     const { caller: _, ...anonymous } = unrun;
     const { seed, timers, call } = command;
     const caller = call?.caller && { caller: toJson(decodeWritten(call.caller)) };

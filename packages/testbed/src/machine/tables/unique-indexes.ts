@@ -2,10 +2,12 @@
 import { CATALOG, decodeCatalog, type RowView, type Write } from '#machine';
 import { BrokenRule, type MachineHost, msg, ref } from '#simulator';
 
-/** A voter whose announcement has reached the leader within these ms is known to be running. */
+/** The leader knows a voter to be running if it has heard from it within this many ms. */
 const HEARD_WITHIN = 2500;
 
-/** `writes` are those of a task that records the leader's tables, and `rows` its applied rows. */
+/**
+ * `writes` come from the task that updates the catalog, and `rows` are the leader's applied rows.
+ */
 export function checkUniqueIndexes(
   host: MachineHost,
   rows: RowView,

@@ -1,4 +1,4 @@
-/** Whether the handler of an effect can see its key. In doubt it can. */
+/** Whether an effect's handler can access `key`, judging by its source. If unsure, returns true. */
 import type { AnyNode } from 'acorn';
 import { childrenOf, parsedFunction } from '#support/function-source';
 

@@ -1,4 +1,4 @@
-/** One version of a definition with tables, whose functions get the clock and chance of the run. */
+/** One version of a definition with tables, run with the simulated clock and seeded randomness. */
 import {
   callTask,
   Executor,
@@ -15,12 +15,12 @@ import type { Watch } from '../checks/watch.ts';
 import type { DrawnEffects } from './endings.ts';
 import { type Seed, seeded } from './seeded.ts';
 
-/** What a task has got besides the rows. */
+/** Everything besides the rows on which the outcome of a task depends. */
 export interface Conditions {
   readonly seed: Seed;
   readonly maxBytes: number;
   readonly changedIndexes: ReadonlySet<string>;
-  /** Called when it uses the clock or chance. */
+  /** This is called when the task uses the clock or randomness. */
   readonly onAmbient?: () => void;
 }
 
@@ -37,7 +37,7 @@ export interface VersionedRows {
   readonly time: number;
 }
 
-/** The password hashes of bcrypt and argon2. */
+/** Matches calls of the synchronous password functions of bcrypt and argon2. */
 const BLOCKING_CALL = /\b(hashSync|compareSync|verifySync)\)?\(/;
 const SEEDED: ReadonlySet<Task['kind']> = new Set(['command', 'query', 'timer']);
 
@@ -53,7 +53,7 @@ export class Version {
       this.inspectsClock = true;
     },
   };
-  /** By operation: the blocking function of a library that its source calls. */
+  /** For each operation, the blocking library function that appears in its source. */
   readonly #blocking = new Map<string, string>();
   readonly #watch: Watch;
   #executor: Executor | undefined;
@@ -80,7 +80,7 @@ export class Version {
     }
   }
 
-  /** It runs the tasks of checks and trials. Each leader has another one. */
+  /** This executor runs the tasks of checks and trials. Each leader has its own. */
   get executor(): Executor {
     this.#executor ??= new Executor(this.spec, this.spec.state());
     return this.#executor;
@@ -106,10 +106,12 @@ export class Version {
     return this.around(task, seed, run, onAmbient);
   }
 
-  /** Reads the rows as a query does, but without its limits. `name` says who reads them. */
+  /**
+   * Reads the rows as a query does, but without its limits. `name` labels the reader in messages.
+   */
   inspect(name: string, view: RowView, time: number, run: Task['run']): Outcome {
     let returned: unknown;
-    // What it returns is not sent, so it need not be storable.
+    // The result bypasses the task's answer, so it does not have to be storable.
     const read: Task['run'] = (...given) => {
       returned = run(...given);
     };
@@ -125,7 +127,7 @@ export class Version {
     return returned as T;
   }
 
-  /** Runs a command or query, and keeps none of its changes. */
+  /** Tries a command or query without keeping its changes, and returns whether it was rejected. */
   rejects(request: Request, caller: Uint8Array | undefined, view: RowView, time: number): boolean {
     const kind = this.spec.commands.has(request[0]) ? 'command' : 'query';
     const task = callTask(this.spec, kind, caller ? { call: request, caller } : request, { time });
@@ -146,12 +148,12 @@ export class Version {
   }
 }
 
-/** They run inside of handlers too, where the traps would otherwise be open. */
+/** Denies a function the clock and randomness, even when it runs inside a handler that has them. */
 function pure<Given extends unknown[]>(run: (...given: Given) => unknown): typeof run {
   return (...given) => withSubstitutes(null, () => run(...given));
 }
 
-/** A table that was declared outside of `state()` is met again. */
+/** This avoids wrapping a table twice, which would happen if it is declared outside `state()`. */
 const watched = new WeakSet<object>();
 
 function withPureIndexes(state: object): object {
