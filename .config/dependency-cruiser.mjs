@@ -1,4 +1,5 @@
-// The packages that each package may import (docs/architecture.md). Any other import is an error.
+// The packages that each package may import (docs/project/architecture.md). Any other import is an
+// error.
 const ALLOWED = {
   core: [],
   codec: [],

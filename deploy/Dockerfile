@@ -24,7 +24,7 @@ USER node
 VOLUME /data
 EXPOSE 7400 7401 7402
 # A member's objects live either long or very briefly, so a small young generation saves memory at
-# no cost in speed (docs/deployment.md, Memory).
+# no cost in speed (docs/operating/deployment.md, Memory).
 ENV NODE_OPTIONS=--max-semi-space-size=4
 ENV SEEDRAFT_DATA=/data SEEDRAFT_LOG_FORMAT=json
 HEALTHCHECK --interval=5s --timeout=2s --start-period=10s \

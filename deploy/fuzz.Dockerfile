@@ -1,4 +1,4 @@
-# Campaigns, also with real PostgreSQL and Redis (docs/databases.md). Build the image of seedraft
+# Campaigns, also with real PostgreSQL and Redis (docs/services/databases.md). Build the image of seedraft
 # first, then:
 #   docker build -f deploy/fuzz.Dockerfile -t seedraft-fuzz:0.4.0 .
 #   docker run --rm -v "$PWD:/project" -w /project seedraft-fuzz:0.4.0 fuzz

@@ -164,7 +164,7 @@ test('patterns agree with the reference matcher, in time bounded by pattern time
 });
 
 test('every command is in the manual', () => {
-  const page = readFileSync(new URL('../../docs/redis.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/key-value/redis.md', import.meta.url), 'utf8');
   const missing = Object.keys(COMMANDS).filter(
     (name) => !page.includes(`\`${name.toUpperCase()}\``),
   );

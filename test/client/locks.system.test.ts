@@ -90,8 +90,8 @@ test('an aborted attempt leaves no lock behind', async () => {
   await (await a.lock('aborted', { timeout: 2000 })).release();
 });
 
-test('the job in docs/locks.md runs at one of two members that both lead, then at the other', async () => {
-  const page = readFileSync(new URL('../../docs/locks.md', import.meta.url), 'utf8');
+test('the job in docs/key-value/locks.md runs at one of two members that both lead, then at the other', async () => {
+  const page = readFileSync(new URL('../../docs/key-value/locks.md', import.meta.url), 'utf8');
   const [, example] = /Leadership is not a lock.*?```js\n(.*?)```/s.exec(page)!;
   const begin = new Function('node', 'client', 'nextReport', example!);
   const node = { onChange: (notify) => notify('leader') };

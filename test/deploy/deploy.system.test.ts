@@ -28,7 +28,7 @@ import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const text = (name: string) => readFileSync(path.join(repository, 'deploy', name), 'utf8');
-const page = (name: string) => text(`../docs/${name}.md`);
+const page = (name: string) => text(`../docs/operating/${name}.md`);
 const flags = SETTINGS.map(({ name }) => `--${name}`);
 
 /** Throws for a variable or value that `serve` would refuse. */
@@ -223,7 +223,7 @@ test("Compose publishes the HTTP port of a user's machine on loopback, where it 
 
 test('the image that is built is the one that is deployed, and of this version', () => {
   const { version } = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
-  for (const file of ['Dockerfile', 'kubernetes.yaml', '../docs/deployment.md']) {
+  for (const file of ['Dockerfile', 'kubernetes.yaml', '../docs/operating/deployment.md']) {
     const images = text(file).match(/(?<=image: |-t )seedraft\S*/g);
     expect([file, ...new Set(images)]).toEqual([file, `seedraft:${version}`]);
   }
@@ -273,7 +273,7 @@ function helpOf(command: Command) {
 }
 
 test('for operators: every command line in the manual has a valid command, flags and number of operands', async () => {
-  const pages = ['deployment', 'operations', 'disaster-recovery', 'upgrades'].map(page).join('');
+  const pages = ['deployment', 'operations', 'disaster-recovery', '../upgrades'].map(page).join('');
   const blocks = pages.matchAll(/^```sh\n([\s\S]*?)^```/gm);
   const lines = [...blocks].flatMap(([, block]) => block!.trim().split('\n'));
   expect(lines.length).toBeGreaterThan(10);

@@ -18,8 +18,8 @@ const operating = commands.filter((command) => !testing.includes(command));
 test.each([
   ['cli-testing.md', 'Commands for testing', testing],
   ['cli-operating.md', 'Commands for operating', operating],
-])('docs/%s is current', async (file, title, listed) => {
-  await expect(page(title, listed)).toMatchFileSnapshot(`../../docs/${file}`);
+])('docs/reference/%s is current', async (file, title, listed) => {
+  await expect(page(title, listed)).toMatchFileSnapshot(`../../docs/reference/${file}`);
 });
 
 function page(title, listed) {
@@ -31,7 +31,7 @@ function page(title, listed) {
 
   const blocks = [
     `# ${title}`,
-    'Generated from `seedraft COMMAND --help`, which also has examples. See also the [exit codes](testing.md#exit-codes).',
+    'Generated from `seedraft COMMAND --help`, which also has examples. See also the [exit codes](../fuzzing/testing.md#exit-codes).',
     ...listed.flatMap((command) => [
       `## seedraft ${command.name()}`,
       ...leavesOf(command).flatMap((leaf) => describeCommand(leaf, shared)),

@@ -1,11 +1,12 @@
 /**
  * Checks every Markdown file of the repository: links, headings, `npm run` scripts, paths, and the
- * files in a README's map must exist.
+ * files in a README's map must exist. So must the pages that messages and comments name.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../mutants/root.ts';
+import { MANUAL, RECIPES, RUNNABLE, read, SECURITY } from './manual.ts';
 
 const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));
@@ -13,14 +14,21 @@ const { scripts } = JSON.parse(read('package.json'));
 const PACKAGES = readdirSync(path.join(ROOT, 'packages')).join('|');
 const PATH = new RegExp(`^(packages|sim|test|examples|docs|deploy|(${PACKAGES})/src)/[\\w./-]+$`);
 
+/** test/tools/packing.mjs checks the links in the real package, which takes much longer. */
+const NOT_PACKED = /^(test|(packages\/\w+|sim)\/src)\b/;
+
 const FILE = /^[\w./-]+(\.(tsx?|mjs|css|html)|\/)$/;
 
 describe.each(pages)('%s', (page) => {
   const text = read(page);
   const prose = text.replaceAll(/^```.*?^```/gms, '');
+  const matches = prose.replaceAll(/`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)\s]+)\)/g);
+  const links = [...matches].map(([, link]) => link);
   test('links', () => {
-    const links = prose.replaceAll(/`[^`\n]*`/g, '').matchAll(/\]\((?!\w+:)([^)\s]+)\)/g);
-    expect([...links].map(([, link]) => link).filter((link) => !isThere(page, link))).toEqual([]);
+    expect(links.filter((link) => !isThere(page, link))).toEqual([]);
+    if (NOT_PACKED.test(page)) return;
+    const outside = links.filter((link) => NOT_PACKED.test(path.join(page, '..', link)));
+    expect(outside, 'The package lacks these files, so name them without a link').toEqual([]);
   });
   test('scripts', () => {
     const named = text.matchAll(/\bnpm run (?:--silent )?([a-z][\w:]*)/g);
@@ -51,16 +59,38 @@ describe.each(pages)('%s', (page) => {
   });
 });
 
-test('pages that code names', () => {
-  const named = everything
-    .filter((entry) => /\.(tsx?|mjs)$/.test(entry))
-    .flatMap((file) => read(file).match(/\b(docs|deploy|packages|sim|test)\/[\w/-]*\.md\b/g) ?? []);
-  expect([...new Set(named)].filter((page) => !existsSync(path.join(ROOT, page)))).toEqual([]);
+describe('messages, comments and deployment files', () => {
+  const code = everything
+    .filter((entry) => /\.(tsx?|m?js|ya?ml|sh|snap)$|^deploy\/.*[^/]$/.test(entry))
+    .map(read)
+    .join('\n');
+
+  test('name pages that exist', () => {
+    const named = code.match(/\b(docs|deploy|packages|sim|test)\/[\w/-]*\.md\b/g);
+    expect([...new Set(named)].filter((page) => !isThere('README.md', page))).toEqual([]);
+  });
+
+  test.each([
+    ['in quotes', /[Ss]ee '(?<title>[^\n]+?)' in (?<page>docs\/[\w/-]+\.md)/g],
+    ['in brackets', /\((?<page>docs\/[\w/-]+\.md), (?<title>[A-Z][\w ]+)\)/g],
+  ])('name sections that exist, %s', (_, pattern) => {
+    const named = [...code.matchAll(pattern)].map(({ groups }) => groups);
+    expect(named).not.toEqual([]);
+    expect(named.filter(({ page, title }) => !read(page).includes(`# ${title}\n`))).toEqual([]);
+  });
+});
+
+test('the samples of a page are run, wherever the page is moved', () => {
+  const withSamples = pages.filter((page) =>
+    (page.startsWith('docs/') ? /^```sh/m : /^```(text output|\w+ \S+\.\w+$)/m).test(read(page)),
+  );
+  expect(new Set([...RUNNABLE, ...RECIPES, SECURITY])).toEqual(new Set(withSamples));
+  expect(pages.filter((page) => page.startsWith('docs/') && !MANUAL.includes(page))).toEqual([]);
 });
 
 test('a link to a heading that is not there is noticed', () => {
-  expect(isThere('README.md', 'docs/design.md#storage')).toBe(true);
-  expect(isThere('README.md', 'docs/design.md#stor')).toBe(false);
+  expect(isThere('README.md', 'docs/project/design.md#storage')).toBe(true);
+  expect(isThere('README.md', 'docs/project/design.md#stor')).toBe(false);
   expect(isThere('README.md', 'docs/nothing')).toBe(false);
 });
 
@@ -73,10 +103,6 @@ function entriesBelow(folder) {
       ? []
       : [`${at}/`, ...entriesBelow(at)];
   });
-}
-
-function read(file) {
-  return readFileSync(path.join(ROOT, file), 'utf8');
 }
 
 function codeIn(text) {

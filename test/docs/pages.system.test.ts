@@ -10,43 +10,24 @@
  *   first paragraph, `text output tail` its last line. There are no wildcards, so show no wall
  *   times or ports.
  *
- * Ports are replaced by free ones. `-u` rewrites the output blocks, and `-t docs/testing.md`
- * selects one page.
+ * Ports are replaced by free ones. `-u` rewrites the output blocks, and `-t
+ * docs/fuzzing/testing.md` selects one page.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { EXAMPLES, MANUAL, RUNNABLE, read } from './manual.ts';
 import { OUTPUT_BLOCK, runPage, TOP } from './run-page.ts';
-
-/** Pages that need several hosts, certificates or an object store, and the tests that run them. */
-const ELSEWHERE = {
-  'docs/deployment.md': 'test/seedraft/server/recipes.system.test.ts',
-  'docs/disaster-recovery.md': 'test/seedraft/server/recipes.system.test.ts',
-  'docs/operations.md': 'test/seedraft/server/recipes.system.test.ts',
-  'docs/security.md': 'test/seedraft/server/recipes.system.test.ts',
-  'docs/upgrades.md': 'test/released',
-};
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const read = (page) => readFileSync(path.join(TOP, page), 'utf8');
 const folderOf = (page) => path.join(root, page.replaceAll('/', '-'));
 
-const docs = readdirSync(path.join(TOP, 'docs')).filter((name) => name.endsWith('.md'));
-const manual = ['README.md', ...docs.map((name) => `docs/${name}`)];
-const examples = readdirSync(path.join(TOP, 'examples'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => `examples/${name}/README.md`);
-
-const runnablePages = manual.filter((page) => !(page in ELSEWHERE) && /^```sh/m.test(read(page)));
-// Examples without output start servers, and are covered by test/examples.
-const runnable = [...runnablePages, ...examples.filter((page) => read(page).match(OUTPUT_BLOCK))];
-
-test.each(runnable)('%s', async (page) => {
-  if (examples.includes(page)) {
+test.each(RUNNABLE)('%s', async (page) => {
+  if (EXAMPLES.includes(page)) {
     cpSync(path.join(TOP, path.dirname(page)), folderOf(page), { recursive: true });
   }
   const { code, output, updated } = await runPage(read(page), folderOf(page));
@@ -55,8 +36,8 @@ test.each(runnable)('%s', async (page) => {
 });
 
 test('no page shows output that is not compared', () => {
-  const uncompared = [...manual, ...examples].filter((page) =>
-    hasPlainBlock(runnable.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
+  const uncompared = [...MANUAL, ...EXAMPLES].filter((page) =>
+    hasPlainBlock(RUNNABLE.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
   );
   expect(uncompared).toEqual([]);
 });
@@ -67,7 +48,8 @@ test('getting started installs by the lines of the README, which test/tools/read
 });
 
 test('the TypeScript samples compile under strict settings', () => {
-  const files = runnablePages.map(folderOf).flatMap((folder) =>
+  const pages = RUNNABLE.filter((page) => MANUAL.includes(page));
+  const files = pages.map(folderOf).flatMap((folder) =>
     readdirSync(folder)
       .filter((name) => name.endsWith('.ts'))
       .map((name) => path.join(folder, name)),

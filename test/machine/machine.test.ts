@@ -1,5 +1,6 @@
 /**
- * Proves: a definition yields a state machine that keeps the contract of docs/definitions.md.
+ * Proves: a definition yields a state machine that keeps the contract of
+ * docs/applications/definitions.md.
  */
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';

@@ -1,6 +1,6 @@
 /**
- * The promises of locks, elections and watches in docs/locks.md, with the real client and three
- * whole members in virtual time: order and cost of waiting, dead waiters, and outages of any
+ * The promises of locks, elections and watches in docs/key-value/locks.md, with the real client and
+ * three whole members in virtual time: order and cost of waiting, dead waiters, and outages of any
  * length.
  */
 import { describe, expect, test } from 'vitest';

@@ -17,7 +17,7 @@ test('images have the current version', () => {
   const files = readdirSync(new URL('deploy', top), { withFileTypes: true })
     .filter((file) => file.isFile())
     .map(({ name }) => `deploy/${name}`);
-  const tags = [...files, 'docs/deployment.md'].flatMap(
+  const tags = [...files, 'docs/operating/deployment.md'].flatMap(
     (file) => read(file).match(/\bseedraft:\d+\.\d+\.\d+/g) ?? [],
   );
   expect(tags.length).toBeGreaterThan(3);

@@ -19,7 +19,7 @@ const KEYS = [
   ['a', 'b'],
   ['b'],
 ];
-const manual = readFileSync(new URL('../../docs/tables.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../docs/applications/tables.md', import.meta.url), 'utf8');
 
 const definition = defineMachine({
   state: () => ({ rows: KEYS.reduce((rows, key) => rows.set(key, true), table()) }),

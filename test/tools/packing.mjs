@@ -163,7 +163,7 @@ async function checkContents(packed) {
     const needless = /^package\/(.*\.map|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
     run(scratch, 'tar', 'xzf', mainTarball);
-    for (const [page] of files.matchAll(/^package\/(docs\/[\w-]+|README)\.md$/gm)) {
+    for (const [page] of files.matchAll(/^package\/.*\.md$/gm)) {
       const text = readFileSync(path.join(scratch, page), 'utf8');
       for (const [, link] of text.matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)) {
         if (!existsSync(path.join(scratch, page, '..', link))) throw new Error(`${page}: ${link}`);

@@ -1,7 +1,7 @@
 /**
  * The built-in key-value store as methods. Every method is one command or query of
- * docs/key-value.md. If one throws, the error's `outcome` tells whether it may have had an effect.
- * Commands for different keys that are called in the same turn share a request.
+ * docs/key-value/key-value.md. If one throws, the error's `outcome` tells whether it may have had
+ * an effect. Commands for different keys that are called in the same turn share a request.
  */
 import type {
   BloomOptions,

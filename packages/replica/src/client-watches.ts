@@ -1,6 +1,6 @@
 /**
- * The watches of one client connection (docs/wire-protocol.md, Watches): a first event, then the
- * changes, then one reply. The node and the simulator only carry these frames.
+ * The watches of one client connection (docs/reference/wire-protocol.md): a first event,
+ * then the changes, then one reply. The node and the simulator only carry these frames.
  */
 import type { Index } from 'seedraft/core';
 import type { ClientRefusalCode, ClientReply } from './contract/request.ts';

@@ -1,8 +1,8 @@
 /**
- * The messages with which a member sends a backup (docs/wire-protocol.md): a header, the bytes of
- * the state, and their size and checksum. They travel as the events of a request, so any client
- * that can watch can read them. The final reply distinguishes a complete backup from an interrupted
- * one.
+ * The messages with which a member sends a backup (docs/reference/wire-protocol.md): a header, the
+ * bytes of the state, and their size and checksum. They travel as the events of a request, so any
+ * client that can watch can read them. The final reply distinguishes a complete backup from an
+ * interrupted one.
  */
 import type { BackupHeader } from 'seedraft/replica';
 import * as field from './field.ts';

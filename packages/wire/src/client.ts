@@ -1,7 +1,7 @@
 /**
  * The native client protocol: hello and welcome, then requests and replies, matched by request ids,
- * in any order, and limited by credits. docs/wire-protocol.md has everything that a client library
- * in another language needs; this file implements the encoding.
+ * in any order, and limited by credits. docs/reference/wire-protocol.md has everything that a
+ * client library in another language needs; this file implements the encoding.
  *
  * A decoded message is well-typed whatever the bytes were. Values of commands, queries and results
  * are not checked here, but by the state machine.

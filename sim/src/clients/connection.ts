@@ -1,7 +1,8 @@
 /**
  * Simulated connections between clients and members, which carry the frames of the production
- * client (docs/wire-protocol.md) as objects. A connection delivers frames in order, or not at all:
- * it breaks at the first frame that is lost. A member that has restarted since resets it.
+ * client (docs/reference/wire-protocol.md) as objects. A connection delivers frames in order, or
+ * not at all: it breaks at the first frame that is lost. A member that has restarted since resets
+ * it.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';

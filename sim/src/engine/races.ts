@@ -1,4 +1,6 @@
-/** The search for races between two requests, which packages/programs runs (docs/races.md). */
+/**
+ * The search for races between two requests, which packages/programs runs (docs/services/races.md).
+ */
 import type { RaceKind, RacePlan } from '../plan/plan.ts';
 
 export interface RaceStatement {

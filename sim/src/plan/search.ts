@@ -1,7 +1,10 @@
 /** The plans of a definition with tables that run without a cluster. */
 import type { Plan } from './plan.ts';
 
-/** One step, with its values in their JSON forms. docs/fuzzing-machines.md describes them. */
+/**
+ * One step, with its values in their JSON forms. docs/applications/fuzzing-machines.md describes
+ * them.
+ */
 export type PlannedCall = { readonly seed?: number | undefined } & (
   | {
       readonly f: string;

@@ -27,7 +27,7 @@ interface Lifetime {
   deadline: number;
 }
 
-/** What a change of leader may add to a ttl, ms (docs/key-value.md, Expiry). */
+/** What a change of leader may add to a ttl, ms (docs/key-value/key-value.md, Expiry). */
 const LOST_AT_CHANGE = 1000;
 
 /** A period in which a leader has applied its whole log and writes nothing. */

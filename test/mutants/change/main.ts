@@ -1,4 +1,7 @@
-/** `npm run mutants -- --since COMMIT` mutates the lines of a change. See docs/development.md. */
+/**
+ * `npm run mutants -- --since COMMIT` mutates the lines of a change. See
+ * docs/project/development.md.
+ */
 import { chmodSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';

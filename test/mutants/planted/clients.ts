@@ -79,7 +79,7 @@ export const clients: readonly Mutant[] = [
     replace: "    if (reply.type !== 'Refused' || reply.code !== 'OVERLOADED') this.#open -= 1;",
     expectedRule: 'S27',
     scenarios: [],
-    source: 'docs/wire-protocol.md: OVERLOADED is transient',
+    source: 'docs/reference/wire-protocol.md: OVERLOADED is transient',
   },
   {
     id: 'FORWARD-OLDEST',

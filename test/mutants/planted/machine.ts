@@ -218,6 +218,6 @@ export const machine: readonly Mutant[] = [
     replace: '      if (meets(current, expected)) break;',
     expectedRule: 'S28',
     scenarios: [],
-    source: 'docs/key-value.md: a transaction runs if all its guards hold',
+    source: 'docs/key-value/key-value.md: a transaction runs if all its guards hold',
   },
 ];

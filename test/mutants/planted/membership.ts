@@ -161,6 +161,6 @@ export const membership: readonly Mutant[] = [
       '      members[at] = changedMember({ ...change.member, priority: known.priority }, { role: known.role, demoted: known.demoted });',
     expectedRule: 'S23',
     scenarios: [],
-    source: 'docs/api.md: an update changes addresses, name and priority',
+    source: 'docs/reference/api.md: an update changes addresses, name and priority',
   },
 ];

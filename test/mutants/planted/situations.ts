@@ -38,7 +38,7 @@ export const situations: readonly Mutant[] = [
     ],
     expectedRule: 'S25',
     scenarios: [],
-    source: 'docs/api.md: a silent member may be slow, so its late answer counts',
+    source: 'docs/reference/api.md: a silent member may be slow, so its late answer counts',
   },
   {
     id: 'TTL-RENEWED',
@@ -51,7 +51,7 @@ export const situations: readonly Mutant[] = [
       '        }\n        tasks.incarnations.reconsider();',
     expectedRule: 'S24',
     scenarios: [],
-    source: 'docs/key-value.md: a change of leader adds only the time without a leader',
+    source: 'docs/key-value/key-value.md: a change of leader adds only the time without a leader',
   },
   {
     id: 'EXPIRY-EACH-SECOND',
@@ -61,7 +61,7 @@ export const situations: readonly Mutant[] = [
     replace: 'Math.min(ofSessions, checkpoint)',
     expectedRule: 'S24',
     scenarios: [],
-    source: 'docs/key-value.md: a key is gone after its ttl, a heartbeat and a commit',
+    source: 'docs/key-value/key-value.md: a key is gone after its ttl, a heartbeat and a commit',
   },
   {
     id: 'UPDATE-PROMOTES',
@@ -71,7 +71,7 @@ export const situations: readonly Mutant[] = [
     replace: '{ role: known.role, demoted: change.member.demoted }',
     expectedRule: 'S23',
     scenarios: [],
-    source: 'docs/api.md: an update changes addresses, name and priority, never the role',
+    source: 'docs/reference/api.md: an update changes addresses, name and priority, never the role',
   },
   {
     id: 'LOCK-AT-LIMIT',
@@ -81,7 +81,7 @@ export const situations: readonly Mutant[] = [
     replace: "commands.every((one) => neverGrows(one) && one[0] !== 'expire');",
     expectedRule: 'S27',
     scenarios: [],
-    source: 'docs/deployment.md: reads, deletions and expiry changes still work',
+    source: 'docs/operating/deployment.md: reads, deletions and expiry changes still work',
   },
   {
     id: 'TRANSACTION-AT-LIMIT',

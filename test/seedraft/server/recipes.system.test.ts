@@ -4,20 +4,19 @@
  * environment. S3 commands are covered by the S3 tests, and those for tables by
  * test/served/rows.system.test.ts and test/released/to-tables.system.test.ts.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
+import { RECIPES, read as readPage, SECURITY } from '../../docs/manual.ts';
 import { freePort, freePorts } from '../../node/free-ports.ts';
 import { runInProcess } from '../../tools/in-process.ts';
 import { type MemberProcess, serve } from '../../tools/members.ts';
 import { until } from '../../tools/until.ts';
 
-const manual = ['deployment', 'operations', 'disaster-recovery', 'upgrades']
-  .map((page) => readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8'))
-  .join('\n');
+const manual = RECIPES.map(readPage).join('\n');
 const documented = [...manual.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block]) =>
   block!
     .split('\n')
@@ -196,8 +195,8 @@ describe('a cluster of three', () => {
   });
 });
 
-test.skipIf(isMissing('redis-cli'))('runs with the settings of docs/security.md', async () => {
-  const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
+test.skipIf(isMissing('redis-cli'))('runs with the settings of security.md', async () => {
+  const page = readPage(SECURITY);
   const [yaml, line] = ['yaml', 'sh'].map(
     (kind) => new RegExp(`^\`\`\`${kind}\\n([\\s\\S]*?)^\`\`\``, 'm').exec(page)![1]!,
   ) as [string, string];

@@ -2,7 +2,7 @@
  * Proves which source of a `serve` setting wins, and that an invalid value never falls back to a
  * default. Uses no process or socket.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -15,6 +15,7 @@ import {
   type Sources,
 } from '../../../packages/server/src/serve/settings.ts';
 import { readSettingsFile } from '../../../packages/server/src/serve/settings-file.ts';
+import { MANUAL, read as readPage } from '../../docs/manual.ts';
 
 const NOTHING: Sources = { flags: {}, environment: {}, file: null };
 type Written = Partial<Omit<Sources, 'file'>> & { readonly file?: string };
@@ -231,9 +232,7 @@ describe('a file as it was typed', () => {
   });
 
   test('every setting that the documentation shows with a value is accepted', () => {
-    const top = new URL('../../../', import.meta.url);
-    const pages = readdirSync(new URL('docs', top)).filter((name) => name.endsWith('.md'));
-    const text = pages.map((name) => readFileSync(new URL(`docs/${name}`, top), 'utf8')).join('');
+    const text = MANUAL.map(readPage).join('');
     const names = SETTINGS.map(({ name }) => name).filter((name) => name.includes('-'));
     const shown = new RegExp(`(?:^|\`)((?:${names.join('|')}|backup): [^\\n\`]+)`, 'gm');
     const lines = [...text.matchAll(shown)].map(([, line]) => line);

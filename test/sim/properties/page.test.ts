@@ -1,6 +1,6 @@
 /**
- * Proves that docs/faults-and-rules.md matches the definitions of all rules and fault parameters.
- * WRITE_README=1 rewrites its table of rules.
+ * Proves that docs/fuzzing/faults-and-rules.md matches the definitions of all rules and fault
+ * parameters. WRITE_README=1 rewrites its table of rules.
  */
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { DRAWN_FAULTS, TABLE_RULES } from '#simulator';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 
-const file = fileURLToPath(new URL('../../../docs/faults-and-rules.md', import.meta.url));
+const file = fileURLToPath(new URL('../../../docs/fuzzing/faults-and-rules.md', import.meta.url));
 const text = fs.readFileSync(file, 'utf8');
 /** Formatters align tables; only the words count. */
 const words = (text: string): string => text.replace(/\s+/g, ' ').replace(/-{3,}/g, '---');

@@ -1,6 +1,6 @@
 /**
- * The HTTP API of a user's state machine (docs/http.md). The body of a request is its input as
- * JSON.
+ * The HTTP API of a user's state machine (docs/applications/http.md). The body of a request is its
+ * input as JSON.
  */
 import { createHash } from 'node:crypto';
 import type { Refusal, StateMachine } from 'seedraft/replica';

@@ -20,7 +20,10 @@ import { livePortOf } from './live-port.ts';
 import { assertOperation, identifyRequester } from './permissions.ts';
 import { inputFrom, jsonOf } from './requests.ts';
 
-/** docs/live-queries.md states these. The first leaves a quarter of the connections to others. */
+/**
+ * docs/applications/live-queries.md states these. The first leaves a quarter of the connections to
+ * others.
+ */
 const MAX_STREAMS = 3000;
 const MAX_STREAMS_OF_CALLER = 50;
 const MAX_QUERIES = 100;

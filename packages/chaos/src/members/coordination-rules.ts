@@ -37,7 +37,7 @@ const NAMES: readonly (keyof Inputs)[] = ['hold', 'lock', 'ttl', 'fenced write']
 export const isCoordination = ({ name }: Pick<SeenOperation, 'name'>): boolean =>
   NAMES.includes(name as keyof Inputs);
 
-/** Up to this drift of clocks, a holder stops before its lock expires (docs/locks.md). */
+/** Up to this drift of clocks, a holder stops before its lock expires (docs/key-value/locks.md). */
 const MAX_LOCK_DRIFT = 0.02;
 /** A millisecond for each election is allowed, and no ttl here lasts through more of them. */
 const ELECTIONS_MS = 20;

@@ -1,8 +1,8 @@
 /**
- * Streams a backup to a client (docs/wire-protocol.md). The state is frozen at an index and sent in
- * chunks, each once the kernel has accepted the previous one. A large state therefore costs one
- * chunk of work per turn and one chunk of memory, plus the changes that the state machine records
- * meanwhile. Those changes accumulate, so a client that stops reading is disconnected.
+ * Streams a backup to a client (docs/reference/wire-protocol.md). The state is frozen at an index
+ * and sent in chunks, each once the kernel has accepted the previous one. A large state therefore
+ * costs one chunk of work per turn and one chunk of memory, plus the changes that the state machine
+ * records meanwhile. Those changes accumulate, so a client that stops reading is disconnected.
  */
 import type { BackupHeader, Capture, CapturedState, ClientReply } from 'seedraft/replica';
 import { backupHeaderTuple, type ClientFrame } from 'seedraft/wire';

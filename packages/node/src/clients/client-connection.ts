@@ -1,8 +1,8 @@
 /**
- * One client connection (docs/wire-protocol.md): a hello, then watches and pipelined requests
- * within the client's credits. Each request gets one reply, in any order. Open requests, watches
- * and unread bytes are limited, so a slow or faulty client is disconnected without affecting
- * others.
+ * One client connection (docs/reference/wire-protocol.md): a hello, then watches and pipelined
+ * requests within the client's credits. Each request gets one reply, in any order. Open requests,
+ * watches and unread bytes are limited, so a slow or faulty client is disconnected without
+ * affecting others.
  */
 import type { Socket } from 'node:net';
 import { CodecError, encode } from 'seedraft/codec';

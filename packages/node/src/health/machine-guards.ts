@@ -28,7 +28,7 @@ export function describeDifferences(replica: Replica): ReadonlyMap<string, strin
     const name = nameOf(replica, id);
     const message = isOutvoted
       ? `The state of ${name} differs from that of a majority, so it has stopped. ${CAUSES} ${replacing(replica, id, 'its data directory')}`
-      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/disaster-recovery.md`;
+      : `The states of ${name} and ${nameOf(replica, replica.id)} differ, and no majority with the same code tells which is right. ${CAUSES} Take a backup of each with \`npx seedraft backup FILE --stale --endpoints ADDRESS\`, and replace the wrong one: see 'Diverged members' in docs/operating/disaster-recovery.md`;
     return [`${id}`, message] as const;
   });
   return new Map(messages);

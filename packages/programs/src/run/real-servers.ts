@@ -119,7 +119,7 @@ export class RealServers {
       const difference = driver.isClosed ? null : transcript.repeat(onStep);
       if (difference === null) continue;
       const { version, executable } = server.installation;
-      return `${name} (${version}, ${executable}) answered the same requests in two ways: ${difference}. Use a build that docs/databases.md lists, and no extension or query that reads the real machine`;
+      return `${name} (${version}, ${executable}) answered the same requests in two ways: ${difference}. Use a build that docs/services/databases.md lists, and no extension or query that reads the real machine`;
     }
     return null;
   }

@@ -129,7 +129,7 @@ function describeRaft(event: RaftEvent): string {
     case 'FollowerLost':
       return (
         `member ${event.id} has lost entries ${event.fromIndex} to ${event.toIndex}, which it had acknowledged, and receives them again: was its data directory restored from a copy, or ` +
-        "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/disaster-recovery.md"
+        "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/operating/disaster-recovery.md"
       );
     case 'SnapshotInstalled':
       return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;

@@ -150,7 +150,7 @@ function otherModels(operations: readonly Operation[], { operations: known }: Mo
   const fitting = modelsWith(names);
   if (fitting.length === 0) {
     return [
-      'No model here has all these operations; write one (see docs/histories.md in the package) and give its file: --model ./lock.ts.',
+      'No model here has all these operations; write one (see docs/fuzzing/histories.md in the package) and give its file: --model ./lock.ts.',
     ];
   }
   return [`Models with all these operations: ${fitting.join(', ')}. Choose one with --model.`];

@@ -34,7 +34,7 @@ const configText = (machine: string): string => `import { defineConfig } from 's
 import machine from './${machine}';
 
 // Inputs are drawn from the machine's schemas. To find wrong answers as well, add a model:
-// node_modules/seedraft/docs/models.md
+// node_modules/seedraft/docs/applications/models.md
 export default defineConfig({
   machine,
   // Your own scenario, and a shipped one with random restarts, snapshots and retries.

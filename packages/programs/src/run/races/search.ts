@@ -1,4 +1,7 @@
-/** Searches the steps of the user's client for races (docs/races.md), in place of a workload. */
+/**
+ * Searches the steps of the user's client for races (docs/services/races.md), in place of a
+ * workload.
+ */
 import {
   type RaceFinding,
   type RaceKind,

@@ -28,7 +28,7 @@ export function addCheck(program: CliCommand): void {
       'Checks a client history from any system for linearizability. If it is not linearizable, ' +
         'prints a minimal set of operations that proves it. An undecided history never passes. ' +
         'An event looks like {"process":1,"type":"invoke","f":"write","value":5}; ' +
-        'docs/histories.md in the package has the format.',
+        'docs/fuzzing/histories.md in the package has the format.',
     )
     .argument(
       '<history>',

@@ -1,0 +1,34 @@
+/** Lists the pages of the manual, and says which test runs the samples of each. */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { OUTPUT_BLOCK, TOP } from './run-page.ts';
+
+export const read = (file: string): string => readFileSync(path.join(TOP, file), 'utf8');
+
+export const MANUAL = [
+  'README.md',
+  ...readdirSync(path.join(TOP, 'docs'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name}`),
+];
+
+export const EXAMPLES = readdirSync(path.join(TOP, 'examples'), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => `examples/${name}/README.md`);
+
+/** These pages need several hosts and certificates, so recipes.system.test.ts runs them. */
+export const RECIPES = [
+  'docs/operating/deployment.md',
+  'docs/operating/operations.md',
+  'docs/operating/disaster-recovery.md',
+  'docs/upgrades.md',
+];
+
+/** The same test starts a member with the settings of this page. */
+export const SECURITY = 'docs/operating/security.md';
+
+/** pages.system.test.ts runs these. Examples without output start servers, in test/examples. */
+export const RUNNABLE = [
+  ...MANUAL.filter((page) => ![...RECIPES, SECURITY].includes(page) && /^```sh/m.test(read(page))),
+  ...EXAMPLES.filter((page) => read(page).match(OUTPUT_BLOCK)),
+];
