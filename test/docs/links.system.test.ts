@@ -88,6 +88,15 @@ test('the samples of a page are run, wherever the page is moved', () => {
   expect(pages.filter((page) => page.startsWith('docs/') && !MANUAL.includes(page))).toEqual([]);
 });
 
+test('the first page of each folder of the manual links to all that the folder holds', () => {
+  const unlisted = MANUAL.filter((page) => {
+    if (page === 'README.md') return false;
+    const folder = path.dirname(page.replace(/\/README\.md$/, ''));
+    return !read(`${folder}/README.md`).includes(`](${path.relative(folder, page)}`);
+  });
+  expect(unlisted).toEqual([]);
+});
+
 test('a link to a heading that is not there is noticed', () => {
   expect(isThere('README.md', 'docs/project/design.md#storage')).toBe(true);
   expect(isThere('README.md', 'docs/project/design.md#stor')).toBe(false);
