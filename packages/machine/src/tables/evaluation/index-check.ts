@@ -20,7 +20,7 @@ import type { Task } from './executor.ts';
 import type { Supervised } from './supervised.ts';
 import type { Job } from './time/job.ts';
 
-/** The manual's page on migrations states these two numbers. */
+/** Commands wait until this many rows of each table are checked. */
 const SAMPLED_ROWS = 2000;
 const WRITES_PER_LEADER = 10_000;
 /** Commands wait for the check for at most this many ms of CPU time after each change of leader. */
