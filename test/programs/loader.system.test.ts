@@ -1,6 +1,4 @@
 /** Proves: a project's modules load in the simulator as they do on Node. */
-import { createRequire } from 'node:module';
-import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Files, inSimulator, onNode } from './project.ts';
 
@@ -162,22 +160,6 @@ describe('TypeScript', () => {
       expect(lines).toEqual([`1 ok true ${seen}`, 'main.ts:7']);
     },
   );
-
-  test("gets the metadata of decorators from the project's compiler, or else a remedy", async () => {
-    const files = {
-      'main.ts': `Object.assign(Reflect, { metadata: (_: string, types: unknown) => console.log(types) });
-        const Injectable = () => () => {};
-        class B {}
-        @Injectable()
-        class A { constructor(private b: B) {} }`,
-      'tsconfig.json':
-        '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true, "target": "es2022" } }',
-    };
-    await expect(inSimulator(files)).rejects.toThrow(/emitDecoratorMetadata.*Compile the project/);
-    const link = path.dirname(createRequire(import.meta.url).resolve('typescript/package.json'));
-    const { lines } = await inSimulator({ ...files, 'node_modules/typescript': { link } });
-    expect(lines).toEqual(['[ [class B] ]']);
-  });
 });
 
 test('a package above the project loads with its files, and nothing else there is readable', async () => {

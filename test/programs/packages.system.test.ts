@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig } from 'seedraft';
 import { describe, expect, test } from 'vitest';
+import { withAddonsSummarized } from '#programs';
 import { inSimulator, writeProject } from './project.ts';
 
 let binary: Buffer | undefined;
@@ -79,6 +80,13 @@ describe('an addon that cannot run', () => {
     });
     const { lines } = await inSimulator(files, { packages: { replace: { fast: false } } });
     expect(lines).toEqual(['up']);
+  });
+
+  test('takes one short note if the programs work without it', async () => {
+    const files = { 'main.cjs': "try { require('fast'); } catch {}", ...packageWith('fast', '') };
+    const { limits } = (await inSimulator(files, { machines: 2 })).world;
+    expect(limits.size).toBe(2);
+    expect(withAddonsSummarized(limits)).toEqual(['optional native addons were not loaded: fast']);
   });
 
   test('because it is not built has the same remedy', async () => {

@@ -18,6 +18,7 @@ test('a campaign says that nothing works without faults, stops, and names the er
   expect(text).toMatch(/save: never succeeded, (\d+) failed \(\1x HTTP 500\)/);
   expect(text).toMatch(/load: never succeeded, (\d+) failed \(\1x no note 1\)/);
   expect(text).toMatch(/FAIL inconclusive: no operation succeeded; 4 runs/);
+  expect(text).toContain('note: "save" is answered with HTTP 500');
   expect(code).toBe(13);
 
   const merged = await folder.seedraft(['corpus', 'merge', 'all.ndjson', '--json']);

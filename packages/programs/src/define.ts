@@ -292,7 +292,9 @@ export interface RacesOptions {
 
 /** The configuration that tests programs. */
 export interface ProgramsConfig {
-  /** The services and clusters, keyed by host name. */
+  /**
+   * The services and clusters, keyed by host name: `shop`, or `'api.stripe.com'` for a stand-in.
+   */
   readonly programs: Readonly<
     Record<
       string,

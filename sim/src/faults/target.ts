@@ -25,7 +25,7 @@ export const TARGET_WORDS = [
 ] as const;
 
 /** `n1`, or a machine with a program of the user's: `shop-1`. */
-export const MEMBER_NAME = /^(n|[a-z][a-z0-9-]*-)[1-9][0-9]*$/;
+export const MEMBER_NAME = /^(n|([a-z0-9-]+\.)*[a-z][a-z0-9-]*-)[1-9][0-9]*$/;
 const TARGET = new RegExp(`^(${TARGET_WORDS.join('|')})$|${MEMBER_NAME.source}`);
 const EXPECTED = `expected a member (n1, n2, ...) or one of: ${TARGET_WORDS.join(', ')}`;
 

@@ -9,7 +9,12 @@ export interface Endpoint {
 export interface Binding extends Endpoint {
   /** Otherwise `::` stands for all IPv4 addresses, too. */
   readonly isIPv6Only?: boolean;
+  /** Whether the server expects a TLS handshake. */
+  readonly isTls?: boolean;
 }
+
+export const HTTP_PORT = 80;
+export const HTTPS_PORT = 443;
 
 /** The range of Linux. */
 const FIRST_EPHEMERAL = 32_768;
@@ -58,6 +63,11 @@ export class Ports<T extends Binding> {
     return port === undefined
       ? this.#bound.size > Number(this.#bound.has(0))
       : this.#bound.has(port);
+  }
+
+  /** Lists the bindings, except those of Unix sockets. */
+  list(): T[] {
+    return [...this.#bound.values()].flat().filter(({ port }) => port !== 0);
   }
 
   ephemeral(): number {

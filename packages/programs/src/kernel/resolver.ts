@@ -11,6 +11,8 @@ export interface Resolved {
   readonly dnsFaults: ReadonlySet<DnsFault>;
   /** Set when its program looks up its own name in vain. */
   lacksOwnName: boolean;
+  /** Whether TLS to this port ends before its server, as it does at a provider's proxy. */
+  offloadsTls(port: number): boolean;
 }
 
 export type LookupFailure = NonNullable<DnsFault['code']>;

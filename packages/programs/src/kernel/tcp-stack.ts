@@ -2,7 +2,7 @@
 import type { Stream } from 'seedraft/sim';
 import type { TcpActivity } from './activity.ts';
 import type { Backlog } from './backlog.ts';
-import { addressOf, type Binding, Ports } from './ports.ts';
+import { addressOf, type Binding, type Endpoint, HTTP_PORT, HTTPS_PORT, Ports } from './ports.ts';
 import { Connection, type Cut, otherEnd, type Route, resetOf, type Segment } from './tcp.ts';
 import type { Timers } from './timers.ts';
 
@@ -16,6 +16,8 @@ const SPLIT_PPM = 50_000;
 /** The host's interface for its TCP stack. */
 export interface TcpHost {
   readonly id: number;
+  /** If true, its server on port 80 also serves port 443, unless that has one of its own. */
+  readonly hasDomainName?: boolean;
   /** The host's timers, which continue when the program has died. */
   readonly timers: Timers;
   send(to: number, segment: Segment): void;
@@ -155,6 +157,16 @@ export class TcpStack {
     return this.#listeners.has(port);
   }
 
+  get bindings(): readonly Binding[] {
+    return this.#listeners.list();
+  }
+
+  listenerAt({ address, port }: Endpoint): Listener | undefined {
+    const own = this.#listeners.find({ address, port });
+    if (own !== undefined || port !== HTTPS_PORT || !this.#host.hasDomainName) return own;
+    return this.#listeners.find({ address, port: HTTP_PORT });
+  }
+
   isFree(binding: Binding): boolean {
     return this.#listeners.isFree(binding);
   }
@@ -185,7 +197,7 @@ export class TcpStack {
       return;
     }
 
-    const listener = route && this.#listeners.find({ address: route.destination, port });
+    const listener = route && this.listenerAt({ address: route.destination, port });
     if (route === undefined || listener === undefined) {
       this.#refuse(from, segment);
       return;
@@ -197,7 +209,7 @@ export class TcpStack {
     connection.receive(segment);
     this.backlog.call(() => {
       // A program that hung may have stopped to listen before it gets to this.
-      const isListening = this.#listeners.find(connection.local) === listener;
+      const isListening = this.listenerAt(connection.local) === listener;
       this.report(connection, { type: 'accepted' });
       if (isListening) listener.onConnection(connection);
       else connection.reset();

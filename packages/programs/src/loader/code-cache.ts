@@ -25,7 +25,15 @@ import { cacheFolder, PARTIAL, prune } from './cache-folder.ts';
 const MAX_BYTES = 256 * 1024 ** 2;
 const DIGEST_BYTES = 32;
 /** The files of this folder that make the code. */
-const MAKERS = ['code-cache', 'compiler', 'module-syntax', 'script-cache', 'shared'];
+const MAKERS = [
+  'code-cache',
+  'compiler',
+  'decorators',
+  'module-syntax',
+  'script-cache',
+  'shared',
+  'type-imports',
+];
 
 export interface Made<T> {
   readonly code: T;

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Message, TransformOptions } from 'esbuild';
-import { outside } from '../kernel/context.ts';
 import { cachedCode } from './code-cache.ts';
+import type { DecoratorCompiler } from './decorators.ts';
 import { type CompiledModule, CompileError } from './es-modules.ts';
 import { MODULE_FORM, SCRIPT_FORM } from './module-syntax.ts';
 import { notSimulated } from './refusal.ts';
@@ -26,7 +26,8 @@ export type Compiled = CompiledScript | CompiledModule;
 const EMITTING = `alwaysStrict experimentalDecorators jsx jsxFactory jsxFragmentFactory
   jsxImportSource preserveValueImports strict target useDefineForClassFields
   verbatimModuleSyntax`.split(/\s+/);
-const DECORATED = /^\s*@[A-Z]\w*\(/m;
+/** Decorators in the style of NestJS and TypeORM, which do not work without their metadata. */
+const NEEDS_METADATA = /^\s*@[A-Z]\w*\(/m;
 
 /** Loads esbuild only for programs that need it. */
 export function esbuild(): typeof import('esbuild') {
@@ -40,7 +41,7 @@ export function compile(
   file: string,
   source: string,
   resolver: Resolver,
-  tsc: Tsc,
+  decorators: DecoratorCompiler,
   scripts: ScriptCache,
 ): Compiled {
   const folder = posix.dirname(file);
@@ -60,7 +61,12 @@ export function compile(
 
   const { options = {} } = resolver.tsconfigOf(folder) ?? {};
   const transpile = (format: 'cjs' | 'esm') =>
-    transpileFile(file, source, { format, options, tsc, loader: language.toLowerCase() as 'ts' });
+    transpileFile(file, source, {
+      format,
+      options,
+      decorators,
+      loader: language.toLowerCase() as 'ts',
+    });
   if (type !== 'module' && !source.includes('import.meta')) {
     try {
       return compileScript(file, ...transpile('cjs'), scripts);
@@ -72,16 +78,8 @@ export function compile(
   return compileModule(file, ...transpile('esm'), scripts);
 }
 
-/** The part of TypeScript's API that is needed. Version 7 lacks it. */
-interface TypeScript {
-  transpileModule?(source: string, options: object): { outputText: string; sourceMapText: string };
-}
-
-/** Loads the TypeScript that the project of a file has installed. */
-export type Tsc = (file: string) => TypeScript | null;
-
 interface Transpiling {
-  readonly tsc: Tsc;
+  readonly decorators: DecoratorCompiler;
   readonly format: 'cjs' | 'esm';
   readonly loader: 'ts' | 'tsx' | 'jsx';
   readonly options: Readonly<Record<string, unknown>>;
@@ -90,15 +88,42 @@ interface Transpiling {
 function transpileFile(
   file: string,
   source: string,
-  { format, loader, options, tsc }: Transpiling,
+  how: Transpiling,
 ): [code: string, map: string] {
-  const compilerOptions = Object.fromEntries(EMITTING.map((name) => [name, options[name]]));
-  if (options.emitDecoratorMetadata === true && DECORATED.test(source)) {
-    const module = format === 'cjs' ? 'commonjs' : 'esnext';
-    const more = { module, emitDecoratorMetadata: true, esModuleInterop: options.esModuleInterop };
-    return withMetadata(file, source, { ...compilerOptions, ...more }, tsc);
-  }
+  const plain = withEsbuild(file, source, how);
+  if (how.options.emitDecoratorMetadata !== true || !plain[0].includes('__decorateClass'))
+    return plain;
 
+  const output = how.decorators.compile(file, source, optionsForTsc(how));
+  if (output !== null || !NEEDS_METADATA.test(source)) return output ?? plain;
+  throw notSimulated(
+    `loads ${file} with emitDecoratorMetadata but without TypeScript 5 or 6,`,
+    "Compile the project with tsc, and name the output: program('./dist/main.js')",
+  );
+}
+
+function emittingOptions(options: Transpiling['options']): Record<string, unknown> {
+  return Object.fromEntries(EMITTING.map((name) => [name, options[name]]));
+}
+
+/** `module` is replaced, so the defaults that the project's value implies are spelled out. */
+function optionsForTsc({ format, options }: Transpiling): object {
+  const isForNode = /^node/i.test(String(options.module));
+  return {
+    ...emittingOptions(options),
+    module: format === 'cjs' ? 'commonjs' : 'esnext',
+    target: options.target ?? (isForNode ? 'es2022' : undefined),
+    esModuleInterop: options.esModuleInterop ?? (isForNode || undefined),
+    strictNullChecks: options.strictNullChecks,
+  };
+}
+
+function withEsbuild(
+  file: string,
+  source: string,
+  { format, loader, options }: Transpiling,
+): [code: string, map: string] {
+  const compilerOptions = emittingOptions(options);
   // tsc turns these into `require` unless the file is a module.
   if (format === 'cjs') delete compilerOptions.verbatimModuleSyntax;
   const settings: TransformOptions = {
@@ -123,24 +148,6 @@ function transpileFile(
     if (first === undefined) throw error;
     throw syntaxError(file, first.text, first.location);
   }
-}
-
-/** esbuild cannot emit the types by which NestJS and TypeORM inject values. */
-function withMetadata(
-  file: string,
-  source: string,
-  options: object,
-  tsc: Tsc,
-): [code: string, map: string] {
-  const compilerOptions = { ...options, sourceMap: true };
-  const output = outside(() =>
-    tsc(file)?.transpileModule?.(source, { fileName: file, compilerOptions }),
-  );
-  if (output !== undefined) return [output.outputText, output.sourceMapText];
-  throw notSimulated(
-    `loads ${file} with emitDecoratorMetadata but without TypeScript 5 or 6,`,
-    "Compile the project with tsc, and name the output: program('./dist/main.js')",
-  );
 }
 
 function syntaxError(

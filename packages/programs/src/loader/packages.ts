@@ -29,6 +29,22 @@ const NOT_BUILT = /Cannot find module|native (binding|build)|bindings file|Could
 const remedyFor = (name: string): string =>
   `If that stops the program, add replace: { '${name}': false } to the config to leave it out, or name a file or package in place of false.`;
 
+/**
+ * Replaces the refusals of addons that programs only probed for by one short note. `limits` has
+ * true for a probe. This suits a run in which the programs have worked without those addons.
+ */
+export function withAddonsSummarized(limits: ReadonlyMap<string, boolean>): string[] {
+  const names = new Set<string>();
+  const others: string[] = [];
+  for (const [limit, isProbe] of limits) {
+    const [, name] = /^\S+ loads the native addon of (\S+),/.exec(limit) ?? [];
+    if (isProbe && name !== undefined) names.add(name);
+    else others.push(limit);
+  }
+  if (names.size === 0) return others;
+  return [...others, `optional native addons were not loaded: ${[...names].sort().join(', ')}`];
+}
+
 export class Packages {
   /** The addons that were refused, by package. */
   readonly #refusals = new Map<string, NotSimulated>();

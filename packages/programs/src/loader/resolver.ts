@@ -11,10 +11,15 @@ import { aliasesOf, readTsconfig, type Tsconfig } from './tsconfig.ts';
 
 export type ImportKind = 'import' | 'require';
 
+/** Whether to find the files that run, or those that declare their types. */
+type Purpose = 'code' | 'types';
+
 export interface Manifest {
   readonly name?: string;
   readonly type?: string;
   readonly main?: unknown;
+  readonly types?: unknown;
+  readonly typings?: unknown;
   readonly exports?: unknown;
   readonly imports?: unknown;
   readonly optionalDependencies?: object;
@@ -48,6 +53,7 @@ function cached<T>(cache: Map<string, T>, key: string, compute: () => T): T {
 /** Keeps its results, so the files must not change. */
 export class Resolver {
   readonly #image: Image;
+  readonly #purpose: Purpose;
   /** By folder, and then by specifier. */
   readonly #found: Record<ImportKind, Map<string, Map<string, string | null>>> = {
     import: new Map(),
@@ -59,7 +65,8 @@ export class Resolver {
   readonly #manifests = new Map<string, Manifest | null>();
   readonly #tsconfigs = new Map<string, Tsconfig | null>();
 
-  constructor(image: Image) {
+  constructor(image: Image, purpose: Purpose = 'code') {
+    this.#purpose = purpose;
     this.#image = image;
   }
 
@@ -88,6 +95,8 @@ export class Resolver {
   tsconfigOf(folder: string): Tsconfig | null {
     if (folder.includes('/node_modules/')) return null;
     return cached(this.#tsconfigs, folder, () => {
+      // The files that it extends are resolved like code.
+      if (this.#purpose === 'types') return new Resolver(this.#image).tsconfigOf(folder);
       const files = this.#ancestors(folder).map((at) => posix.join(at, 'tsconfig.json'));
       const file = files.find((one) => this.#kindOf(one) === 'file');
       if (file === undefined) return null;
@@ -157,7 +166,7 @@ export class Resolver {
   #inImports(specifier: string, folder: string, kind: ImportKind): string | null {
     const own = this.packageOf(folder);
     if (own?.manifest.imports === undefined) return null;
-    const [target] = targetsOf(importsOf, own, specifier, kind);
+    const [target] = targetsOf(importsOf, own, specifier, kind, this.#purpose);
     return target === undefined ? null : this.#find(target, own.folder, kind);
   }
 
@@ -183,11 +192,13 @@ export class Resolver {
   }
 
   #inExports(found: Package, subpath: string, kind: ImportKind): string | null {
-    const targets = targetsOf(exportsOf, found, subpath, kind);
+    const targets = targetsOf(exportsOf, found, subpath, kind, this.#purpose);
     return this.#first(targets.map((target) => resolvePath(found.folder, target)));
   }
 
   #asFile(path: string): string | null {
+    if (this.#purpose === 'types')
+      return declaringFiles(path).find((name) => this.#kindOf(name) === 'file') ?? null;
     if (this.#kindOf(path) === 'file') return path;
     const source = path.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');
     const names = [...EXTENSIONS.map((extension) => path + extension), source, `${source}x`];
@@ -196,7 +207,8 @@ export class Resolver {
 
   #asFolder(folder: string): string | null {
     if (this.#kindOf(folder) !== 'folder') return null;
-    const { main } = this.#manifest(folder) ?? {};
+    const { main: code, types, typings } = this.#manifest(folder) ?? {};
+    const main = this.#purpose === 'types' ? (types ?? typings ?? code) : code;
     const named = typeof main === 'string' && main !== '' ? resolvePath(folder, main) : null;
     const file = named === null ? null : (this.#asFile(named) ?? this.#asFile(`${named}/index`));
     return file ?? this.#asFile(posix.join(folder, 'index'));
@@ -230,14 +242,24 @@ export class Resolver {
   }
 }
 
+function declaringFiles(path: string): string[] {
+  if (/\.[cm]?tsx?$/.test(path)) return [path];
+  const [, base = path, format = ''] = /^(.*)\.([cm]?)jsx?$/.exec(path) ?? [];
+  return [`${base}.${format}ts`, `${base}.tsx`, `${base}.d.${format}ts`, `${base}.d.ts`];
+}
+
 /** Looks up a name in `exports` or `imports`. */
 function targetsOf(
   lookUp: typeof exportsOf | typeof importsOf,
   { folder, manifest }: Package,
   name: string,
   kind: ImportKind,
+  purpose: Purpose,
 ): readonly string[] {
-  const options = { require: kind === 'require', conditions: ['module-sync'] };
+  const options = {
+    require: kind === 'require',
+    conditions: [purpose === 'types' ? 'types' : 'module-sync'],
+  };
   try {
     return (lookUp(manifest, name, options) as readonly string[] | undefined) ?? [];
   } catch {

@@ -5,12 +5,15 @@
 import { posix } from 'node:path';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import type { Image } from '../kernel/image.ts';
-import { type Compiled, compile } from './compiler.ts';
+import { BuiltFile } from './built-files.ts';
+import { type Compiled, compile, urlOf } from './compiler.ts';
+import { DecoratorCompiler } from './decorators.ts';
 import type { PackageSettings } from './packages.ts';
 import { isOutside, PROJECT } from './paths.ts';
 import type { Project } from './project.ts';
 import { type ImportKind, Resolver, textOf } from './resolver.ts';
 import { ScriptCache } from './script-cache.ts';
+import { registerBuilt } from './stack-traces.ts';
 
 type Files = Image & Partial<Pick<Project, 'tool' | 'realPath'>>;
 
@@ -23,6 +26,7 @@ export class ProjectCode {
   readonly packages: PackageSettings;
   readonly scripts: ScriptCache;
   readonly #compiled = new Map<string, { readonly source: string; readonly code: Compiled }>();
+  readonly #decorators: DecoratorCompiler;
   readonly #texts = new Map<string, string>();
 
   constructor(
@@ -34,6 +38,10 @@ export class ProjectCode {
     this.scripts = scripts;
     this.image = image;
     this.resolver = new Resolver(image);
+    this.#decorators = new DecoratorCompiler(
+      image,
+      (from, name) => image.tool?.(from, name) ?? null,
+    );
     this.ownModules = ownModules;
     this.packages = packages;
   }
@@ -61,12 +69,14 @@ export class ProjectCode {
       file,
       source,
       resolver,
-      (path) => this.image.tool?.(path, 'typescript') ?? null,
+      this.#decorators,
       // What a program generates may differ in every run.
       resolver === this.resolver && source === this.#texts.get(file)
         ? this.scripts
         : new ScriptCache(),
     );
+    if (/\.[cm]?js$/.test(file) && !file.includes('/node_modules/'))
+      registerBuilt(code.format === 'module' ? urlOf(file) : file, new BuiltFile(this.image, file));
     this.#compiled.set(file, { source, code });
     return code;
   }

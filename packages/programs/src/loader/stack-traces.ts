@@ -5,10 +5,12 @@
 import { SourceMap } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { outside, running } from '../kernel/context.ts';
+import type { BuiltFile } from './built-files.ts';
 import { PROJECT } from './paths.ts';
 
 /** The source maps of compiled scripts, by name. Each is decoded on first use. */
 const scripts = new Map<string, string | SourceMap | null>();
+const builtFiles = new Map<string, BuiltFile>();
 let bundles = 0;
 
 const { captureStackTrace } = Error;
@@ -17,12 +19,18 @@ const IN_BUNDLE = /(program:\d+):(\d+):(\d+)/g;
 const HEADER_LINES = 2;
 const INLINE_MAP = /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
 const IN_PROJECT = new RegExp(`(?<=^|[\\s(])(?:file://)?${PROJECT}/`, 'g');
+const IN_PACKAGE = /(^|\/)node_modules\/|^program:/;
 /** Matches the real path of a shim, up to its folder. */
 const SHIM = /^.*[/\\]packages[/\\]programs[/\\](?:dist|src)[/\\](?=shims|kernel|loader)/;
 
 /** Registers a script as code of a program. `map` is its source map as JSON. */
 export function registerScript(name: string, map: string | null): void {
   scripts.set(name, map);
+}
+
+/** Registers JavaScript that may have a source map. As in Node, stack traces do not use that. */
+export function registerBuilt(name: string, file: BuiltFile): void {
+  builtFiles.set(name, file);
 }
 
 /** Registers a bundle, and returns its code with a name for stack traces. */
@@ -193,10 +201,17 @@ export function callerLocation(): string {
 
 /** Returns `FILE:LINE` of the nearest callers that are in the project, and in no package. */
 export function userLines(count: number): string[] {
-  const isOfUser = (site: NodeJS.CallSite): boolean =>
-    isOfProgram(site) && !/\/node_modules\/|^program:/.test(scriptOf(site));
-  const sites = callSites().filter(isOfUser).slice(0, count);
-  return sites.map((site) => withProjectPaths(positionOf(site)).replace(/:\d+$/, ''));
+  const lines: string[] = [];
+  for (const site of callSites()) {
+    if (!isOfProgram(site) || IN_PACKAGE.test(scriptOf(site))) continue;
+    const built = builtFiles.get(scriptOf(site));
+    const line = built
+      ? built.sourceLine(site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1)
+      : positionOf(site).replace(/:\d+$/, '');
+    if (line !== null && !IN_PACKAGE.test(line)) lines.push(withProjectPaths(line));
+    if (lines.length === count) break;
+  }
+  return lines;
 }
 
 /** The folder that has seedraft's own code, in `packages` and `sim`. */

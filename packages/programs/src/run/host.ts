@@ -3,12 +3,13 @@
  * with its own clock, disk, files and TCP stack. If the program dies, the machine keeps running and
  * closes its connections. A machine without power sends nothing.
  */
+import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
 import { type DnsFault, Process, resolveCrash } from '#simulator';
 import { Backlog } from '../kernel/backlog.ts';
 import { SimulatedFileSystem } from '../kernel/file-system.ts';
-import { addressOf } from '../kernel/ports.ts';
+import { addressOf, HTTPS_PORT } from '../kernel/ports.ts';
 import type { Segment } from '../kernel/tcp.ts';
 import { type TcpHost, TcpStack } from '../kernel/tcp-stack.ts';
 import { type Timer, Timers } from '../kernel/timers.ts';
@@ -75,6 +76,8 @@ export class Host extends Process implements MemberView {
   readonly backlog: Backlog = new Backlog(this, () => this.#wake());
   readonly dnsFaults = new Set<DnsFault>();
   lacksOwnName = false;
+  /** The names that its program has looked up, and that no machine has. */
+  readonly unknownNames = new Set<string>();
   /** Promises must settle between two inputs, also after a pause. */
   protected override readonly inputsPerDrain = 1;
   isRunning = false;
@@ -143,6 +146,16 @@ export class Host extends Process implements MemberView {
     const next = this.options.files?.next() ?? new Map<string, Uint8Array>();
     for (const [path, bytes] of next) this.files.install(path, bytes);
     return next.size > 0;
+  }
+
+  /** Its key in the config: `shop` for `shop-1`. */
+  get programName(): string {
+    return this.name.replace(/-\d+$/, '');
+  }
+
+  /** Whether it stands in for a host such as `api.stripe.com`. */
+  get hasDomainName(): boolean {
+    return this.name.includes('.');
   }
 
   get status(): 'up' | 'down' | 'paused' {
@@ -345,10 +358,14 @@ export class Host extends Process implements MemberView {
   }
 
   #newStack(): TcpStack {
-    const { id, backlog, systemTimers: timers } = this;
+    const { id, backlog, hasDomainName, systemTimers: timers } = this;
     const send = (to: number, segment: Segment): void => this.send(to, segment);
     const report: TcpHost['report'] = (connection, did) => this.#world.onTcp(this, connection, did);
-    return new TcpStack({ id, timers, send, backlog, report }, this.boots + 1, this.#cuts);
+    return new TcpStack(
+      { id, hasDomainName, timers, send, backlog, report },
+      this.boots + 1,
+      this.#cuts,
+    );
   }
 
   /** Marks the program as running, for a callback of I/O. */
@@ -444,19 +461,26 @@ export class Host extends Process implements MemberView {
 
   resolve(name: string): Host | null {
     if (name === 'localhost' || /^127(\.\d{1,3}){1,3}$/.test(name)) return this;
-    return this.#world.hostNamed(name);
+    const found = this.#world.hostNamed(name);
+    if (found === null && isIP(name) === 0) this.unknownNames.add(name);
+    return found;
+  }
+
+  offloadsTls(port: number): boolean {
+    if (!this.hasDomainName || port !== HTTPS_PORT) return false;
+    return this.tcp.listenerAt({ address: this.address, port })?.isTls !== true;
   }
 
   /** A module that loads, or a program that starts up, is taken to look for an optional feature. */
   limit(message: string, isLoading: boolean): void {
     const isStarting = !this.#wasConnected && this.tcp.connections === 0;
     const isProbe = isLoading || (this.options.ends === true && isStarting);
-    this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, isProbe);
+    this.#world.limit(`${this.programName} ${message}`, isProbe);
   }
 
   /** A limit that is never taken for a probe. */
   depart(message: string): void {
-    this.#world.limit(`${this.name.replace(/-\d+$/, '')} ${message}`, false);
+    this.#world.limit(`${this.programName} ${message}`, false);
   }
 
   refuse(action: string): Error {

@@ -132,8 +132,12 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   }
 
   for (const [name, one] of Object.entries(programs)) {
-    if (!/^[a-z][a-z0-9-]*$/.test(name) || name === 'client' || name === 'localhost') {
-      return `programs.${name} cannot be a host name: use lowercase letters, digits and hyphens, and neither client nor localhost`;
+    if (
+      !/^([a-z0-9-]+\.)*[a-z][a-z0-9-]*$/.test(name) ||
+      name === 'client' ||
+      name === 'localhost'
+    ) {
+      return `programs.${name} cannot be a host name: use lowercase letters, digits, hyphens and dots, as in shop or 'api.stripe.com', and neither client nor localhost`;
     }
     if (one?.kind === 'load balancer' || isServer(one)) {
       const error = isServer(one) ? validateServer(one) : validateLoadBalancer(one, programs);

@@ -62,7 +62,7 @@ export function* awaitReadiness(
 export function readinessWarnings(startups: readonly Startup[]): readonly string[] {
   const names = startups
     .filter(({ wasAwaitedInVain }) => wasAwaitedInVain)
-    .map(({ host }) => programOf(host.name));
+    .map(({ host }) => host.programName);
   return [...new Set(names)].map(
     (name) =>
       `${name} did not listen within ${LISTENS_WITHIN / 1e6} s, for which clients and faults waited. Give program() the option ready: false if it never listens, or ready: { port: 80 } if it needs longer.`,
@@ -71,7 +71,7 @@ export function readinessWarnings(startups: readonly Startup[]): readonly string
 
 /** For a config without a client: names the services that nobody has used. */
 export function idleWarnings(startups: readonly Startup[]): readonly string[] {
-  const names = (all: readonly Startup[]): string[] => all.map(({ host }) => programOf(host.name));
+  const names = (all: readonly Startup[]): string[] => all.map(({ host }) => host.programName);
   const used = names(startups.filter(({ hasAccepted }) => hasAccepted));
   return [...new Set(names(startups.filter(({ serves }) => serves)))]
     .filter((name) => !used.includes(name))
@@ -80,8 +80,6 @@ export function idleWarnings(startups: readonly Startup[]): readonly string[] {
         `${name} listens, but nothing connected to it. To test its requests, add client: './client.ts' to the config.`,
     );
 }
-
-const programOf = (machine: string): string => machine.replace(/-\d+$/, '');
 
 interface Workload {
   readonly world: ProgramWorld;
@@ -122,7 +120,7 @@ export function* runWorkload(
 /** The longest start among the services that have no ready instance. Null if there is none. */
 function slowestOutage(startups: readonly Startup[]): Micros | null {
   const isServed = ({ host }: Startup): boolean =>
-    startups.some((one) => one.isReady && programOf(one.host.name) === programOf(host.name));
+    startups.some((one) => one.isReady && one.host.programName === host.programName);
   const down = startups.filter((one) => one.serves && !one.isReady && !isServed(one));
   return down.length === 0 ? null : Math.max(...down.map(({ took }) => took!));
 }

@@ -67,12 +67,21 @@ export class SeenRun implements Seen {
     });
   }
 
-  /** With several open operations it is unknown which one a response belongs to. */
   #noteStatus(machine: number, bytes: Uint8Array): void {
-    const running = this.#running.get(machine);
-    if (running?.size !== 1) return;
+    const operation = this.soleOperationOn(machine);
+    if (operation === undefined) return;
     const status = statusIn(bytes);
-    if (status !== null) this.#statuses.set([...running][0]!, status);
+    if (status !== null) this.#statuses.set(operation, status);
+  }
+
+  /** With several open operations it is unknown which one a response belongs to. */
+  soleOperationOn(machine: number): SeenOperation | undefined {
+    const running = this.#running.get(machine);
+    return running?.size === 1 ? [...running][0] : undefined;
+  }
+
+  statusOf(operation: SeenOperation): number | undefined {
+    return this.#statuses.get(operation);
   }
 
   get log(): Seen['log'] {

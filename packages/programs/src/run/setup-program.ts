@@ -5,6 +5,7 @@ import { ServerError } from '../servers/frames.ts';
 import type { ServerProgram } from '../servers/machine.ts';
 import { SETUP_EPOCH } from '../servers/real/setup-session.ts';
 import { EPOCH_MS } from '../shims/realm/date.ts';
+import { FailedConnections } from './causes/connections.ts';
 import { drive } from './drive.ts';
 import { ProgramWorld } from './world.ts';
 
@@ -49,13 +50,14 @@ export async function runSetupProgram({
     host.wallOffset = SETUP_EPOCH - EPOCH_MS * 1000;
   }
   world.timeLimit = Infinity;
+  const connections = new FailedConnections(world);
   world.start([]);
 
   const failure = (problem: string): ServerError => {
     const lines = world.printed.slice(-SHOWN_LINES).map(({ host, line }) => `\n${host}: ${line}`);
     // The program may have caught a refusal, and failed for that reason.
     const limits = [...world.limits.keys()].filter((limit) => !problem.includes(limit));
-    const notes = limits.map((limit) => `\nnote: ${limit}`);
+    const notes = [...limits, ...connections.notes()].map((note) => `\nnote: ${note}`);
     return new ServerError(`the setup ${file} ${problem}${[...lines, ...notes].join('')}`);
   };
   let isStopping = false;

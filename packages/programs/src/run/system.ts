@@ -24,6 +24,7 @@ import { Program, type ProjectProgram } from '../loader/program.ts';
 import type { ProjectCode } from '../loader/sources.ts';
 import type { ServerLink } from '../servers/frames.ts';
 import { ServerProgram } from '../servers/machine.ts';
+import { Causes } from './causes/causes.ts';
 import { assertClient, ClientIterations, type ClientModule } from './client-iterations.ts';
 import { databasesOf } from './databases.ts';
 import type { Host } from './host.ts';
@@ -122,6 +123,10 @@ export class ProgramsSystem implements System {
   /** These boot once the programs are ready. */
   readonly #clientHosts: readonly Host[];
   readonly #warnings: string[] = [];
+  /** Null in a run with faults, where errors are expected. */
+  readonly #causes: Causes | null;
+  /** Whether the programs have not come up, or no operation has succeeded. */
+  #isBroken = false;
   #checkedOperations = 0;
 
   constructor(plan: Plan, loaded: LoadedPrograms, { record, onProgress }: PlayOptions) {
@@ -177,6 +182,8 @@ export class ProgramsSystem implements System {
     this.#startups = machines.flatMap(({ service }, at) =>
       service ? new Startup(this.world, this.world.members[at]!, service.ready) : [],
     );
+    this.#causes =
+      plan.faults.length === 0 ? new Causes(this.world, this.seen, this.#startups) : null;
     this.#clientHosts = this.world.members.slice(machines.length);
     this.#nemesis = new ProgramNemesis(this.world, {
       clients: this.#clientHosts,
@@ -369,8 +376,8 @@ export class ProgramsSystem implements System {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
     const outcomes = this.seen.outcomes();
-    if (outcomes.length > 0 && outcomes.every(({ ok }) => ok === 0))
-      return inconclusive(NO_SUCCESS);
+    this.#isBroken = outcomes.length > 0 && outcomes.every(({ ok }) => ok === 0);
+    if (this.#isBroken) return inconclusive(NO_SUCCESS);
     if (this.#config.client === undefined && hasRules(this.#config) && this.seen.isEmpty)
       return inconclusive(NOTHING_SEEN);
 
@@ -382,6 +389,7 @@ export class ProgramsSystem implements System {
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
+    this.#isBroken = this.#awaited.some(({ isAwaited }) => isAwaited);
     const { eventually = {} } = this.#config;
     const isEventual = (rule: string): boolean => Object.hasOwn(eventually, rule);
     return this.#unlessLimited(
@@ -411,6 +419,8 @@ export class ProgramsSystem implements System {
   }
 
   counts(): ReturnType<System['counts']> {
+    const causes = this.#isBroken || this.races !== null ? this.#causes?.notes() : undefined;
+    const warnings = [...(causes ?? []), ...this.#warnings];
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       missedFaults: this.#nemesis.missedFaults,
@@ -427,7 +437,7 @@ export class ProgramsSystem implements System {
         rules: { [RACE]: this.races.orders },
         sometimes: {},
       }),
-      ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
+      ...(warnings.length > 0 && { warnings }),
     };
   }
 }

@@ -110,7 +110,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     );
     if (found !== undefined) return found;
     if (this.aliases.has(name)) return this.aliases.get(name)!;
-    const group = this.members.filter((host) => host.name.replace(/-\d+$/, '') === name);
+    const group = this.members.filter((host) => host.programName === name);
     const turn = this.#turns.get(name) ?? 0;
     this.#turns.set(name, turn + 1);
     return group[turn % group.length] ?? null;

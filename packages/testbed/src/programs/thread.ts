@@ -18,6 +18,7 @@ import {
   realPathOf,
   ScriptCache,
   ServerError,
+  withAddonsSummarized,
   withProjectPaths,
 } from '#programs';
 import { Run, rangeOf } from '#simulator';
@@ -131,12 +132,14 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
 
 function caveatsOf(
   world: ProgramWorld,
-  { reason }: RunResult,
+  { reason, verdict, outcomes = [] }: RunResult,
 ): Pick<RunResult, 'limits' | 'sharedChanges'> {
   // A limit begins with the name of a program, where a reason has that of its machine.
   const isTold = (limit: string): boolean =>
     reason?.includes(limit.slice(limit.indexOf(' '))) === true;
-  const limits = [...world.limits.keys()].filter((limit) => !isTold(limit));
+  const untold = new Map([...world.limits].filter(([limit]) => !isTold(limit)));
+  const hasWorked = outcomes.length > 0 ? outcomes.every(({ ok }) => ok > 0) : verdict === 'pass';
+  const limits = hasWorked ? withAddonsSummarized(untold) : [...untold.keys()];
   const { names } = world.sharedChanges;
   return {
     ...(limits.length > 0 && { limits }),

@@ -35,7 +35,7 @@ export function campaignProgress(current: CampaignProgress, runs: number, least:
 }
 
 /** Tells how programs failed in their run without faults. */
-export function brokenText({ rule, sentence, outcomes = [] }: UnitResult): string {
+export function brokenText({ rule, sentence, outcomes = [], warnings = [] }: UnitResult): string {
   const [first = ''] = (sentence ?? '').split('\n');
   const what = sanitizeBlock(rule === null ? first : `${first} (rule: ${rule})`);
   const failing = outcomes.filter(({ ok, failed }) => ok === 0 || failed > 0);
@@ -46,7 +46,9 @@ export function brokenText({ rule, sentence, outcomes = [] }: UnitResult): strin
       ? 'The service does not work even without faults:'
       : 'The service cannot be simulated even without faults:',
   );
-  return [`${heading} ${what}`, ...outcomeLines(failing, false)].join('\n');
+  return [`${heading} ${what}`, ...outcomeLines(failing, false), ...caveatLines({ warnings })].join(
+    '\n',
+  );
 }
 
 export function campaignText(report: CampaignReport, isVerbose: boolean): string {

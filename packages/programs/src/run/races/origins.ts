@@ -17,6 +17,13 @@ const CONTINUATIONS = /^(PROMISE|TickObject|Microtask|Timeout|Immediate)$/;
 
 const MAX_LINES = 4;
 
+function withCurrentLines(origin: Origin): Origin {
+  const lines = userLines(MAX_LINES);
+  // Within a library, the stack may have only the outer callers, which await the result.
+  const isLessPrecise = lines.length === 0 || origin.lines.indexOf(lines[0]!) > 0;
+  return isLessPrecise ? origin : { ...origin, lines };
+}
+
 export class Origins {
   /** Reading a stack for each promise is slow, so only the trial of a finding does. */
   readonly #wantsLines: boolean;
@@ -24,11 +31,14 @@ export class Origins {
   readonly #continuations = new WeakMap<object, Origin | null>();
   readonly #others = new WeakMap<object, Origin | null>();
   #input: { readonly event: number; readonly origin: Origin | null } | null = null;
+  /** The other resources that were created since that input. Prisma runs each query in one. */
+  #recent = new WeakSet<object>();
   #forced: Origin | null = null;
   readonly #hook = createHook({
     init: (_id, type, _trigger, resource) => {
       const resources = CONTINUATIONS.test(type) ? this.#continuations : this.#others;
       resources.set(resource, this.current());
+      if (resources === this.#others) this.#recent.add(resource);
     },
   }).enable();
 
@@ -45,21 +55,22 @@ export class Origins {
   /** Null if the running code belongs to neither request. */
   current(): Origin | null {
     const origin = this.#forced ?? this.#inherited();
-    const lines = origin !== null && this.#wantsLines ? userLines(MAX_LINES) : [];
-    return lines.length === 0 ? origin : { request: origin!.request, lines };
+    return origin !== null && this.#wantsLines ? withCurrentLines(origin) : origin;
   }
 
   #inherited(): Origin | null {
     const resource = executionAsyncResource();
     const origin = this.#continuations.get(resource);
     if (origin !== undefined) return origin;
-    if (this.#input?.event === this.#event()) return this.#input.origin;
+    if (this.#input?.event === this.#event() && !this.#recent.has(resource))
+      return this.#input.origin;
     return this.#others.get(resource) ?? null;
   }
 
   /** A program reads bytes that were sent for this origin. */
   onInput(origin: Origin | null): void {
     this.#input = { event: this.#event(), origin };
+    this.#recent = new WeakSet();
   }
 
   within<T>(request: Origin['request'], run: () => T): T {

@@ -129,7 +129,8 @@ function listenOnHost(server: Server, port: number, options: ListenOptions): voi
   const listenOn = (shown: string): void => {
     const address = canonical(shown);
     const isIPv6Only = options.ipv6Only === true;
-    const binding = { address, port: port || host.tcp.freePort(), isIPv6Only };
+    const isTls = 'setSecureContext' in server;
+    const binding = { address, port: port || host.tcp.freePort(), isIPv6Only, isTls };
     const handle = canBind(host, address) ? bind(server, binding, isIPv6(shown)) : null;
     if (handle === null) {
       fail(server, canBind(host, address) ? 'EADDRINUSE' : 'EADDRNOTAVAIL', shown, port);

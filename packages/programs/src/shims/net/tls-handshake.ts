@@ -3,9 +3,11 @@
  * (ALPN), and carry certificates, of which issuer, name and date are verified.
  */
 import type { X509Certificate } from 'node:crypto';
+import process from 'node:process';
 import type { PeerCertificate } from 'node:tls';
 import { certificatesIn, verifyChain } from '../../kernel/certificates.ts';
 import { codedError } from '../../kernel/errors.ts';
+import type { Endpoint } from '../../kernel/ports.ts';
 import type { ThreadHost } from '../thread-host.ts';
 import { plainError } from './net-errors.ts';
 import { type Defaults, type Secrets, type SecureContext, versionsOf } from './tls-context.ts';
@@ -42,6 +44,8 @@ export interface HandshakeOwner {
   fail(error: Error): void;
   /** `distrust` is why the peer's certificate is not valid. Returns false to end the handshake. */
   accepts(distrust: Error | null): boolean;
+  /** Accepts the peer without a certificate. Returns false if the socket has been destroyed. */
+  trust(): boolean;
   onSecure(): void;
 }
 
@@ -168,11 +172,20 @@ export class Handshake {
 
   // --- as a client
 
-  start(): void {
+  start(server: Endpoint | null): void {
     if (this.#isStarted || this.options.isServer) return;
     this.#isStarted = true;
     const protocols = protocolsIn(this.options.ALPNProtocols);
-    this.#send({ name: this.servername || '', versions: this.#versions, protocols });
+    if (server !== null && this.#host.resolve(server.address)?.offloadsTls(server.port))
+      process.nextTick(() => this.#skip(protocols));
+    else this.#send({ name: this.servername || '', versions: this.#versions, protocols });
+  }
+
+  /** A stand-in cannot have its provider's certificate, so it is trusted without a handshake. */
+  #skip(protocols: readonly string[]): void {
+    this.version = this.#versions.at(-1) ?? null;
+    this.protocol = protocols.includes('http/1.1') ? 'http/1.1' : (protocols[0] ?? false);
+    if (this.#owner.trust()) this.#finish();
   }
 
   #onServerHello({ versions, protocols, certificates, wantsCertificate }: Message): void {

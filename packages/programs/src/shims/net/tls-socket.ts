@@ -73,7 +73,7 @@ export class TlsSocket extends Socket {
   /** Sends the client's first message. Node's name, which libraries call. */
   _start(): void {
     if (this.pending) this.once('connect', this._start);
-    else this[HANDSHAKE].start();
+    else this[HANDSHAKE].start(this._handle?.remote ?? null);
   }
 
   setServername(name: string): void {
@@ -144,6 +144,10 @@ function handshakeOf(socket: TlsSocket, options: TlsSocketOptions): Handshake {
       socket.authorizationError = (error as NodeJS.ErrnoException).code || error.message;
       if (options.rejectUnauthorized) socket.destroy(options.isServer ? undefined : error);
       return !options.rejectUnauthorized;
+    },
+    trust: () => {
+      socket.authorized = true;
+      return !socket.destroyed;
     },
     onSecure: () => {
       socket.alpnProtocol = handshake.protocol;

@@ -69,8 +69,11 @@ const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
 export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
 
 /** Throws UsageError if a mistake in the user's config ended the run. */
-export function assertNoMistake({ verdict, reason }: RunResult): void {
-  if (verdict === 'mistake') throw new UsageError(sanitizeBlock(reason!).replace(/\.?$/, '.'));
+export function assertNoMistake(result: RunResult): void {
+  const { verdict, reason, limits = [], warnings = [] } = result;
+  if (verdict !== 'mistake') return;
+  const notes = [...limits, ...warnings].map((text) => `\nnote: ${text}`);
+  throw new UsageError(sanitizeBlock(reason!.replace(/\.?$/, '.') + notes.join('')));
 }
 
 /** Derives the plan for a scenario and a seed. */
