@@ -188,8 +188,8 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
   if (off !== '') {
     return `feature level ${level}. ${off} Once you need no rollback of seedraft, run \`${commandLine('level', 'raise')}\`.`;
   }
-  // No advice to raise it: a new cluster of the store begins at level 1 too, and cannot be told
-  // from an old one.
+  // The line does not advise raising the level: a new cluster of the key-value store also begins at
+  // level 1, and cannot be told from an old one.
   return `feature level ${level} (member ${known.id} supports ${highestLevel})`;
 }
 
@@ -198,7 +198,7 @@ export function machineLabel({ name, version }: MachineInfo): string {
   return `${name ?? 'unnamed'}, version ${version}`;
 }
 
-/** The members that answered, by a label of their status. Those without one are left out. */
+/** Groups the members that answered by a label of their status, and omits those without a label. */
 function namesBy(
   { rows }: ClusterView,
   labelOf: (status: MemberStatus) => string | undefined,
@@ -232,7 +232,7 @@ const listed = (members: ReadonlyMap<string, readonly string[]>): string =>
     ([label, names]) => `${label || 'the key-value store or a class'} on ${names.join(', ')}`,
   ).join('; ');
 
-/** The label of all members, or of each where they may differ. Otherwise null. */
+/** Returns the common label, or a list if members may differ. Returns null if they must not. */
 function summaryOf(
   view: ClusterView,
   members: ReadonlyMap<string, readonly string[]>,

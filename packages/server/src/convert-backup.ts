@@ -1,4 +1,4 @@
-/** Converts the backup of a definition without tables. Its sessions and cluster time stay. */
+/** Converts the backup of a definition without tables, keeping its sessions and cluster time. */
 import { defaultConfig } from 'seedraft/core';
 import {
   Capture,
@@ -14,7 +14,7 @@ import { ROW_TIMEOUT, timeLimit } from '#support/time-limit';
 import { partsOf } from './restore.ts';
 
 export interface ConvertedBackup extends Conversion {
-  /** The bytes of its file. */
+  /** Yields the bytes of the converted backup file. */
   encode(): AsyncIterable<Uint8Array>;
 }
 

@@ -2,14 +2,14 @@
 import type { MemberStatus } from 'seedraft/wire';
 
 /**
- * Null if it has them all. Under load a follower's own commit index is always a little behind, so
- * this goes by its log.
+ * Returns null if the member has all committed entries. This compares its log and not its commit
+ * index, which under load is always slightly behind on a follower.
  */
 export function describeLag(status: MemberStatus): string | null {
   const { role, term, lastTerm, lastIndex, leaderCommitIndex = 0 } = status;
   if (role === 'leader') return null;
   if (lastIndex < leaderCommitIndex)
     return `has received ${lastIndex} of ${leaderCommitIndex} committed entries`;
-  // A new leader may not know yet what is committed, but all that comes before its first entry.
+  // A new leader's commit index may be stale, but all committed entries precede its first entry.
   return lastTerm < term ? 'has received no entry of the current leader' : null;
 }

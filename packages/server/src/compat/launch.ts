@@ -74,7 +74,7 @@ export interface Launched {
 
 export interface StartFailure {
   readonly code: StartCode;
-  /** Begins with the code. */
+  /** The message begins with the error code. */
   readonly message: string;
 }
 

@@ -122,7 +122,7 @@ export class BackupSchedule {
   }
 
   async #lead(node: RunningNode, signal: AbortSignal): Promise<void> {
-    // The role is reported in the middle of a step.
+    // The role change is reported in the middle of a step, so this waits for the step to end.
     await nextTurn();
     for (let failures = 0; !signal.aborted; ) {
       try {

@@ -78,7 +78,7 @@ export class ClusterReporter {
     const answers = await Promise.all(
       others.map((address) => ask(this.#connected(endpoints), address, TIMEOUT_MS)),
     );
-    // The port outlives its member, whose process an open client would keep from ending.
+    // Requests can arrive after the member has stopped. An open client would keep the process up.
     if (this.#isStopped) this.#disconnect();
     return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers]);
   }

@@ -6,7 +6,7 @@ import { LogThrottle } from './log-throttle.ts';
 
 type EventLogger = Readonly<Record<NodeEvent['level'], (fields: object, message: string) => void>>;
 
-/** A stack takes several lines. */
+/** Fewer stack traces than other messages are logged, since each takes several lines. */
 const STACKS_PER_WINDOW = 2;
 
 /** The default log of `createNode`: warnings and errors on stderr. */
@@ -35,13 +35,13 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
       logger[level](fields, 'leads the cluster');
       return;
     }
-    // A client can repeat a failing command or query at will.
+    // MachineFailed is throttled too, since a client can repeat a failing call at will.
     if (!UNAUTHENTICATED_EVENTS.has(event.type) && event.type !== 'MachineFailed') {
       logger[level](fields, describeEvent(event));
       return;
     }
 
-    // Each handler has its own share, so that one cannot hide the errors of a timer or a migration.
+    // Each handler is throttled separately, so that one cannot hide the errors of the others.
     const handler = event.type === 'MachineFailed' ? event.handler : undefined;
     const withheld =
       handler === undefined
@@ -57,7 +57,7 @@ export function eventWriter(logger: EventLogger): (event: NodeEvent) => void {
   };
 }
 
-/** Whether member `id` reports itself as the leader, which it does not follow. */
+/** Whether the event only says that member `id` has learned that it is the leader itself. */
 export function isOwnLeadership(event: NodeEvent, id: number): boolean {
   return event.type === 'Raft' && event.event.type === 'LeaderKnown' && event.event.leader === id;
 }

@@ -159,7 +159,7 @@ export function whyNotReady(node: RunningNode): string | null {
   if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
   if (appliedIndex < commitIndex)
     return `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`;
-  // Until it has the rows, it cannot tell whether its version fits them.
+  // Until the member has the rows, it cannot tell whether its version fits them.
   if (rows?.version === 0) return 'waiting for the tables from the leader';
   return rows?.whyNoQueries ?? null;
 }

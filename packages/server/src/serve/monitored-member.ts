@@ -17,7 +17,7 @@ export class MonitoredMember {
   node: RunningNode | null = null;
   /** What the start is waiting for. */
   starting = 'starting: opening its data directory';
-  /** Called in the middle of a turn that does not end, and when it has ended after all. */
+  /** This is called with true when a turn is stuck, and with false if it ends after all. */
   onStuck: (isStuck: boolean) => void = () => {};
   readonly #credentials: Credentials;
   readonly #backups: () => BackupMetrics | null;
@@ -44,7 +44,7 @@ export class MonitoredMember {
       this.onStuck(type === 'ProblemRaised');
       return;
     }
-    // It quotes the state, and anyone can read the page.
+    // This event may quote the state, so it is kept off the page, which anyone can read.
     if (type === 'MachineFailed') return;
     // Unauthenticated clients must not be able to evict other events, or to put text on the page.
     if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id))
