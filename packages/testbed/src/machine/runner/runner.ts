@@ -27,7 +27,7 @@ import { ENTRY_BYTES, FIRST_DATE, TIMER_HORIZON } from '#simulator';
 import { decodeRow, type Written, writtenOver } from '../tables/changes.ts';
 import { Judge } from '../tables/judge.ts';
 import type { Seed } from '../tables/seeded.ts';
-import { countTask, isBuiltIn, isPutOff, named, taskText } from '../tables/tasks.ts';
+import { countTask, isBuiltIn, isDeferred, named, taskText } from '../tables/tasks.ts';
 import { type Conditions, NO_CONDITIONS, type Version } from '../tables/version.ts';
 import { showEffect } from '../view.ts';
 import { ModelState } from './model-state.ts';
@@ -325,7 +325,7 @@ export class Runner {
 
   #askModel(task: Task, outcome: Outcome, seed: Seed, isBehind: boolean): void {
     const model = this.#model;
-    const hasNotRun = isPutOff(outcome) || outcome.returned instanceof BuiltInAnswer;
+    const hasNotRun = isDeferred(outcome) || outcome.returned instanceof BuiltInAnswer;
     if (model === null || hasNotRun || this.#judge.isExcused(this.version, task, outcome)) return;
     const moment = { time: this.time, seed, isBehind };
     this.session.overhead += COST_OF_MODEL;

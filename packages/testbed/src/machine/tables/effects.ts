@@ -23,7 +23,7 @@ import type { Checker } from '../checks/checker.ts';
 import { fixedDraw } from '../inputs/inputs.ts';
 import type { Progress } from '../progress.ts';
 import { effectLabel, showEffect } from '../view.ts';
-import { type Course, quickCourse, troubledCourse } from './endings.ts';
+import { planFaultyRun, planQuickRun, type RunPlan } from './endings.ts';
 import type { Version } from './version.ts';
 
 interface Effect {
@@ -43,7 +43,7 @@ interface Effect {
   failedResults: number;
 }
 
-interface DrawnRun extends Course {
+interface DrawnRun extends RunPlan {
   readonly effect: Effect;
   readonly host: MachineHost;
   readonly hasCommand: boolean;
@@ -206,8 +206,8 @@ export class Effects {
     const { result, misfit } = version.effects.resultOf(name, input, () =>
       fixedDraw(stream.between(1, 0xffff)),
     );
-    const course = misfit === null ? this.#course(effect, version, stream) : UNFIT;
-    const isReached = course.ending !== 'unreached';
+    const plan = misfit === null ? this.#plan(effect, version, stream) : UNFIT;
+    const isReached = plan.ending !== 'unreached';
     const label = effectLabel(key);
     host.note(label, () => {
       const how = isReached ? ', and reaches the outside' : '';
@@ -222,14 +222,14 @@ export class Effects {
         operation: () => showEffect(effect),
         misfit,
         isOfEarlier: effect.isOfEarlier,
-        repeat: earlier === undefined ? null : storyOf(earlier, host),
+        repeat: earlier === undefined ? null : explainRepeat(earlier, host),
         mayRepeat: version.effects.mayRepeat(name),
       });
     }
 
-    const ending = course.ending === 'result' ? { result } : null;
+    const ending = plan.ending === 'result' ? { result } : null;
     const run: DrawnRun = {
-      ...course,
+      ...plan,
       effect,
       host,
       hasCommand: version.spec.effects.get(name)?.onResult !== undefined,
@@ -238,22 +238,22 @@ export class Effects {
         if (!this.#running.delete(run)) return;
         run.hasEnded = true;
         const how = (): string =>
-          ending ? `returns ${shown(ending.result)}` : FAILURES[course.ending];
+          ending ? `returns ${shown(ending.result)}` : FAILURES[plan.ending];
         host.note(label, () => `the run of the effect ${label} on ${host.name} ${how()}`);
         done(ending ?? { thrown: `the simulated run ${how()}` });
       },
     };
     runs.push(run);
     this.#running.add(run);
-    host.after(course.delay, run.end);
+    host.after(plan.delay, run.end);
   }
 
-  #course({ name, runs }: Effect, { spec }: Version, stream: Stream): Course {
+  #plan({ name, runs }: Effect, { spec }: Version, stream: Stream): RunPlan {
     const { timeout } = spec.effects.get(name)!;
     const mayBeTroubled = !this.#isHealed && runs.length < MAX_TROUBLED_RUNS;
     return mayBeTroubled && stream.chance(this.#trouble)
-      ? troubledCourse(stream, timeout, this.#parts.untilTimer)
-      : quickCourse(stream, timeout);
+      ? planFaultyRun(stream, timeout, this.#parts.untilTimer)
+      : planQuickRun(stream, timeout);
   }
 
   #checkStart({ name, key, input }: Run, { host, version, index }: Place): Effect {
@@ -322,7 +322,7 @@ export class Effects {
 const MAX_BACKOFF = 300_000;
 
 /** The outcome on an earlier version that cannot run the effect, which then awaits the upgrade. */
-const UNFIT: Course = { ending: 'unreached', delay: 0 };
+const UNFIT: RunPlan = { ending: 'unreached', delay: 0 };
 
 const FAILURES = {
   result: '',
@@ -332,7 +332,7 @@ const FAILURES = {
 };
 
 /** Explains why an effect ran again after it had already reached the external system. */
-function storyOf({ host, ending, hasEnded, effect }: DrawnRun, next: MachineHost): string {
+function explainRepeat({ host, ending, hasEnded, effect }: DrawnRun, next: MachineHost): string {
   const { name } = host;
   const hasFailed = hasEnded && (ending === 'timeout' || ending === 'failed');
   const cause = host.isUp ? 'ceased to lead' : 'went down';

@@ -7,7 +7,7 @@ import { type Inputs, inputsOf } from '../inputs/inputs.ts';
 import { seeded } from './seeded.ts';
 import { mayUseKey } from './uses-key.ts';
 
-export interface Course {
+export interface RunPlan {
   /** `unreached` throws before the external system gets the request, and `failed` afterwards. */
   readonly ending: 'result' | 'unreached' | 'failed' | 'timeout';
   /** The duration of the run, in ms. */
@@ -21,21 +21,21 @@ const SLOW = 1500;
 /** Many attempts may be needed, since which results are valid can depend on the effect's input. */
 const RESULT_ATTEMPTS = 1000;
 
-export const quickCourse = (stream: Stream, timeout: number): Course => ({
+export const planQuickRun = (stream: Stream, timeout: number): RunPlan => ({
   ending: 'result',
   delay: stream.below(Math.min(QUICK, timeout)),
 });
 
 /** `untilTimer` gives the ms until the next timer of the machine is due, or Infinity. */
-export function troubledCourse(stream: Stream, timeout: number, untilTimer: () => number): Course {
-  const after = (delay: number, ending: Course['ending'] = 'result'): Course =>
+export function planFaultyRun(stream: Stream, timeout: number, untilTimer: () => number): RunPlan {
+  const after = (delay: number, ending: RunPlan['ending'] = 'result'): RunPlan =>
     delay < timeout ? { ending, delay } : { ending: 'timeout', delay: timeout };
-  const afterTimer = (): Course => {
+  const afterTimer = (): RunPlan => {
     const wait = Math.max(0, Math.ceil(untilTimer()));
     return wait < timeout ? after(wait + stream.between(1, wait + FAILURE)) : slow();
   };
-  const slow = (): Course => after(stream.below(SLOW));
-  const courses = [
+  const slow = (): RunPlan => after(stream.below(SLOW));
+  const plans = [
     () => after(stream.below(FAILURE), 'unreached'),
     () => after(stream.below(FAILURE), 'failed'),
     slow,
@@ -43,7 +43,7 @@ export function troubledCourse(stream: Stream, timeout: number, untilTimer: () =
     afterTimer,
     () => after(stream.below(2 * timeout)),
   ];
-  return courses[stream.below(courses.length)]!();
+  return plans[stream.below(plans.length)]!();
 }
 
 const withFixedValues = <T>(run: () => T): T =>

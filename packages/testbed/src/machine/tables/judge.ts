@@ -294,7 +294,7 @@ export class Judge {
 
   #returnedBy({ failure, returned }: Outcome, subject: () => string): unknown {
     if (failure === null) return returned;
-    if (failure.thrown instanceof IndexNotBuilt) return true;
+    if (failure.kind === 'index not built') return true;
     return this.#checker.blame(subject(), failure.thrown, { hasTables: true });
   }
 

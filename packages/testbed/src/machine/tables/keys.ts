@@ -11,7 +11,7 @@ import {
 import { BrokenRule, msg, ref } from '#simulator';
 import { showReturned } from '../view.ts';
 import { isSameAnswer } from './same.ts';
-import { textOf } from './timeline.ts';
+import { requestKey } from './timeline.ts';
 
 interface First {
   readonly request: string;
@@ -23,9 +23,9 @@ interface First {
 /** The lifetime of an idempotency key that the manual promises, in ms. */
 const LIFETIME = 24 * 3_600_000;
 /** These refusals are transient, so they do not use up the key. */
-const PASSING: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS', 'TOO_MANY_KEYS'];
+const TRANSIENT: readonly unknown[] = ['STATE_LIMIT', 'TOO_MANY_EFFECTS', 'TOO_MANY_KEYS'];
 /** These refusals occur before the handler runs. */
-const UNRUN: readonly unknown[] = ['INVALID_INPUT', 'UNKNOWN_OPERATION', 'TOO_MANY_KEYS'];
+const BEFORE_HANDLER: readonly unknown[] = ['INVALID_INPUT', 'UNKNOWN_OPERATION', 'TOO_MANY_KEYS'];
 
 export class Keys {
   /** The number of commands that reused a key. */
@@ -36,10 +36,10 @@ export class Keys {
   follow({ call, time }: Task, kept: Outcome, index: number, text: () => string): void {
     if (call?.key === undefined) return;
     const answer = answerOf(kept);
-    if (kept.failure !== null && PASSING.includes(answer[1])) return;
+    if (kept.failure !== null && TRANSIENT.includes(answer[1])) return;
     const id = JSON.stringify(call.key);
     const first = this.#firsts.get(id);
-    const request = textOf(call.call as Request);
+    const request = requestKey(call.call as Request);
     const at = (): ReturnType<typeof msg> => msg`${text()} at index ${ref.index(index)}`;
     if (first !== undefined) this.checks += 1;
 
@@ -57,7 +57,7 @@ export class Keys {
       ? isSameAnswer(answer, first.answer)
       : first !== undefined && answer[1] === 'KEY_REUSED';
     const isFree = first === undefined || time >= first.time + LIFETIME;
-    if (isRight || (isFree && UNRUN.includes(answer[1]))) return;
+    if (isRight || (isFree && BEFORE_HANDLER.includes(answer[1]))) return;
     const expected =
       first === undefined
         ? 'its caller has not used that key'

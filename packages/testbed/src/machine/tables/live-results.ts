@@ -1,8 +1,8 @@
 /** Computes the expected result of a live query on the committed rows, and what the query reads. */
-import { type Answer, answerOf, type Call, callTask, IndexNotBuilt, type RowView } from '#machine';
+import { type Answer, answerOf, type Call, callTask, type RowView } from '#machine';
 import type { Head } from './reference.ts';
 import type { Seeds } from './seeded.ts';
-import { textOf } from './timeline.ts';
+import { requestKey } from './timeline.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 export interface LiveResult {
@@ -36,7 +36,7 @@ export class LiveResults {
     changedIndexes = NO_CONDITIONS.changedIndexes,
   ): LiveResult {
     const head = this.#headAt(index);
-    const text = textOf(call.call);
+    const text = requestKey(call.call);
     const key = `${head.index} ${version.isEarlier} ${changedIndexes.size} ${text} ${call.caller?.join()}`;
     if (!this.#cache.has(key)) {
       if (this.#cache.size === MAX_CACHED) this.#cache.clear();
@@ -72,12 +72,12 @@ export class LiveResults {
         return head.date;
       },
     });
-    const seed = this.#seeds.at(textOf(call.call), head.index);
+    const seed = this.#seeds.at(requestKey(call.call), head.index);
     const canRead = version.executor.catalogOf(view).version <= version.spec.version;
     const outcome = canRead
       ? version.run(task, view, { seed, maxBytes: Infinity, changedIndexes, onAmbient })
       : null;
-    const hasAnswer = outcome !== null && !(outcome.failure?.thrown instanceof IndexNotBuilt);
+    const hasAnswer = outcome !== null && outcome.failure?.kind !== 'index not built';
     return {
       answer: hasAnswer ? answerOf(outcome) : null,
       isVolatile,

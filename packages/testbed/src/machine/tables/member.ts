@@ -10,7 +10,6 @@ import {
   type EffectsRequest,
   type EntryWithSteps,
   encodeAnswer,
-  IndexNotBuilt,
   isCall,
   type Outcome,
   type Request,
@@ -219,7 +218,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
     const changedIndexes = this.#changedIndexes;
     this.#ran.set(task, { task, outcome, seed, maxBytes: this.#maxBytes, changedIndexes });
     if (outcome.failure !== null && (task.kind === 'timer' || task.kind === 'deadline')) {
-      const wait = outcome.failure.thrown instanceof IndexNotBuilt ? RETRY.index : RETRY.failure;
+      const wait = outcome.failure.kind === 'index not built' ? RETRY.index : RETRY.failure;
       this.#retriesUntil = Math.max(this.#retriesUntil, task.time + wait);
     }
     return outcome;

@@ -33,8 +33,16 @@ import type { HasNotRun } from './model.ts';
 import { CommittedRows, type ListedRows } from './rows.ts';
 import { isSameBytes } from './same.ts';
 import type { Seed, Seeds } from './seeded.ts';
-import { countTask, isBuiltIn, isPutOff, isStateLimit, isUnrun, named, taskText } from './tasks.ts';
-import { type Timeline, textOf } from './timeline.ts';
+import {
+  countTask,
+  hasNotCompleted,
+  isBuiltIn,
+  isDeferred,
+  isStateLimit,
+  named,
+  taskText,
+} from './tasks.ts';
+import { requestKey, type Timeline } from './timeline.ts';
 import { NO_CONDITIONS, type Version } from './version.ts';
 
 /** An entry as its leader has evaluated it. */
@@ -104,8 +112,8 @@ export class TableReference {
   /** A query's seed depends only on its request and the log index, so a model can reproduce it. */
   seedOf({ kind, name, subject }: Task, index: number): Seed {
     const { seeds } = this.#parts;
-    if (kind === 'query') return seeds.at(textOf(subject as Request), index);
-    if (kind === 'command' && isRequest(subject)) return seeds.next(textOf(subject));
+    if (kind === 'query') return seeds.at(requestKey(subject as Request), index);
+    if (kind === 'command' && isRequest(subject)) return seeds.next(requestKey(subject));
     return kind === 'timer' ? seeds.next(name) : NO_CONDITIONS.seed;
   }
 
@@ -149,7 +157,7 @@ export class TableReference {
       if (kept.failure !== null) judge.checkFailure(version, task, kept.failure.thrown, operation);
       this.#note(ran, kept);
       const text = (): string => named(taskText(task), version);
-      if (!isPutOff(kept)) {
+      if (!isDeferred(kept)) {
         keys.follow(task, kept, index, text);
         effects.follow(task, kept, { host, version, index }, text);
       }
@@ -316,7 +324,7 @@ export class TableReference {
     if (task.kind !== 'command' || isBuiltIn(task)) return;
     const answer = answerOf(kept);
     const isVoid =
-      isUnrun(version, task, kept) ||
+      hasNotCompleted(version, task, kept) ||
       hasNotRun(answer[1]) ||
       this.judge.isExcused(version, task, kept);
     timeline.command({ request: task.subject as Request, call: task.call, answer, seed, isVoid });

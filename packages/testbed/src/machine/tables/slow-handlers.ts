@@ -37,7 +37,7 @@ export class SlowHandlers {
   readonly #pauses = new Map<string, number>();
   #cpuTime = 0;
   /** The running job: when its hard stop is due, and whether it had a pause or an overlong task. */
-  #job = { stopAt: -Infinity, wasPaused: false, isGuilty: false };
+  #job = { stopAt: -Infinity, wasPaused: false, hasOverlongTask: false };
 
   constructor(member: string, time: HandlerTime, counts: { checks: number }) {
     const { timeout, hardStop } = timeLimitsOf(time.electionTimeout);
@@ -54,7 +54,7 @@ export class SlowHandlers {
   }
 
   #inTime(action: () => void, hardStop: number): boolean {
-    this.#job = { stopAt: this.#time.now() + hardStop, wasPaused: false, isGuilty: false };
+    this.#job = { stopAt: this.#time.now() + hardStop, wasPaused: false, hasOverlongTask: false };
     try {
       action();
       return true;
@@ -102,12 +102,13 @@ export class SlowHandlers {
     // Only clients' calls may exceed the limit: any other task's failure would be reported as a bug
     // of the definition. After a pause, the cause of the timeout would be ambiguous.
     if (!isRequest(task.subject) || task.call?.effect !== undefined || job.wasPaused) return 0;
-    job.isGuilty = true;
+    job.hasOverlongTask = true;
     return kind === 'stop' ? left : milliseconds;
   }
 
   #checkBlame({ kind, name, error }: TransactionReport): void {
-    if (this.#job.isGuilty || !error?.message.includes(`LIMIT_EXCEEDED: ${TIMED_OUT}`)) return;
+    if (this.#job.hasOverlongTask || !error?.message.includes(`LIMIT_EXCEEDED: ${TIMED_OUT}`))
+      return;
     throw new BrokenRule(
       'S33.blame',
       msg`${{ name: this.#member }} fails the ${kind} ${name} for its time, although it was only delayed`,

@@ -8,7 +8,7 @@ import { showRequest, showReturned, showSent } from '../view.ts';
 import type { LiveResult } from './live-results.ts';
 import { isSameAnswer } from './same.ts';
 import { isTimeout } from './slow-handlers.ts';
-import { textOf } from './timeline.ts';
+import { requestKey } from './timeline.ts';
 
 interface Subscriber {
   readonly call: Call & { readonly after: number };
@@ -41,7 +41,13 @@ export class Subscribers {
   }
 
   add(call: Subscriber['call']): { sends(answer: Answer): void; end(): void } {
-    const subscriber = { call, text: textOf(call.call), known: null, isOutdated: true, sent: null };
+    const subscriber = {
+      call,
+      text: requestKey(call.call),
+      known: null,
+      isOutdated: true,
+      sent: null,
+    };
     this.#all.add(subscriber);
     return {
       sends: (answer) => void this.#sent.push([subscriber, answer]),
@@ -81,7 +87,7 @@ export class Subscribers {
       );
     }
 
-    const texts = ran.map(({ subject }) => textOf(subject as Request));
+    const texts = ran.map(({ subject }) => requestKey(subject as Request));
     // A query that depends on time or randomness may have read different rows in this run.
     for (const one of this.#all)
       one.isOutdated ||= one.known!.isVolatile && texts.includes(one.text);

@@ -4,11 +4,9 @@ import {
   BuiltInAnswer,
   decodeKey,
   FIELDS,
-  IndexNotBuilt,
   inputOf,
   isRequest,
   type Outcome,
-  Postponed,
   parseInput,
   Rejection,
   type Request,
@@ -28,8 +26,8 @@ export const named = (operation: string, { isEarlier }: Version): string =>
   isEarlier ? `${operation} of the earlier version` : operation;
 
 /** Whether the task failed with a transient error. It has changed nothing, and will be retried. */
-export const isPutOff = ({ failure }: Outcome): boolean =>
-  failure?.thrown instanceof Postponed || failure?.thrown instanceof IndexNotBuilt;
+export const isDeferred = ({ failure }: Outcome): boolean =>
+  failure?.kind === 'postponed' || failure?.kind === 'index not built';
 
 /** Whether the task runs no user code, and writes only the built-in tables. */
 export const isBuiltIn = ({ kind, subject }: Task): boolean =>
@@ -61,17 +59,21 @@ export function taskText(task: Task): string {
 }
 
 /** Whether a call was answered although its handler did not run to completion. */
-export function isUnrun(version: Version, task: Task, { failure, returned }: Outcome): boolean {
+export function hasNotCompleted(
+  version: Version,
+  task: Task,
+  { failure, returned }: Outcome,
+): boolean {
   if (failure === null) return returned instanceof BuiltInAnswer;
-  const { thrown } = failure;
-  return thrown instanceof Postponed || hadNoTime(thrown) || isOfOtherVersion(version, task);
+  const { kind, thrown } = failure;
+  return kind === 'postponed' || hadNoTime(thrown) || isOfOtherVersion(version, task);
 }
 
 export function countTask(progress: Progress, version: Version, task: Task, kept: Outcome): void {
   const { kind, name } = task;
   const { isEarlier } = version;
   if (kind === 'command' || kind === 'query') {
-    if (isBuiltIn(task) || isUnrun(version, task, kept)) return;
+    if (isBuiltIn(task) || hasNotCompleted(version, task, kept)) return;
     const step = { kind, request: task.subject as Request, index: 0, time: 0 };
     progress.answered(step, answerOf(kept), isEarlier);
   }

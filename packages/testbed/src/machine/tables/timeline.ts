@@ -56,7 +56,7 @@ interface Entry {
 
 const FIRST: Entry = { index: 0, time: 0, isBehind: true, results: [], commands: [], timers: [] };
 
-export const textOf = ([name, input]: Request): string => `${name} ${input?.join() ?? ''}`;
+export const requestKey = ([name, input]: Request): string => `${name} ${input?.join() ?? ''}`;
 
 export class Timeline {
   readonly internalCommands: InternalCommand[] = [];
@@ -104,7 +104,7 @@ export class Timeline {
   inputAt({ f, input, readOnly, trailing }: PlacedOperation, index: number): EntryInput {
     const entry = this.#entries.findLast((one) => one.index <= index)!;
     const { time, isBehind, results } = entry;
-    const text = textOf(encodeRequest(f, inputFromJson(this.#spec, f, input)));
+    const text = requestKey(encodeRequest(f, inputFromJson(this.#spec, f, input)));
     const unrun = {
       ...sentFromJson(input),
       time,
