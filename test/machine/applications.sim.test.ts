@@ -356,7 +356,7 @@ test('without a cluster, effects run and a model follows their results', () => {
     ).errorInstance?.message;
   expect(failureOf(boxOffice)).toBeUndefined();
   expect(failureOf(tickets())).toBeUndefined();
-  expect(failureOf(tickets({ run: never }))).toMatch(/^The outside got the effect/);
+  expect(failureOf(tickets({ run: never }))).toMatch(/^The external system received the effect/);
 });
 
 test('a model that ignores the results of effects is contradicted', () => {

@@ -243,7 +243,7 @@ const MISTAKES = [
     () => seatsWith({}, { timers: timers(() => {}) }),
     'exception onThrow',
     { operation: 'the timer sweep' },
-    /stays due: its run must change what its at returns\.$/,
+    /stays due after it has run.*returns a later time or undefined\.$/,
   ],
   [
     'a state that cannot be stored',
@@ -281,7 +281,7 @@ const MISTAKES = [
     }),
     'upgrade onMismatch',
     { operation: BOOK, actual: expect.stringMatching(/^rejected: TAKEN/) },
-    /^The upgrade changes a meaning.*Give the new behaviour a new command/,
+    /^The upgrade changes how an operation behaves.*Give the new behaviour a new command/,
   ],
   [
     'a new field without migrate',

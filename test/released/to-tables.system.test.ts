@@ -162,7 +162,7 @@ test('each kind of collection becomes a table, and a shared object is migrated o
 
 test.each([
   ['state.other would be lost', { rows: new Map(), other: 1 }],
-  ['state.rows is no Map', { rows: 5 }],
+  ['state.rows is not a Map', { rows: 5 }],
   ['the row {"$bigint":"1"}: TypeError: its key', { rows: new Map([[1n, 1]]) }],
   [
     'the row [1]: Error: another row has an equal key',

@@ -366,7 +366,7 @@ test.each([
 
 test.each([
   [seatTable(), { f: 'bok' }, 'calls[0]: no client can call "bok"'],
-  [seatTable(), { f: 'taken', caller: { id: 1 } }, 'is no caller'],
+  [seatTable(), { f: 'taken', caller: { id: 1 } }, 'is not a valid caller'],
   [seatTable(), { f: 'book', input: 3 }, 'the schema of book refuses 3'],
   [seatTable(), { f: 'book', input: { $no: 1 } }, 'calls[0].input'],
   [seatTable(), { upgrade: true }, 'needs before'],

@@ -18,6 +18,7 @@ import {
 } from '../protocol.ts';
 import { Rejection, reject } from '../rejection.ts';
 import { assertReplayable, infoOf, type Spec } from '../spec.ts';
+import { describeStaysDue } from '../stays-due.ts';
 import type { HandlerContext, Timer } from '../types.ts';
 import { answerToCheck, type Call, callOf } from '../validation.ts';
 import { digestOfState, unorderedDigest } from '../values/digest.ts';
@@ -159,7 +160,7 @@ export class DefinedMachine<State extends object = object> implements StateMachi
       runs = at > reached ? 1 : runs + 1;
       reached = Math.max(reached, at);
       if (runs > MAX_RUNS_AT_ONE_TIME) {
-        throw new Error(`the timer ${name} stays due: its run must change what its at returns`);
+        throw new Error(describeStaysDue(`the timer ${name}`));
       }
 
       timer.run(this.#state, { time: this.#isBelowLevel3 ? at : Math.max(since, reached) });

@@ -50,7 +50,7 @@ export function describeFailingEffects({ machine }: NodeEnvironment): string | n
   const names = backlogs.filter(({ isFailing }) => isFailing).map(({ name }) => name);
   const some = failing === 1 ? 'An effect keeps' : `${failing} effects keep`;
   const subject = names.length > 0 ? `All runs of ${names.join(' and ')} keep` : some;
-  return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: mend their cause, or drop the effects.`;
+  return `${subject} failing, and the leader keeps trying. \`npx seedraft effects list --failing\` shows the errors: fix their cause, or drop the effects.`;
 }
 
 /** Names the built-in tables that take much of the state, since deleting rows won't shrink them. */

@@ -17,7 +17,10 @@ export interface SavedCode extends Pick<Bundle, 'file' | 'module'> {
 const LOAD_TIMEOUT = 20_000;
 const SEARCH_TIMEOUT = 120_000;
 const INSPECT_FLAG = /--inspect\S*/g;
-const WAITING: FuzzReport = { status: 'off', text: 'The search waits for code that loads.' };
+const WAITING: FuzzReport = {
+  status: 'off',
+  text: 'Fuzzing starts once the saved code has loaded.',
+};
 
 /** The child sends one message when it has started, one after loading, and one after the search. */
 class TrialProcess {
@@ -105,7 +108,7 @@ export class Trials {
     [this.#current, this.#spare] = [this.#spare, null];
     const answer = await this.#current?.ask(code, LOAD_TIMEOUT);
     if (answer instanceof Error)
-      throw new UsageError(`${code.file}: while it was loaded, ${answer.message}.`);
+      throw new UsageError(`${code.file}: while the file was loading, ${answer.message}.`);
   }
 
   /** Fuzzes the code that was loaded last. */

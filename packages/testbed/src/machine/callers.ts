@@ -100,7 +100,7 @@ export function listedCallers(
       const wrong = listed.findIndex((one) => !isCaller(one));
       if (wrong < 0) return listed;
       throw new UserMistake(
-        `callers of the config must return a list of objects with an id, not with ${shown(listed[wrong])}`,
+        `callers of the config must return a list of objects with an id, but its list contains ${shown(listed[wrong])}`,
       );
     } catch (thrown) {
       // `callers` is written for the current version, so it may fail until the upgrade is complete.
@@ -147,7 +147,7 @@ export function candidatesOf({ caller }: Spec): SimulatedCaller[] {
   }
   if (candidates.length > 0) return candidates;
   throw new UsageError(
-    `no caller can be drawn from caller.schema, since ${refusal}. Correct it, or give some beside it: examples: [...]`,
+    `no caller can be drawn from caller.schema, since ${refusal}. Correct the schema, or list valid callers next to it: examples: [...]`,
   );
 }
 

@@ -148,7 +148,7 @@ function assertTakable(
   if (!isValidInput(spec, step))
     refuse(`the schema of ${step.f} refuses ${shown(step.input)}. Correct the input`);
   if (!isValidCaller(spec, step.caller, null))
-    refuse(`${shown(step.caller)} is no caller of this definition. Correct or remove it`);
+    refuse(`${shown(step.caller)} is not a valid caller of this definition. Correct or remove it`);
 }
 
 const plannedCalls = (replayed: Replayed): PlannedCall[] => [

@@ -184,7 +184,7 @@ export function assertDrawable(spec: Spec, f: string | undefined): void {
   )
     return;
   throw new UserMistake(
-    `drawn of the workload takes nothing, or one of ${operationNames(spec).join(', ')}; it got ${shown(f)}`,
+    `the workload's drawn() takes no argument, or one of ${operationNames(spec).join(', ')}; it got ${shown(f)}`,
   );
 }
 

@@ -10,6 +10,7 @@
 import type { EvaluatedEntry } from 'seedraft/replica';
 import { isRequest, tryAgain } from '../../protocol.ts';
 import { Rejection } from '../../rejection.ts';
+import { STAYS_DUE } from '../../stays-due.ts';
 import { isWrittenByEmit } from '../built-in/effects.ts';
 import { answerForKey, hasKey } from '../built-in/idempotency-keys.ts';
 import { reading } from '../built-in/tables.ts';
@@ -82,8 +83,6 @@ export function capacityOf(maxBytes: number, commands: number): number {
     maxBytes - ENVELOPE_BYTES - Math.min(PROGRESS_BYTES + ANSWER_BYTES * commands, maxBytes / 2)
   );
 }
-
-export const STAYS_DUE = 'it stays due: its run must change what its at returns';
 
 export class Draft {
   readonly steps: Step[] = [];

@@ -4,13 +4,14 @@
  * discarded.
  */
 import type { EvaluatedEntry, EvaluationContext } from 'seedraft/replica';
+import { STAYS_DUE } from '../../stays-due.ts';
 import { nextExpiry } from '../built-in/idempotency-keys.ts';
 import type { AppliedRows } from '../rows/applied-rows.ts';
 import type { Write } from '../rows/layout.ts';
 import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { isPostponed } from './answers.ts';
-import { Draft, type DraftContext, STAYS_DUE, type Step } from './draft.ts';
+import { Draft, type DraftContext, type Step } from './draft.ts';
 import { failed, type Task } from './executor.ts';
 import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';

@@ -67,7 +67,7 @@ const isRecord = (value: unknown): value is object =>
 function fieldsOf(state: unknown): ReadonlyMap<string, unknown> {
   if (isRecord(state)) return new Map(Object.entries(state));
   throw new SnapshotError(
-    'the state has no fields that could become tables. Give the definition without tables a version whose migrate returns an object, and take a backup with that',
+    'the state has no fields that could become tables. First deploy a new version without tables whose migrate returns an object, and then take another backup',
   );
 }
 
@@ -133,7 +133,7 @@ class Converter {
     const found = rowsOf(value);
     if (found === null) {
       throw new SnapshotError(
-        `${pathOf(name)} is no Map, Set, array or object, so it cannot become a table. Keep it as a field, and give the table another name`,
+        `${pathOf(name)} is not a Map, Set, array or object, so it cannot become a table. Keep it as a field, and give the table another name`,
       );
     }
     // The initial rows are removed, since the old state already has those that still exist.

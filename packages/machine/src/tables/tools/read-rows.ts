@@ -90,7 +90,7 @@ export class TableReader {
     if (version > catalog.version) {
       if (!fits) {
         throw new SnapshotError(
-          `the machine ${this.#machine!.spec.name} does not have the table ${table} of ${owner ?? 'this state'}. Give --machine FILE that has it, or leave that out`,
+          `the machine ${this.#machine!.spec.name} does not have the table ${table} of ${owner ?? 'this state'}. Give --machine FILE with a definition that has this table, or omit --machine`,
         );
       }
       this.#isMigrating = true;

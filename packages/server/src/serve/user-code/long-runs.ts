@@ -43,7 +43,7 @@ export class LongRuns implements OriginObserver {
     if (earlier !== '') {
       logger.warn(
         { code: 'ENDED_IN_HANDLER', handler: earlier },
-        `${earlier} was running when this member's last process ended. If that ran out of memory or hung, correct this code or limit its input: see 'A handler that ends or blocks its member' in docs/operating/disaster-recovery.md`,
+        `${earlier} was running when this member's last process ended. If that process ran out of memory or hung, correct this code or limit its input: see 'A handler that ends or blocks its member' in docs/operating/disaster-recovery.md`,
       );
     }
     const workerData: Sampled = {

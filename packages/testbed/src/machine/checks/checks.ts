@@ -98,7 +98,13 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (change === null) return null;
       const operation = step.operation();
       const problem = `${operation} was rejected with ${step.rejection}, but changed ${changeText(change)}.`;
-      return { problem, advice: 'Make every check before the first change.', operation, ...change };
+      return {
+        problem,
+        advice:
+          'A rejection does not undo changes, so make every check before the first change to the state.',
+        operation,
+        ...change,
+      };
     },
   },
   {
@@ -162,7 +168,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     onMismatch({ trial, difference, isEarlier, isReordered }) {
       if (isEarlier) {
         return differs(trial.operation(), difference, {
-          preface: 'The upgrade changes a meaning. ',
+          preface: 'The upgrade changes how an operation behaves. ',
           sides: ['in the current version', 'in the earlier one'],
           advice: ROLL_OUT[trial.kind],
         });
@@ -178,7 +184,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
       if (run.misfit === null || !run.isOfEarlier) return null;
       const problem = `The earlier version has emitted ${run.operation()}, which would wait for ever: ${run.misfit}.`;
       const advice =
-        'Effects wait across an upgrade. Keep the effect and its command as they were until none waits, and give a new shape a new name.';
+        'Waiting effects survive an upgrade. Keep this effect and its onResult command unchanged until none is waiting, and use a new name for an effect with a different input or result.';
       return { problem, advice, operation: run.operation(), effect: run.name };
     },
     onThrow(given) {
@@ -194,9 +200,9 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.effect',
     onEffect(run) {
       if (run.misfit === null) return null;
-      const problem = `No run can end ${run.operation()}: ${run.misfit}.`;
+      const problem = `No run of ${run.operation()} can ever succeed: ${run.misfit}.`;
       const advice =
-        'The command gets { input, result }. Give its input the schema of the effect: z.object({ input: ..., result: ... }).';
+        'The onResult command gets { input, result }. Give its input the schema of the effect: z.object({ input: ..., result: ... }).';
       return { problem, advice, operation: run.operation(), effect: run.name };
     },
   },
@@ -204,7 +210,7 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
     id: 'MACHINE.idempotent',
     onEffect(run) {
       if (run.repeat === null || run.mayRepeat) return null;
-      const problem = `The outside got ${run.operation()}, twice, and cannot tell that it is a repeat: ${run.repeat}.`;
+      const problem = `The external system received ${run.operation()}, twice, and cannot tell that it is a repeat: ${run.repeat}.`;
       const advice = `Effects run at least once, and effects.${run.name}.run does not use its key. Pass it on as an idempotency key: run: (input, { key }) => ... If a second run does no harm, set idempotent: true.`;
       return { problem, advice, operation: run.operation(), effect: run.name };
     },
@@ -267,16 +273,16 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
 ];
 
-const USE_A_MAP = 'Keep what is looked up by a name from an input in a Map.';
-const REJECT = "To turn an operation down, return reject('CODE') before changing the state.";
+const USE_A_MAP = 'Use a Map instead of an object when the keys come from an input.';
+const REJECT = "To refuse an operation, return reject('CODE') before changing the state.";
 const REJECT_TRANSACTION =
-  "A member would answer MACHINE_ERROR, and go on. To turn an operation down, return reject('CODE').";
+  "A member would answer MACHINE_ERROR and keep running. To refuse an operation, return reject('CODE').";
 const PURE =
   'Commands, queries and the run of a timer may use the clock and randomness, but no timers or I/O. migrate, at and the functions of indexes must depend on their arguments alone.';
 const MIGRATE =
-  'The rows would keep their earlier version. migrate and the indexes must accept every row that it can write.';
+  'A cluster could not migrate to the new version. migrate and the index functions must accept every row that the earlier version can write.';
 const ROLL_BACK =
-  'A rollback is free only while the earlier code can use the rows of the current one. Raise version if their shape has changed.';
+  'A rollback works only if the earlier code can read the rows that the current code writes. Raise version if the shape of the rows has changed.';
 const RETURN_A_TIME =
   'at() runs after every change of the state, and must return a time or undefined for each.';
 
@@ -332,7 +338,7 @@ function differsBetweenHosts(trial: Repeatable): MachineFinding | null {
     return differs(trial.operation(), difference, {
       sides: [`on a host with ${usual.name}`, `on one with ${host.name}`],
       advice:
-        'Members may differ in time zone and locale. Use getUTCDay() and its kin, accept only dates with a zone (z.iso.datetime()), and compare texts with <.',
+        'Members may differ in time zone and locale. Use getUTCDay() and the other UTC methods, accept only dates with a zone (z.iso.datetime()), and compare texts with <.',
     });
   }
   return null;

@@ -16,13 +16,13 @@ import { BuiltIns } from './built-ins.ts';
 import { noticingPromises } from './promises.ts';
 
 export const NO_DATE =
-  'Cluster time counts milliseconds from 0, and is no date. Let the caller send a duration, or the current date';
+  'Cluster time counts milliseconds from 0, and is not a date. Let the caller send a duration, or the current date';
 
 const NO_PROMISE =
-  'Its errors do not fail the call, and no time limit ends its callbacks. Remove async from the functions that it calls';
+  'An error in the promise does not fail the call, and its callbacks have no time limit. Remove async from the functions that the handler calls';
 
 const blockingText = (handler: string, called: string): string =>
-  `${handler} calls ${called}, which blocks. A member answers nobody meanwhile, and ends a handler at its time limit. Do that work before the call, or in an effect`;
+  `${handler} calls ${called}, which blocks. The member cannot answer other requests during that call, and stops a handler at its time limit. Do that work before the call, or in an effect`;
 
 /** The warning needs this many distinct Dates, since a few could come from random inputs. */
 const DATES_OF_TIME = 5;

@@ -102,7 +102,8 @@ function samplesOf(path: string, schema: Schema, generate: Generate): unknown[] 
     else refusal = drawn.message;
   }
 
-  if (samples.length === 0) throw notDrawn(path, `it refuses what was drawn (${refusal})`);
+  if (samples.length === 0)
+    throw notDrawn(path, `its schema rejects every generated value (${refusal})`);
   for (const sample of samples) assertValid(`${path}.input`, schema, sample);
   return samples;
 }
@@ -143,6 +144,6 @@ function assertValid(path: string, schema: Schema | undefined, input: unknown): 
 function notDrawn(path: string, reason: string, remedy?: string): UsageError {
   const other = remedy === undefined ? '' : `, or ${remedy}`;
   return new UsageError(
-    `no input can be drawn for ${path}, since ${reason}. Give some beside its input: examples: [...]${other}`,
+    `no input can be drawn for ${path}, since ${reason}. List valid inputs next to its schema: examples: [...]${other}`,
   );
 }

@@ -169,7 +169,7 @@ export class Effects {
         this.#parts.checker.watch.warn(
           `result ${name}`,
           () =>
-            `the command ${name} fails with DUPLICATE_KEY for a result, so the effect ${effect.name} runs again for as long as that lasts. Look for the other row first, and return or reject`,
+            `the command ${name} fails with DUPLICATE_KEY for a result, so the effect ${effect.name} is retried for as long as the conflicting row exists. Check for that row in the command, and return or reject instead of writing`,
         );
       }
     } else if (returned instanceof BuiltInAnswer) note('is ignored');
@@ -190,7 +190,10 @@ export class Effects {
     effect.until = index;
     const succeeded = effect.runs.filter(({ ending, hasEnded }) => hasEnded && ending === 'result');
     if (succeeded.some(({ hasCommand }) => !hasCommand || effect.resultAt > 0)) return;
-    const lack = succeeded.length === 0 ? 'no run has succeeded' : 'its command has got no result';
+    const lack =
+      succeeded.length === 0
+        ? 'no run has succeeded'
+        : 'its onResult command has received no result';
     throw new BrokenRule(
       'S30.result',
       msg`${showEffect(effect)}, ends at index ${ref.index(index)}, although ${lack}`,

@@ -11,6 +11,7 @@ import {
   encodeState,
   Rejection,
   type Spec,
+  STAYS_DUE,
 } from '#machine';
 import { shown, withoutAmbient, withSubstitutes } from '#simulator';
 import { UsageError } from '#support/exit-codes';
@@ -141,8 +142,7 @@ function simplerModel(spec: Spec, effects: Iterable<string>): Model<Uint8Array> 
   /** Runs all due timers, since one run of a real timer may do the work of several in the model. */
   function catchUp(state: object, moment: Moment): void {
     for (let runs = 0; !moment.isBehind && runTimer(state, moment); runs += 1) {
-      if (runs > MAX_TIMER_RUNS)
-        throw new Error('a timer stays due: its run must change what its at returns');
+      if (runs > MAX_TIMER_RUNS) throw new Error(`a timer of the model is stuck: ${STAYS_DUE}`);
     }
   }
 

@@ -111,7 +111,7 @@ export class SlowHandlers {
       return;
     throw new BrokenRule(
       'S33.blame',
-      msg`${{ name: this.#member }} fails the ${kind} ${name} for its time, although it was only delayed`,
+      msg`${{ name: this.#member }} fails the ${kind} ${name} with a timeout, although it was only delayed`,
     );
   }
 }
