@@ -1,0 +1,7 @@
+/** The error message for a timer that would run forever, with or without tables. */
+
+export const describeStaysDue = (timer: string): string =>
+  `${timer} stays due after it has run. Its run() must change the state so that at() returns a later time or undefined`;
+
+/** This form is for reports that have already named the timer. */
+export const STAYS_DUE = describeStaysDue('it');
