@@ -3,12 +3,13 @@
  * name of its provider.
  */
 import { readFileSync } from 'node:fs';
-import { program } from 'seedraft/programs';
+import { postgres, program } from 'seedraft/programs';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { drive, Program, ProgramsSystem } from '#programs';
 import { validatePrograms } from '#programs/config';
 import { Run } from '#simulator';
+import { loginAdvice } from '../../packages/programs/src/run/causes/causes.ts';
 import { logExcerpt, responseExcerpt } from '../../packages/programs/src/run/causes/excerpts.ts';
 
 const scenario = defineScenario({
@@ -21,7 +22,7 @@ async function play(texts, request, options = {}) {
   const client = `SEEDRAFT.began({ default: () => SEEDRAFT.operation('ask', async () => ${request}) })`;
   const names = Object.keys(texts);
   const config = {
-    programs: Object.fromEntries(names.map((name) => [name, program(name, options)])),
+    programs: Object.fromEntries(names.map((name) => [name, program(name, options[name])])),
     client: 'client',
   };
   expect(validatePrograms(config)).toBeNull();
@@ -34,8 +35,8 @@ async function play(texts, request, options = {}) {
   const plan = scenarioToPlan(scenario, '1');
   const system = new ProgramsSystem(plan, { config, programs }, {});
   const run = new Run(plan, {}, () => system);
-  const { warnings = [] } = await drive(system.world, () => run.step());
-  return { notes: warnings.join('\n'), first: system.seen.operations[0] };
+  const { warnings = [], rule, sentence } = await drive(system.world, () => run.step());
+  return { rule, sentence, notes: warnings.join('\n'), first: system.seen.operations[0] };
 }
 
 const server = (address, handler = 'response.end(request.headers.host)') =>
@@ -75,8 +76,32 @@ describe('a run in which nothing works', () => {
   test('explains a start that fails, or that is awaited on the wrong port', async () => {
     const texts = { db: server('5432'), app: "require('net').connect(5432)" };
     expect((await play(texts, '1')).notes).toMatch(/^app connects to localhost:5432.*\(db:5432\)/);
-    const { notes } = await play({ app: server('3000') }, '1', { ready: { port: 80 } });
+    const { notes } = await play({ app: server('3000') }, '1', { app: { ready: { port: 80 } } });
     expect(notes).toBe('app listens on port 3000.');
+  });
+
+  test('does not wait for ever, and the line of another program does not count', async () => {
+    const texts = { app: server('80'), other: `console.log('is warm'); ${server('80')}` };
+    expect(await play(texts, '1', { app: { ready: { log: 'is warm' } } })).toMatchObject({
+      rule: 'ALIVE',
+      sentence: expect.stringContaining('app-1 is not ready after 300 s'),
+    });
+  });
+
+  test('breaks ALIVE if a program fails at every start', async () => {
+    expect(await play({ app: "throw new Error('no such table')" }, '1')).toMatchObject({
+      rule: 'ALIVE',
+      sentence: expect.stringContaining('app-1 fails at every start: Error: no such table'),
+    });
+  });
+
+  test('has a remedy for mistakes in the client and the config', async () => {
+    const { notes } = await play({ app: server('80') }, '({ json() {} })');
+    expect(notes).toContain('Return the status or the body');
+    expect(loginAdvice('[7] FATAL:  role "me" does not exist')[0]).toContain("({ user: 'me' })");
+    expect(validatePrograms({ programs: { db: postgres } })).toContain('must be called');
+    const app = program('./a.js', { env: { KEY: undefined } });
+    expect(validatePrograms({ programs: { app } })).toContain('env.KEY is undefined');
   });
 
   test('reduces pages and structured logs to their error', () => {

@@ -135,6 +135,7 @@ describe('replace', () => {
     ["replace: { './a.js': false }", 'must be the name of a package'],
     ["replace: { a: './b.js' }", /\.\/b\.js, named in .* does not exist/],
     ["replace: { a: 'b' }", /The package b, named in .* is not installed/],
+    ["programs: { app: program('npm start') }", 'Name the file that this command runs'],
     ["addons: 'a'", 'addons must be a list'],
   ])('%s is refused', async (setting, message) => {
     const root = writeProject({

@@ -61,16 +61,6 @@ describe('clients and faults wait', () => {
     expect(await waited('')).toEqual(['pass', 32, [note]]);
     expect(await waited('ready: false')).toEqual(['pass', 2, undefined]);
   });
-
-  test('not for ever, and the line of another program does not count', async () => {
-    const { play } = await configOf(
-      `app: ${app('quick', "ready: { log: 'is warm' }")}, other: ${app('cold')}`,
-    );
-    expect(play({ workload }).result).toMatchObject({
-      rule: 'ALIVE',
-      sentence: expect.stringContaining('app-1 is not ready after 300 s'),
-    });
-  });
 });
 
 test.each([true, 80, {}, { port: '80' }, { path: 'health' }, { log: 1 }, { url: '/' }])(
@@ -118,7 +108,6 @@ describe('a start that fails', () => {
   );
 
   test.each([
-    ['broken', 'app-1 fails at every start: Error: no such table'],
     ['leaves a lock', '60 s after every fault was over: Error: the lock is taken'],
     ['exits at a lock', '60 s after every fault was over: it ends with code 3'],
   ])('breaks ALIVE if the program never comes up: %s', async (start, text) => {

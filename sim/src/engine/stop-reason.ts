@@ -103,7 +103,7 @@ export function locationOf({ stack }: Error): string | null {
     const [, location] = /^\s*at (?!.*\btrap\b).*?([^\s(/\\]+:\d+:\d+)\)?$/.exec(line) ?? [];
     return location === undefined || /[/\\]time[/\\]host\.[jt]s:/.test(line)
       ? []
-      : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:/.test(line) }];
+      : [{ location, isForeign: /[/\\]node_modules[/\\]|\bnode:|<anonymous>:/.test(line) }];
   });
   return (frames.find(({ isForeign }) => !isForeign) ?? frames[0])?.location ?? null;
 }

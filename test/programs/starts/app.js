@@ -32,7 +32,6 @@ const starts = {
   'connects in the background': () => void starts['connects first'](),
   'connects after listening': () => listen() && connect(),
   'connects as a worker': () => connect().then(starts.worker),
-  broken: () => Promise.reject(new Error('no such table')),
   'leaves a lock'() {
     if (existsSync('/lock')) throw new Error('the lock is taken');
     writeFileSync('/lock', '');

@@ -139,6 +139,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     ) {
       return `programs.${name} cannot be a host name: use lowercase letters, digits, hyphens and dots, as in shop or 'api.stripe.com', and neither client nor localhost`;
     }
+    if (typeof one === 'function')
+      return `programs.${name} is a function, which must be called: postgres(), redis() or program('./app.js')`;
     if (one?.kind === 'load balancer' || isServer(one)) {
       const error = isServer(one) ? validateServer(one) : validateLoadBalancer(one, programs);
       if (error !== null) return `programs.${name}: ${error}`;
@@ -174,6 +176,8 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     if (error !== null) return `programs.${name}: ${error}`;
     const nonString = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
     if (nonString !== undefined) {
+      if (nonString[1] === undefined)
+        return `programs.${name}: env.${nonString[0]} is undefined. Give it a value, or leave it out`;
       return `programs.${name}: env.${nonString[0]} must be text: '${String(nonString[1])}'`;
     }
   }

@@ -11,6 +11,8 @@ import type { ProgramWorld } from './world.ts';
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Action = () => unknown;
 
+export const NOT_PLAIN_DATA = 'the value must be plain data, which can be copied';
+
 const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
 const STATUS_LINE_BYTES = 12;
 const MAX_ERROR_LENGTH = 120;
@@ -286,7 +288,7 @@ function copyOf(name: string, value: unknown): unknown {
   try {
     return structuredClone(value);
   } catch {
-    throw new TypeError(`${name}: the value must be plain data, which can be copied`);
+    throw new TypeError(`${name}: ${NOT_PLAIN_DATA}`);
   }
 }
 

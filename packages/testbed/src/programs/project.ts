@@ -8,6 +8,9 @@ import { machinePathOf, machinesOf, Project, Resolver, type SavedProject } from 
 import { UsageError } from '#support/exit-codes';
 import { PROJECT_FILE } from '../run-folder/record.ts';
 
+const COMMAND = /^(npm|npx|pnpm|yarn|node|tsx|ts-node|next|nest) /;
+const FILE_ADVICE = " Name the file that this command runs: program('./src/server.ts').";
+
 /** Where the project is on this computer. */
 export interface Location {
   readonly root: string;
@@ -62,7 +65,7 @@ export function layoutOf(
   const resolver = new Resolver(new Project({ root }));
   const missing = (name: string): UsageError =>
     new UsageError(
-      `${name}, named in ${configFile}, does not exist. Paths are relative to the config.`,
+      `${name}, named in ${configFile}, does not exist. Paths are relative to the config.${COMMAND.test(name) ? FILE_ADVICE : ''}`,
     );
 
   const names = config.client === undefined ? [] : [config.client];

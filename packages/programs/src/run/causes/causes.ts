@@ -5,7 +5,7 @@
 import type { SeenOperation } from '../../define.ts';
 import type { Connection } from '../../kernel/tcp.ts';
 import type { Host } from '../host.ts';
-import { type SeenRun, statusIn } from '../seen.ts';
+import { NOT_PLAIN_DATA, type SeenRun, statusIn } from '../seen.ts';
 import type { Startup } from '../startup.ts';
 import type { ProgramWorld } from '../world.ts';
 import { describePorts, FailedConnections } from './connections.ts';
@@ -55,6 +55,7 @@ export class Causes {
     const notes = [
       ...this.#connections.notes(),
       ...(isStuck ? this.#startups.flatMap((one) => this.#startupNotes(one)) : []),
+      ...(isStuck ? this.#loginNotes() : []),
       ...failed.slice(0, MAX_OPERATIONS).flatMap((one) => this.#operationNotes(one)),
     ];
     return [...new Set(notes)];
@@ -74,6 +75,12 @@ export class Causes {
     return [...first.values()].filter(({ name }) => !successful.has(name));
   }
 
+  #loginNotes(): string[] {
+    return this.#world.members
+      .filter(({ server }) => server !== null)
+      .flatMap((host) => this.#printedBy(host, 0, Infinity).flatMap(loginAdvice));
+  }
+
   #startupNotes({ host, serves, ready, failure }: Startup): string[] {
     if (serves || ready === false) return [];
     const entries = this.#printedBy(host, 0, Infinity).filter((entry) => entry !== failure);
@@ -87,7 +94,12 @@ export class Causes {
   }
 
   #operationNotes(operation: SeenOperation): string[] {
-    const { name, began, ended } = operation;
+    const { name, began, ended, error } = operation;
+    if (error?.endsWith(NOT_PLAIN_DATA)) {
+      return [
+        `"${name}" fails because its result is not plain data. Return the status or the body, and not the whole response.`,
+      ];
+    }
     const refusal = this.#refusals.get(name);
     const notes = refusal ? [`"${name}" is answered with ${responseExcerpt(refusal.text)}`] : [];
     if (refusal && (this.#seen.statusOf(operation) ?? 0) < 500) return notes;
@@ -107,6 +119,14 @@ export class Causes {
       .filter(({ host, at }) => host === name && at / 1000 >= from && at / 1000 <= to)
       .map(({ line }) => line);
   }
+}
+
+/** Names the option that creates the user or database which PostgreSQL has missed. */
+export function loginAdvice(entry: string): string[] {
+  const [, kind, name] = /FATAL: +(role|database) "(.+)" does not exist/.exec(entry) ?? [];
+  if (kind === undefined) return [];
+  const option = kind === 'role' ? 'user' : 'database';
+  return [`PostgreSQL has no ${option} ${name}. Create it: postgres({ ${option}: '${name}' }).`];
 }
 
 /** Shows the last entries. Those that differ only in times or counters are shown once. */
