@@ -26,8 +26,7 @@ test.each([
   ['anyone deletes', 'only its author changes an article', 4],
   ['leak', 'drafts are private', 4],
   ['workflow', 'paid once', 15],
-  // 54 would do, but the shrinker makes only one pass over a long sequence.
-  ['page', 'no comment without its article', 58],
+  ['page', 'no comment without its article', 54],
 ])('the bug "%s" breaks "%s" in %i steps, and so does its test', (bug, name, steps) => {
   const config = { machine: blog(bug), rules };
   const found = search(config, { size: 4000 });

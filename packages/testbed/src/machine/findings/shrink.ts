@@ -20,6 +20,8 @@ const SHORT = 40;
 const MAX_DISTANCE = 4;
 const LETTERS = [...'abcdefghijklmnopqrstuvwxyz'];
 
+type IsCall = (step: Step) => boolean;
+
 /** Returns the steps unchanged if they do not fail again, as with module state. */
 export function shrinkSteps(
   application: TableApplication,
@@ -70,7 +72,10 @@ class Shrinker {
     this.#removeOperations();
     for (let length = Infinity; this.#best.length < length; ) {
       ({ length } = this.#best);
-      if (length > SHORT) this.#makeUniform();
+      for (const isCall of length > SHORT ? this.#repeatedCalls() : []) {
+        this.#makeUniform(isCall);
+        this.#removeLastCalls(isCall);
+      }
       ddmin(this.#linked(), fails);
       if (this.#best.length > SHORT) break;
       if (this.#best.length === length) this.#removePair();
@@ -101,20 +106,37 @@ class Shrinker {
     }
   }
 
+  /** Returns a predicate for each operation that the steps call many times. */
+  #repeatedCalls(): IsCall[] {
+    const names = new Set(this.#best.flatMap((step) => ('f' in step ? step.f : [])));
+    return Array.from(
+      names,
+      (f): IsCall =>
+        (step) =>
+          'f' in step && step.f === f,
+    ).filter((isCall) => this.#best.filter(isCall).length >= SHORT / 2);
+  }
+
   /** Gives all calls of an operation the input of the middle call, so that they print as a loop. */
-  #makeUniform(): void {
+  #makeUniform(isCall: IsCall): void {
     if (this.#session.application.workload !== undefined) return;
-    for (const f of new Set(this.#best.flatMap((step) => ('f' in step ? step.f : [])))) {
-      const isCall = (step: Step): boolean => 'f' in step && step.f === f;
-      if (this.#best.filter(isCall).length < SHORT / 2) continue;
+    const steps = this.#linked();
+    const calls = steps.filter(isCall);
+    const middle = calls[calls.length >> 1]!;
+    this.#fails(
+      steps.map((step) =>
+        isCall(step) ? { ...middle, seed: step.seed, position: step.position } : step,
+      ),
+    );
+  }
+
+  /** Bisects the number of calls, since `ddmin` would spend the budget on a long sequence. */
+  #removeLastCalls(isCall: IsCall): void {
+    for (let count = this.#best.filter(isCall).length; count > 1; ) {
+      count = Math.ceil(count / 2);
       const steps = this.#linked();
-      const calls = steps.filter(isCall);
-      const middle = calls[calls.length >> 1]!;
-      this.#fails(
-        steps.map((step) =>
-          isCall(step) ? { ...middle, seed: step.seed, position: step.position } : step,
-        ),
-      );
+      const removed = new Set(steps.slice(0, -1).filter(isCall).slice(-count));
+      this.#fails(steps.filter((step) => !removed.has(step)));
     }
   }
 

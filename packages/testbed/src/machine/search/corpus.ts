@@ -12,6 +12,8 @@ interface Entry<State> {
   weight: number;
 }
 
+export type Picked<State> = Pick<Entry<State>, 'state' | 'spent'>;
+
 /** A state replaces that of a feature if it needs less than this share of its steps. */
 const SHORTCUT = 0.6;
 /** This bounds the memory of a search whose rows have endless shapes. */
@@ -69,12 +71,16 @@ export class Corpus<State> {
     return this.#untried.first.pop() ?? this.#untried.second.pop();
   }
 
-  /** It prefers new states, and those with few steps, on whose rows invariants are quick. */
-  pick(random: Random): Pick<Entry<State>, 'state' | 'spent'> | undefined {
-    const weights = this.#entries.map(({ spent, depth, weight }) => {
+  /** Prefers new states, and those with few steps, on whose rows invariants are quick. */
+  pick(
+    random: Random,
+    isWanted: (state: State) => boolean = () => true,
+  ): Picked<State> | undefined {
+    const entries = this.#entries.filter(({ state }) => isWanted(state));
+    const weights = entries.map(({ spent, depth, weight }) => {
       const age = 1 + spent / AGEING;
       return weight / (age * age * (1 + (depth * depth) / (DEEP * DEEP)));
     });
-    return this.#entries[random.weighted(weights)];
+    return entries[random.weighted(weights)];
   }
 }

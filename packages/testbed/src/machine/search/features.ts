@@ -24,7 +24,7 @@ const bucket = (count: number): number => (count < 5 ? count : 34 - Math.clz32(c
  * A new state of a row tells most. Sizes and pairs of rows have so many features that each tells
  * little.
  */
-const WEIGHT = { state: 1, transition: 0.5, pair: 0.3, size: 0.15 };
+const WEIGHT = { limit: 4, state: 1, transition: 0.5, pair: 0.3, size: 0.15 };
 const MAX_COMPARED = 12;
 
 interface ColumnKind {
@@ -74,6 +74,8 @@ export class Features {
     }
     if (changes.size > 0) this.#add(`variety ${known.variety}`, 2 * WEIGHT.state);
     const code = task.kind === 'command' || task.kind === 'query' ? answerOf(outcome)[1] : '';
+    // A new kind of rejection often means that the state has reached a limit of the application.
+    if (code && task.kind === 'command') this.#add(`rejects ${code}`, WEIGHT.limit);
     const outline = `${handler} ${code} ${[...changes].sort().join()}`;
     this.#add(
       `${outline} writes ${bucket(outcome.writes.length)}`,
@@ -183,9 +185,14 @@ export class Features {
 
 /** Whether one row holds the key of the other, or both have the same parent in one table. */
 function areRelated(one: KnownRecord, other: KnownRecord): boolean {
-  if (other.values.includes(one.values[0]!) || one.values.includes(other.values[0]!)) return true;
+  if (holdsKey(one, other) || holdsKey(other, one)) return true;
   return (
     one.source === other.source &&
     one.values.some((value, at) => value === other.values[at] && isIdField(one.fields[at]!))
   );
 }
+
+/** Either part of a pair counts, such as the team or the user of a membership. */
+const holdsKey = ({ values }: KnownRecord, other: KnownRecord): boolean =>
+  values.includes(other.values[0]!) ||
+  (other.fields[1] === '#1' && values.includes(other.values[1]!));

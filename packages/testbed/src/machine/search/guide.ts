@@ -40,6 +40,12 @@ export interface DrawnCall {
   readonly free: readonly FreeValue[];
 }
 
+/** The record and the field from which a value of the call was taken. */
+interface Choice {
+  readonly record: KnownRecord;
+  readonly field: string;
+}
+
 /** A larger number from elsewhere, such as a date, could be the bound of a loop. */
 const MAX_AMOUNT = 1_000_001;
 /** Related records are sought among so many of the newest. */
@@ -63,7 +69,7 @@ export class Guide {
   #previous: KnownRecord | undefined;
   #dice: Dice | null = null;
   #free: FreeValue[] = [];
-  #chosen: { readonly record: KnownRecord; readonly field: string }[] = [];
+  #chosen: Choice[] = [];
   /** A record is related to the call if it holds one of these. */
   #near: readonly Leaf[] = [];
   readonly #forInput: Sources = { choose: (...given) => this.#chooseForInput(...given) };
@@ -200,6 +206,9 @@ export class Guide {
     if (row !== undefined)
       return this.#valueIn(row, (value, at) => row.fields[at] === field.name && domain.fits(value));
 
+    // A few steps can reach a limit or a capacity only if it is small.
+    if (type === 'number' && !isTime && random.chance(0.2)) return fitting(random.pick([1, 1, 2]));
+
     const roll = random.below(100);
     if (roll < 10) {
       const { strings, numbers } = this.#literals();
@@ -263,7 +272,8 @@ export class Guide {
     const random = this.#random;
     if (all.length <= 1 || random.chance(0.1)) return random.recent(all);
     const used = this.#chosen.find(({ record }) => record.source === all[0]!.source);
-    if (used !== undefined && used.field !== field && random.chance(0.8)) return used.record;
+    if (used !== undefined && used.field !== field && random.chance(0.8))
+      return (random.chance(0.5) ? random.recent(siblings(all, used)) : undefined) ?? used.record;
 
     // Two values of one column, as in a transfer, mostly come from different rows.
     const [near, related] = [this.#near, [] as KnownRecord[]];
@@ -324,6 +334,14 @@ export class Guide {
         : this.#fromColumn(this.#alikeColumn(field), domain)) ?? drawn
     );
   }
+}
+
+/** Returns the other records that have the chosen value, such as the other members of a team. */
+function siblings(all: readonly KnownRecord[], { record, field }: Choice): KnownRecord[] {
+  const at = record.fields.indexOf(field);
+  return all
+    .slice(-MAX_COMPARED)
+    .filter((one) => one !== record && one.values[at] === record.values[at]);
 }
 
 const isModest = (value: Leaf, { mayBeTime }: Field, { isBounded }: Domain): boolean =>

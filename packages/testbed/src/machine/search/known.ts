@@ -135,6 +135,13 @@ export class Known {
     return variety;
   }
 
+  /** The handlers that were the last to write one of the existing rows. */
+  get handlers(): ReadonlySet<string> {
+    const handlers = new Set<string>();
+    for (const list of this.#records) for (const { handler } of list) handlers.add(handler);
+    return handlers;
+  }
+
   /** Returns the records of a table's row before and after the write, or null for other names. */
   write(
     name: string,

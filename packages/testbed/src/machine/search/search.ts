@@ -9,7 +9,7 @@ import type { Session } from '../runner/session.ts';
 import type { Step } from '../runner/steps.ts';
 import type { Version } from '../tables/version.ts';
 import { Burst } from './burst.ts';
-import { Corpus } from './corpus.ts';
+import { Corpus, type Picked } from './corpus.ts';
 import { Features } from './features.ts';
 import { Guide } from './guide.ts';
 import { literalsOfDefinition } from './literals.ts';
@@ -61,8 +61,7 @@ export class Search {
       const { cost } = this.#session;
       const isSystematic = this.#choosesCalls && this.#spent.systematic < SYSTEMATIC_SHARE * cost;
       const untried = isSystematic ? this.#corpus.takeUntried() : undefined;
-      const entry =
-        untried === undefined && random.chance(0.98) ? this.#corpus.pick(random) : undefined;
+      const entry = untried === undefined && random.chance(0.98) ? this.#pick() : undefined;
       const from = untried ?? entry?.state;
       if (from === undefined) this.#walk(random.pick(versions), random.pick([20, 50, 120]));
       else if (isSystematic) this.#tryEach(from);
@@ -94,6 +93,24 @@ export class Search {
   get #mayGoOn(): boolean {
     const { runner, length } = this.#walker;
     return this.#session.cost < this.#budget && (runner.dueAt > runner.time || length === 0);
+  }
+
+  /**
+   * Half of the picks are states with a row from a command that seldom succeeds. Such a row, like
+   * the second member of a team, is hard to make again, and further commands need it.
+   */
+  #pick(): Picked<Checkpoint> | undefined {
+    const [random, { application, parts }] = [this.#random, this.#session];
+    if (random.chance(0.5)) return this.#corpus.pick(random);
+    const commands = [...application.spec.commands.keys()];
+    const weights = commands.map((f) => {
+      const accepted = parts.progress.countOf(f)?.accepted ?? 0;
+      return accepted === 0 ? 0 : 1 / (10 + accepted);
+    });
+    const rare = commands[random.weighted(weights)] ?? '';
+    return (
+      this.#corpus.pick(random, ({ handlers }) => handlers.has(rare)) ?? this.#corpus.pick(random)
+    );
   }
 
   #walk(from: Checkpoint | Version, length: number): void {

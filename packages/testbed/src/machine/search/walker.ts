@@ -36,6 +36,7 @@ interface Path {
 export interface Checkpoint {
   readonly runner: Runner;
   readonly known: Known;
+  readonly handlers: ReadonlySet<string>;
   readonly path: Path | undefined;
   readonly clients: SavedClients | undefined;
 }
@@ -126,7 +127,13 @@ export class Walker implements Situation {
     const { session } = this.#parts;
     session.overhead += this.runner.rows.size / COPIED_ROWS;
     const [runner, known] = [new Runner(session, this.runner), new Known(this.known)];
-    return { runner, known, path: this.#path, clients: this.#clients?.saved };
+    return {
+      runner,
+      known,
+      handlers: known.handlers,
+      path: this.#path,
+      clients: this.#clients?.saved,
+    };
   }
 
   changeMix(): void {
