@@ -173,6 +173,21 @@ describe('commands', () => {
     }
   });
 
+  test.each([3_000, 9_000])(
+    'a command of %i bytes gets into a log of 4,000 that no snapshot empties',
+    (bytes) => {
+      const cluster = new TestCluster({ raft: { maxLogBytes: 4_000 } });
+      const leader = cluster.leader();
+      for (const length of [1_000, bytes, bytes]) {
+        const add = () => cluster.add(leader, 'x'.repeat(length), 1);
+        const first = add();
+        // A refusal starts a snapshot, after which the client's retry must succeed.
+        cluster.settle();
+        expect(first.code === 'LOG_LIMIT' ? add() : first).toMatchObject({ type: 'Ok' });
+      }
+    },
+  );
+
   test('the refusal of an oversized command gives its size, the limit and a remedy', () => {
     const cluster = new TestCluster({ raft: { maxEntryBytes: 10_000 } });
     const reply = cluster.call(cluster.leader(), {

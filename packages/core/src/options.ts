@@ -32,7 +32,10 @@ export interface RaftConfig {
   readonly maxEntryBytes: number;
   /** Proposals are refused above this many uncommitted bytes (one proposal is always accepted). */
   readonly maxUncommittedBytes: number;
-  /** Limit for the uncompacted part of the log in memory. */
+  /**
+   * Limit for the uncompacted part of the log in memory. A log that is at most half full accepts
+   * any command up to `maxEntryBytes`.
+   */
   readonly maxLogBytes: number;
   readonly snapshotChunkBytes: number;
   /**

@@ -19,7 +19,7 @@ import type {
 } from './message.ts';
 import { requestTimeout } from './options.ts';
 import { replyToProposal, send } from './outbox.ts';
-import { requestSnapshot } from './snapshot.ts';
+import { isLogSmall, requestSnapshot } from './snapshot.ts';
 import { type OpenProposal, type RaftState, REQUESTS_PER_BOOT } from './state.ts';
 
 /** The size of an entry without its data. */
@@ -67,7 +67,8 @@ function refusalFor(raft: RaftState, length: number): RefusalCode | null {
   if (raft.uncommittedBytes > 0 && raft.uncommittedBytes + size > config.maxUncommittedBytes) {
     return 'UNCOMMITTED_LIMIT';
   }
-  if (raft.log.bytes + size > config.maxLogBytes) {
+  // A snapshot may free nothing of a small log, so a large command would be refused for ever.
+  if (raft.log.bytes + size > config.maxLogBytes && !isLogSmall(raft)) {
     requestSnapshot(raft, 'bytes');
     return 'LOG_LIMIT';
   }

@@ -372,7 +372,7 @@ export function handleCompact(raft: RaftState, compact: Compact): void {
  * Whether the log is at most half full. Only then are entries kept for slow followers, since
  * keeping more would lead to LOG_LIMIT.
  */
-function isLogSmall(raft: RaftState): boolean {
+export function isLogSmall(raft: RaftState): boolean {
   return raft.log.bytes * 2 <= raft.config.maxLogBytes;
 }
 
