@@ -18,7 +18,7 @@ export interface OpenRead {
   readIndex: Index;
   /** True once it has waited for an entry that brings cluster time up to date. */
   hasTicked?: true;
-  /** With tables: since when it waits only for its turn, on the local clock. */
+  /** With tables: the local time at which the read became ready to run. */
   dueSince?: number;
 }
 

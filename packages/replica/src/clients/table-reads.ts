@@ -1,6 +1,6 @@
 /**
  * The queries of a definition with tables run together, within the budget of the user's code. Until
- * then they stay among the open reads, so that whatever refuses those refuses them too.
+ * they run, they stay among the open reads, so that they are refused whenever the open reads are.
  */
 import type { ClientReply } from '../contract/request.ts';
 import type { Tables, WaitingReads } from '../evaluation/tables.ts';

@@ -20,7 +20,7 @@ export interface Evaluation {
     proposals: readonly (readonly unknown[])[],
     context: EvaluationContext,
   ): { readonly entries: readonly EvaluatedEntry[] };
-  /** The ms that the callers of these commands have lately had, or 0 if that is little. */
+  /** Returns the recent handler time of these commands' callers in ms, or 0 if it is negligible. */
   usageOf(commands: readonly unknown[]): number;
   /** Forgets the oldest evaluation, whose change was applied. */
   settle(): void;
@@ -31,7 +31,7 @@ export interface Evaluation {
   /** The date from which a proposal without commands has something to do. */
   dueAt(): number;
 
-  /** Runs queries until `budget` ms are over. One that has to wait on gets null. */
+  /** Runs queries for up to `budget` ms. The result is null for a query that must keep waiting. */
   query(waiting: readonly WaitingQuery[], budget: number): readonly (QueryResult | null)[];
   /** Reads the clock of the supervisor. */
   now(): number;
@@ -58,7 +58,7 @@ export interface Evaluation {
 /** @internal */
 export interface WaitingQuery {
   readonly query: unknown;
-  /** An overdue query does not wait on: its client is told to retry. */
+  /** An overdue query is not deferred again. Its client is told to retry instead. */
   readonly isOverdue: boolean;
 }
 
@@ -101,7 +101,9 @@ export interface Effects {
 /** The effects of a definition that have been emitted, and have no result yet. */
 export interface EffectsStatus {
   readonly waiting: number;
-  /** Those of them that have failed three times or more, or under whose name all runs fail. */
+  /**
+   * The number of effects that have failed at least three times, or under whose name all runs fail.
+   */
   readonly failing: number;
   /** After a restore or a forced configuration, until an operator resumes them. */
   readonly isPaused: boolean;
@@ -113,7 +115,7 @@ export interface BuiltInStatus {
   readonly keys: number;
   readonly keyBytes: number;
   readonly effectBytes: number;
-  /** One for each name under which effects wait. */
+  /** There is one backlog for each name that has pending effects. */
   readonly backlogs: readonly {
     readonly name: string;
     readonly waiting: number;
@@ -121,7 +123,7 @@ export interface BuiltInStatus {
     readonly dueAt: number;
     /** The number of consecutive runs that have failed. */
     readonly failedRuns: number;
-    /** Whether those are three or more, and began at least 3 s ago. */
+    /** Whether at least three consecutive runs have failed, the first at least 3 s ago. */
     readonly isFailing: boolean;
   }[];
 }
@@ -138,7 +140,7 @@ export interface EvaluationContext {
   readonly freeBytes?: number;
   /** Whether nothing has changed the state since a restore or a forced configuration. */
   readonly isRestored?: boolean;
-  /** No further proposal begins after these ms. */
+  /** The time in ms after which no further proposal is evaluated. */
   readonly budget?: number;
   /** For each proposal, whether its client is only to be told to retry. */
   readonly overdue?: readonly boolean[];
@@ -182,7 +184,7 @@ interface Indexes {
 interface IndexCheck {
   readonly edited: ReadonlySet<string>;
   readonly hasWork: boolean;
-  /** Whether commands should wait for its next step. */
+  /** Whether commands should wait for the next step of the check. */
   readonly isUrgent: boolean;
   step(budget?: number): void;
 }
@@ -235,7 +237,7 @@ export interface UserCode extends Pick<TransactionReport, 'kind' | 'name'> {
 
 /**
  * @internal In ms: the time limit of a task, and the hard stop for one that does not use the state.
- * That must come well before an election.
+ * The hard stop must come well before the election timeout.
  */
 export function timeLimitsOf(electionTimeout: number): { timeout: number; hardStop: number } {
   const timeout = Math.ceil(electionTimeout / 4);

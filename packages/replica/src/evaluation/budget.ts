@@ -14,7 +14,7 @@ export interface Work {
 const MAX_BUDGET = 20;
 /** The budget is smaller where 20 ms would be a large part of the election timeout. */
 const SHARE_OF_ELECTION_TIMEOUT = 1 / 16;
-/** Each ms without the user's code gives back this many of the budget. */
+/** Each ms in which no code of the user runs restores this many ms of the budget. */
 const REFILL_RATE = 8;
 
 export class Budget {
@@ -25,7 +25,7 @@ export class Budget {
   readonly #size: number;
   readonly #maxPause: number;
   readonly #now: () => number;
-  /** These are the ms that were used as of `#since`. */
+  /** The part of the budget that was used at the time `#since`, in ms. */
   #used = 0;
   #since = 0;
   #isPausing = false;
@@ -42,7 +42,7 @@ export class Budget {
     return this.#size - this.#used - (this.#now() - this.#since);
   }
 
-  /** Runs the work that is due. The one that spends the budget moves to the end of `queue`. */
+  /** Runs the work that is due. The work that exhausts the budget moves to the end of `queue`. */
   spendOn(queue: Work[], at: number): boolean {
     if (this.isSpent) return false;
     let hasRun = false;

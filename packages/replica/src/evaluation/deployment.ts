@@ -60,7 +60,10 @@ export class Deployment {
     return !this.#uniqueIndexes.areKeptElsewhere && !this.isChecking;
   }
 
-  /** Whether it is about to evaluate, once it has checked a few more rows against its indexes. */
+  /**
+   * Whether the member will evaluate commands as soon as it has checked a few more rows against its
+   * indexes.
+   */
   get isChecking(): boolean {
     return this.#machine.indexes.check()?.isUrgent === true;
   }
@@ -131,7 +134,10 @@ export class Deployment {
     this.#machine.indexes.noteLeader(isLeader && term === raft.currentTerm);
   }
 
-  /** On the local clock. On rows of its own version, the dry run is the check of the indexes. */
+  /**
+   * The local time of the dry run's next step. If the rows have the member's own version, the dry
+   * run only checks the indexes.
+   */
   get dryRunAt(): number {
     const check = this.#machine.indexes.check();
     if (check?.hasWork) {

@@ -165,7 +165,7 @@ export class Evaluator {
     output.step({ type: 'Propose', at: this.#member.now, proposals });
   }
 
-  /** Each is a step of the core, but they were evaluated together. */
+  /** Forwarded proposals are evaluated together, but each needs its own step of the core. */
   #appendForwarded(group: readonly Queued[], proposals: readonly Proposal[], output: Output): void {
     const { now: at, raft } = this.#member;
     let isAccepted = true;

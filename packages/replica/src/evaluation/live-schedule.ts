@@ -5,7 +5,7 @@ import { CommitProbe } from './commit-probe.ts';
 import { proposeTick } from './tick.ts';
 
 interface Conditions {
-  /** Whether it has its rows, and some of the budget for the user's code. */
+  /** Whether the member has its rows, and the budget for the user's code is not exhausted. */
   mayRun(): boolean;
   /** Whether its version of the machine answers queries. */
   canServe(): boolean;

@@ -1,9 +1,9 @@
-/** The proposals that wait for their evaluation, and the order in which they get it. */
+/** The proposals that wait for their evaluation, and the order in which they are evaluated. */
 import type { ForwardProposal, Proposal, Propose, Receive } from 'seedraft/core';
 import { BATCH, COMMAND, decodeProposal, type Envelope } from '../contract/envelope.ts';
 
 export interface Queued {
-  /** When it has arrived, on the local clock. */
+  /** The local time at which the proposal arrived. */
   readonly at: number;
   readonly proposal: Proposal;
   /** Null for a proposal of this member. */
@@ -38,7 +38,7 @@ export class ProposalQueue {
     if (rpc !== null) this.#unannounced.add(rpc);
   }
 
-  /** Removes and returns those that have arrived by `at`. */
+  /** Removes and returns the proposals that have arrived by `at`. */
   takeUntil(at: number): Queued[] {
     const taken = [...this.#all].filter((one) => one.at <= at);
     for (const one of taken) this.remove(one);
@@ -51,8 +51,9 @@ export class ProposalQueue {
   }
 
   /**
-   * Lets those go first whose owners have had the least time. The others could wait until their
-   * clients no longer know the outcome, so they are overdue if they have arrived by `overdueAt`.
+   * Sorts the proposals by the handler time that their callers have used, the least first. A
+   * proposal of a busy caller could wait until its client times out with an unknown outcome, so it
+   * is marked as overdue if it arrived by `overdueAt`.
    */
   inOrder(usageOf: (commands: readonly unknown[]) => number, overdueAt: number): Queued[] {
     const ranked = Array.from(this.#all, (queued) => {
@@ -65,7 +66,10 @@ export class ProposalQueue {
     return ranked.map(({ queued }) => queued);
   }
 
-  /** Returns the message for the core, which would take an overtaken proposal for a duplicate. */
+  /**
+   * Adds the ids of the sender's queued proposals to the message. Without them, the core would
+   * treat a reordered proposal as a duplicate.
+   */
   announcing(rpc: ForwardProposal): ForwardProposal {
     if (!this.#isReordered || !this.#unannounced.has(rpc)) return rpc;
     const queued: number[] = [];

@@ -90,6 +90,7 @@ export class OwnSnapshots {
   readonly #kept = new Map<string, number>();
   /** The durable snapshots whose bytes are generated from rows. */
   readonly #rows = new Map<string, RowSnapshot>();
+  #hasInherited = false;
 
   constructor(
     policy: SnapshotPolicy,
@@ -263,9 +264,14 @@ export class OwnSnapshots {
     if (this.#base?.id === id) this.#base = null;
   }
 
-  /** Takes over a snapshot of an earlier boot, to drop it when the next one is durable. */
+  /** Takes over a snapshot of an earlier boot, and drops it when the next snapshot is durable. */
   inherit(id: string): void {
     this.#kept.set(id, 0);
+    this.#hasInherited = true;
+  }
+
+  get hasInherited(): boolean {
+    return this.#hasInherited;
   }
 
   /** Returns the rows behind a snapshot, or undefined if the store has its bytes. */
@@ -292,6 +298,7 @@ export class OwnSnapshots {
    */
   #replaceBase(metadata: SnapshotMetadata, retainSince: number): void {
     this.#base = metadata;
+    this.#hasInherited = false;
     this.#kept.delete(metadata.id);
     for (const [id, sentAt] of this.#kept) {
       if (sentAt > 0 && sentAt >= retainSince) continue;

@@ -110,8 +110,13 @@ export class Snapshots {
     if (!this.#hasLoaded) this.#read(base!);
   }
 
+  /**
+   * Takes over a stored snapshot that the rows have replaced. Its bytes can be deleted only after
+   * another snapshot, which the first tick begins, since no entry may ever follow.
+   */
   inherit(id: string): void {
     this.#own.inherit(id);
+    this.#retryAt = this.#member.now;
   }
 
   /** Starts moving a state that was on disk into memory. */
@@ -208,13 +213,14 @@ export class Snapshots {
   }
 
   /**
-   * Whether the store still has the base snapshot's bytes although the rows hold the state. A start
+   * Whether the store still has the bytes of a snapshot although the rows hold the state. A start
    * would verify those bytes, which takes long for gigabytes.
    */
   #isReplacedByRows(): boolean {
     const { base } = this;
     const { disk, isComplete } = this.#member.state;
     if (disk === null || !isComplete || base === null) return false;
+    if (this.#own.hasInherited) return true;
     return base.size > 0 && this.#own.rowsOf(base.id) === undefined;
   }
 
@@ -249,7 +255,7 @@ export class Snapshots {
     this.#compact(this.base!, this.#entriesToKeep(), to);
   }
 
-  /** When to retry a snapshot that the core wanted and the store refused, on the local clock. */
+  /** When to try a snapshot that must not wait for further entries, on the local clock. */
   get dueAt(): number {
     return this.#retryAt;
   }
@@ -342,7 +348,8 @@ export class Snapshots {
 
   /**
    * Called when entries were committed. If a snapshot is arriving for an empty state, the entries
-   * start at index 1 and make it unnecessary. Any other is unnecessary once they reach its index.
+   * start at index 1 and make it unnecessary. Any other snapshot is unnecessary once the entries
+   * reach its index.
    */
   committed(): void {
     const { id } = this.#incoming;
@@ -475,7 +482,12 @@ export class Snapshots {
     }
     if (this.#own.failed(id)) {
       this.#stopIfStoreEnded(code);
-      if (this.#wanted || this.#awaitedByFollowers.size > 0 || this.#member.isAheadOfLog)
+      if (
+        this.#wanted ||
+        this.#awaitedByFollowers.size > 0 ||
+        this.#member.isAheadOfLog ||
+        this.#isReplacedByRows()
+      )
         this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
       return true;
     }
