@@ -1,10 +1,11 @@
 /** Proves: users' values have one notation, and their parts one syntax of paths. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assertStorable } from '#machine';
 import { differencesOf, firstDifferingPart, pathText } from '../../sim/src/values/compare.ts';
 import { copyOf } from '../../sim/src/values/copy.ts';
-import { clipped, shown } from '../../sim/src/values/show.ts';
+import { clipped, showableJson, shown } from '../../sim/src/values/show.ts';
 
 const numbers = Array.from({ length: 100 }, (_, at) => at);
 const cyclic = {};
@@ -55,4 +56,16 @@ test.each([
   [[{ a: 1, b: 2 }], [{ b: 2, a: 1 }], 'state[0]', '{"a":1,"b":2}', '{"b":2,"a":1}'],
 ])('a finding names all that a digest tells apart: %#', (one, other, path, expected, actual) => {
   expect(firstDifferingPart('state', one, other)).toEqual({ path, expected, actual });
+});
+
+test('a value that JSON lacks is shown in the same way after a recording was stored', () => {
+  const value = {
+    key: 'k',
+    parts: [new Uint8Array([1, 2]), 5n, new Map([[1, 2]]), -0, NaN, new Date(0)],
+  };
+  const stored = JSON.parse(JSON.stringify(showableJson(value)));
+  expect(stored.key).toBe('k');
+  expect(shown(stored, Infinity)).toBe(shown(value, Infinity));
+  value.parts.push(value);
+  expect(() => JSON.stringify(showableJson(value))).not.toThrow();
 });

@@ -28,6 +28,29 @@ export function shown(value: unknown, limit: number = FIELD): string {
   }
 }
 
+/**
+ * Returns a copy that survives JSON, and that `shown` prints like the original. Each part that JSON
+ * lacks is replaced with `{ $shown: text }`.
+ */
+export function showableJson(value: unknown, above: readonly unknown[] = []): unknown {
+  if (value === null || ['undefined', 'string', 'boolean'].includes(typeof value)) return value;
+  if (Number.isFinite(value) && !Object.is(value, -0)) return value;
+  if (!above.includes(value)) {
+    const path = [...above, value];
+    if (Array.isArray(value)) return value.map((item) => showableJson(item, path));
+    if (
+      Object.prototype.toString.call(value) === '[object Object]' &&
+      !('toJSON' in (value as object))
+    ) {
+      const fields = Object.entries(value as object);
+      return Object.fromEntries(fields.map(([key, field]) => [key, showableJson(field, path)]));
+    }
+  }
+  return { $shown: shown(value, MAX_SHOWN_PART) };
+}
+
+const MAX_SHOWN_PART = 1_000;
+
 function literalOf(root: unknown, isWhole: boolean): string {
   const above: object[] = [];
   const { first, last } = KEPT_ITEMS;
@@ -64,6 +87,7 @@ function literalOf(root: unknown, isWhole: boolean): string {
       if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;
       return `${value.constructor.name} ${show([...items])}`;
     }
+    if ('$shown' in value) return String(value.$shown);
     if ('toJSON' in value && typeof value.toJSON === 'function') return show(value.toJSON());
     const fields = Object.entries(value).filter(([, field]) => typeof field !== 'function');
     return `{${fields.map(([key, field]) => `${show(key)}:${show(field)}`).join()}}`;

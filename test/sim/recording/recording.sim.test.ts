@@ -150,7 +150,7 @@ const PLANS: readonly (readonly [string, Plan])[] = [
   ['storms over objects', planOf({ ...STORMY, bytes: false }, '3')],
   ['storms over bytes', planOf({ ...STORMY, bytes: true }, '4')],
   ['a schedule', planOf(SCHEDULE, '1')],
-  ['a swarm', shipped('swarm', '21')],
+  ['a swarm', shipped('swarm', '12')],
   [
     'reboots and a drill',
     planOf(

@@ -381,6 +381,7 @@ export interface RecordedOperation {
   readonly id: number;
   readonly client: Endpoint;
   readonly f: string;
+  /** Here and in `output`, a part that JSON lacks, such as bytes, is `{ $shown: text }`. */
   readonly input: unknown;
   /** The result if `outcome` is `ok`, and otherwise null. */
   readonly output: unknown;

@@ -2,6 +2,7 @@
  * Runs a plan again and records it. The recorder observes each step before the rules do, so the
  * step that breaks a rule is recorded. It changes nothing: the run keeps its hash.
  */
+
 import type { SimulatedPrograms } from '../../engine/programs.ts';
 import type { RunResult } from '../../engine/result.ts';
 import { type UserSystem, withoutClusterFor } from '../../machine/system.ts';
@@ -12,6 +13,7 @@ import type { World } from '../../raft/world.ts';
 import { type RunOptions, run } from '../../run/run.ts';
 import { ScheduleWorld } from '../../steps/world.ts';
 import { decodeChoices } from '../../time/choices.ts';
+import { showableJson } from '../../values/show.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import type { Evidence } from '../diagnosis/evidence.ts';
 import { definitionInspector, PLAIN_INSPECTOR, storeInspector } from '../diagnosis/inspector.ts';
@@ -52,7 +54,7 @@ export function record(
   if (withoutCluster !== undefined) return withoutCluster.record(plan, options.record) as Recorded;
   const recorder = new RunRecorder(plan);
   if (plan.workload.kind === 'programs' && own !== undefined && 'record' in own) {
-    return diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder);
+    return asJson(diagnosed((own as RecordingPrograms).record(plan), plan, options, recorder));
   }
 
   const { trace: _, ...asked } = options.record ?? {};
@@ -61,7 +63,19 @@ export function record(
     record: { ...asked, choices: true },
     earlyObservers: (world) => recorder.watch(world as AnyWorld),
   });
-  return diagnosed({ result, recording: recorder.recording(result) }, plan, options, recorder);
+  return asJson(
+    diagnosed({ result, recording: recorder.recording(result) }, plan, options, recorder),
+  );
+}
+
+/** This comes after the diagnosis, which passes the original inputs to the machine. */
+function asJson({ result, recording }: Recorded): Recorded {
+  const operations = recording.operations.map((one) => ({
+    ...one,
+    input: showableJson(one.input),
+    output: showableJson(one.output),
+  }));
+  return { result, recording: { ...recording, operations } };
 }
 
 /** Adds the diagnosis if a rule was broken. It may run the plan again. */
