@@ -274,3 +274,9 @@ test('the plan of a recorded run is recognised', () => {
     expect.stringMatching(/the plan of a recorded run.*replay FOLDER/),
   ]);
 });
+
+test('a drill without the liveness phase is refused', () => {
+  expect(problems('name: x\ndrill: true\nliveness: false\n')).toEqual([
+    expect.stringContaining('remove "drill: true" or "liveness: false"'),
+  ]);
+});

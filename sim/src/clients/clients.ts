@@ -58,7 +58,7 @@ interface Traits {
   readonly isSticky: boolean;
 }
 
-/** A client of a drill, whose operations begin when it is told. */
+/** A client of a drill, which begins an operation only when `next` is called. */
 export interface PacedCaller {
   /** Begins an operation of the workload, unless one is open. */
   next(): void;
@@ -74,7 +74,7 @@ export class Clients extends Invocations implements ClientHandlers {
   readonly #watches: Watches;
   #retired = false;
   #fresh = 0;
-  /** Its operations are drawn, and may be refused for good. */
+  /** The client of the drill. Its operations are random, so they may be refused permanently. */
   #caller: Client | null = null;
 
   constructor(world: Engine<Process>, subject: Subject) {
@@ -409,7 +409,7 @@ export class Clients extends Invocations implements ClientHandlers {
         world.network.addClient(client.index, linked + 1);
       if (client.operation !== null || world.plan.workload.clients === 0) return;
       const intent = client.workload.next(this.operations.length + 1);
-      // It might ask a member that is gone for its status.
+      // A status request is skipped, since it might go to a member that was removed.
       if (intent === null || this.subject.askFor(intent).type === 'status') return;
       if (!mayWrite && !intent.readOnly) return;
       client.queue.push(intent);

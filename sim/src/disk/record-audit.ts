@@ -19,7 +19,7 @@ export class RecordAudit {
   readonly #records = new Map<string, Parsed>();
   /** The sizes of the snapshots that the member has not dropped. */
   readonly #sizes = new Map<string, number>();
-  /** Where the log ended after each group. Those of earlier boots count as one. */
+  /** The last index of the log after each group. The groups of earlier boots count as one. */
   readonly #ends: { readonly seq: number; readonly lastIndex: Index }[] = [];
   /** By snapshot: the index up to which it replaces the log, once it is durable. */
   readonly #replaces = new Map<string, Index>();

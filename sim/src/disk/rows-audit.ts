@@ -29,7 +29,10 @@ export class RowsAudit {
     this.#dropped = recoverRows(found, this.#incarnation)?.saved.dropped ?? [];
   }
 
-  /** A dropped prefix may be forgotten only with its last row, since nothing else names them. */
+  /**
+   * A dropped prefix may be forgotten only with its last row, since nothing else refers to its
+   * rows.
+   */
   onSaved(): void {
     const before = this.#dropped;
     this.reset();

@@ -162,7 +162,8 @@ export class SimulatedRows implements RowEngine {
   /** The number of operations in progress. */
   #operations = 0;
   /**
-   * Whether the state was saved since the start and the last failure, which resumes all cleaning.
+   * Whether the state was saved since the start and since the last failure. Only a save resumes the
+   * cleanup.
    */
   #hasSaved = false;
   #isWorking = false;

@@ -154,7 +154,7 @@ export interface RaftFaultWorld extends FaultWorld {
   campaign(id: MemberId): void;
   /**
    * @internal Passes a copy of each message from or to this member to `take`. Only a simulated
-   * network can.
+   * network supports this.
    */
   copyMessages?(id: MemberId, take: (copy: HeldCopy) => void): () => void;
   /** Notifies member `id` that `gone` is down, whether that is true or not. */

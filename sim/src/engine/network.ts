@@ -87,8 +87,8 @@ export class Network {
     evicted: 0,
     held: 0,
   };
-  /** Suspends the plan's asymmetry, which healing leaves as it is. */
-  areLinksAlike = false;
+  /** If true, all links have the same latency. Healing alone keeps the plan's asymmetry. */
+  ignoresAsymmetry = false;
   trace: NetworkTrace | null = null;
   /** Called for each lost message between a client and a member. */
   onClientLoss: (message: unknown, loss: Loss) => void = () => {};
@@ -229,7 +229,7 @@ export class Network {
     const copier = this.#copiers.find(({ id }) => id === from || id === to);
     if (copier === undefined) return;
     const copy = this.#copyOf(flight);
-    // It keeps the key of the original, so a recording shows it as a second delivery.
+    // The copy keeps the key of the original, so a recording shows it as a second delivery.
     copy.copy = false;
     const deliver = (): void => {
       copy.position = flights.push(copy) - 1;
@@ -278,7 +278,7 @@ export class Network {
   #launch(flight: Flight, knobs: NetworkKnobs, delays: Delays, key: number): void {
     const link = flight.link!;
     const sampled = sampleLatency(knobs.latency, delays.latency.at(key));
-    const factor = this.areLinksAlike ? 1_000_000 : link.factor;
+    const factor = this.ignoresAsymmetry ? 1_000_000 : link.factor;
     let arrival = this.#host.now + Math.max(1, Math.floor((sampled * factor) / 1_000_000));
     if (!link.isClient && chance(delays.reorder, key, knobs.reorder)) {
       arrival += scale(delays.reorderBy.at(key), knobs.reorderWindow + 1);

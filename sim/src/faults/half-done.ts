@@ -5,8 +5,8 @@ import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
-import { together } from './define.ts';
 import { keepsQuorum, MAX_VOTERS, MIN_VOTERS, memberOf, newMember } from './operator.ts';
+import { isolate } from './partition.ts';
 import { isAtSite } from './sites.ts';
 import { resolveOne } from './target.ts';
 
@@ -34,7 +34,7 @@ export const beginChange: Begin = (world, leader, draw, isUncommitted) => {
   const raft = leader.raft!;
   const before = raft.configurationIndex;
   const awaitsLastEntry = draw.chance('last entry', 400_000);
-  // The member itself then votes, or refuses to, by a role that it no longer has.
+  // A member that does not learn of the change answers requests for votes by its former role.
   const isUninformed = !isUncommitted && draw.chance('uninformed', 500_000);
   if (isUninformed) {
     world.after(
@@ -94,7 +94,7 @@ export const beginCatchUp: Begin = (world, leader, draw) => {
   const rejoin = isNew
     ? () =>
         world.changeMembership([{ type: 'add', member: memberOf(subject, 'learner') }], 'single')
-    : separate(world, [subject]);
+    : isolate(world, [subject]);
 
   // A leader keeps the entries that a follower lacks until it has been silent for a timeout.
   const { electionTimeoutMax, heartbeatInterval } = world.plan.raft;
@@ -128,8 +128,8 @@ export const beginCatchUp: Begin = (world, leader, draw) => {
 };
 
 /**
- * The member gets requests while a snapshot is on its way, and the next one overtakes them. Returns
- * how long the snapshot is held.
+ * Sends requests to a member while its snapshot is delayed. The leader then takes another snapshot,
+ * which covers the entries of those requests. Returns the length of the delay.
  */
 export function askWhileBehind(
   world: RaftFaultWorld,
@@ -151,20 +151,12 @@ export function askWhileBehind(
   return 3 * heartbeat;
 }
 
-export const beginTransfer: Begin = (world, leader, draw) => {
+export const beginTransfer: Begin = (world, leader, draw, isUncommitted) => {
   const subject = resolveOne(world, 'follower', draw);
   if (subject === null) return null;
+  // A leader appends nothing during a transfer, so the entry to overwrite must come first.
+  if (isUncommitted) world.ask(leader.id, { type: 'OpenSession', timeout: 1_000 });
   world.ask(leader.id, { type: 'TransferLeadership', target: subject.id });
   const role = draw.pick('stage', ['follower', 'candidate', 'leader']);
   return { subject, isHalfDone: () => subject.raft?.role === role };
 };
-
-/** Cuts these members off from all others. Returns a function that heals the cut. */
-export function separate(world: RaftFaultWorld, side: readonly MemberView[]): () => void {
-  const others = world.members.filter((member) => !side.includes(member));
-  return together(
-    side.flatMap(({ id }) =>
-      others.flatMap((other) => [world.block(id, other.id), world.block(other.id, id)]),
-    ),
-  );
-}

@@ -110,11 +110,13 @@ export const FAULTS: readonly Fault[] = [
   clientStorm,
 ];
 
-/** The faults that a seed can choose for some system. Only situations draw the two after FAULTS. */
+/** Only situations draw these faults, and only for the built-in store. */
+export const SITUATION_FAULTS: readonly Fault[] = [reboots, interrupt];
+
+/** The faults that a seed can choose for some system. */
 export const DRAWN_FAULTS: readonly Fault[] = [
   ...FAULTS,
-  reboots,
-  interrupt,
+  ...SITUATION_FAULTS,
   slowHandlers,
   ...PROGRAM_FAULTS,
 ];
@@ -168,5 +170,5 @@ export const KNOB_GROUPS = {
 export type KnobClass = keyof typeof KNOB_GROUPS;
 export const KNOB_CLASSES = Object.keys(KNOB_GROUPS) as readonly KnobClass[];
 
-/** All classes that must occur in a large campaign. */
+/** The classes that a seed enables or disables for a cluster. */
 export const FAULT_CLASSES: readonly string[] = [...FAULTS.flatMap(classesOf), ...KNOB_CLASSES];

@@ -1,7 +1,8 @@
 /**
  * A second event strikes while a change of members, a catch-up or a handover is half done.
- * Afterwards a member that was involved often leads, since what it has kept of the unfinished work
- * does harm only then. Must stay recoverable: crashed members restart, and every cut is healed.
+ * Afterwards leadership often moves to a member that was involved, since state that is left from
+ * the unfinished work does harm only on a leader. Must stay recoverable: crashed members restart,
+ * and every cut is healed.
  */
 
 import { z } from 'zod';
@@ -11,8 +12,9 @@ import type { Draw } from '../time/random.ts';
 import { msg, type Text } from '../violations/text.ts';
 import { isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
-import { beginCatchUp, beginChange, beginTransfer, drawChange, separate } from './half-done.ts';
-import { keepsQuorum, MIN_VOTERS } from './operator.ts';
+import { beginCatchUp, beginChange, beginTransfer, drawChange } from './half-done.ts';
+import { establishedLeader, keepsQuorum, MIN_VOTERS } from './operator.ts';
+import { isolate } from './partition.ts';
 import { names, resolveOne } from './target.ts';
 
 const WORKS = { change: beginChange, 'catch-up': beginCatchUp, transfer: beginTransfer };
@@ -71,20 +73,16 @@ export const interrupt = defineFault({
       };
       world.when(isHalfDone, 4 * timeout, () => world.after(0, strike));
     };
-    whenLed(world, 2 * timeout, begin);
+    whenLeaderIsEstablished(world, 2 * timeout, begin);
     const plan = msg`a ${work} will be interrupted (${by})`;
     return { ...described(plan), classes: [], isPending: true };
   },
 });
 
 /** Runs `action` once a leader can begin a change. */
-function whenLed(world: RaftFaultWorld, within: number, action: () => void): void {
-  const isLed = (): boolean => {
-    const raft = world.leader()?.raft;
-    if (!raft || raft.commitIndex < raft.configurationIndex) return false;
-    return raft.log.termAt(raft.commitIndex) === raft.currentTerm;
-  };
-  world.when(isLed, within, () => world.after(0, () => isLed() && action()));
+function whenLeaderIsEstablished(world: RaftFaultWorld, within: number, action: () => void): void {
+  const hasLeader = (): boolean => establishedLeader(world) !== null;
+  world.when(hasLeader, within, () => world.after(0, () => hasLeader() && action()));
 }
 
 function elect(scene: Scene): Text {
@@ -113,7 +111,7 @@ function restart(scene: Scene): Text {
   return msg`the power fails for ${names(victims)}`;
 }
 
-/** Cuts the leader off with its newest entries, until another one has replaced them. */
+/** Cuts the leader off with its newest entries, until another leader is elected. */
 function overwrite(scene: Scene): Text {
   const { world, draw, leader, subject, timeout } = scene;
   const canSpare =
@@ -122,7 +120,7 @@ function overwrite(scene: Scene): Text {
     canSpare && subject !== leader && draw.chance('together', 700_000)
       ? [leader, subject]
       : [leader];
-  const heal = separate(world, side);
+  const heal = isolate(world, side);
   for (let left = draw.between('entries', 0, 3); left > 0; left -= 1) {
     world.ask(leader.id, { type: 'OpenSession', timeout: 1_000 });
   }
@@ -156,7 +154,7 @@ function change({ world, draw, subject }: Scene): Text {
   return msg`the operator asks for another change of members`;
 }
 
-/** Spares the others the wait for an election timeout. */
+/** Tells the other members that this one is down, so that they need not wait for a timeout. */
 function reportDown(world: RaftFaultWorld, gone: MemberView): void {
   for (const { id } of world.current) if (id !== gone.id) world.hears(id, gone.id);
 }
@@ -166,5 +164,5 @@ function followUp({ world, draw, leader, subject, timeout }: Scene): void {
   if (next === null) return;
   const handOver = (): void =>
     world.ask(world.leader()!.id, { type: 'TransferLeadership', target: next.id });
-  world.after(timeout >> 1, () => whenLed(world, timeout, handOver));
+  world.after(timeout >> 1, () => whenLeaderIsEstablished(world, timeout, handOver));
 }

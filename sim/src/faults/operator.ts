@@ -50,6 +50,17 @@ export function roleOf(world: RaftFaultWorld, id: MemberId): Member['role'] | nu
 }
 
 /**
+ * Returns the leader if it has committed its configuration and an entry of its term, so that it can
+ * begin a change of members.
+ */
+export function establishedLeader(world: RaftFaultWorld): MemberView | null {
+  const leader = world.leader();
+  const raft = leader?.raft;
+  if (!raft || raft.commitIndex < raft.configurationIndex) return null;
+  return raft.log.termAt(raft.commitIndex) === raft.currentTerm ? leader : null;
+}
+
+/**
  * Whether the voters would still have a quorum of members with intact disks after these changes. No
  * sensible operator removes healthy members while others are broken, and the atlas relies on that,
  * since it cannot foresee changes. Checked when a change is planned, and again whenever a leader is

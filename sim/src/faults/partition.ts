@@ -93,21 +93,7 @@ export const partition = defineFault({
     const cuts = cutsOf(world, parameters, draw);
     if (cuts.length === 0) return null;
 
-    const heals: (() => void)[] = [];
-    for (const { inner, outer, clients } of cuts) {
-      const others = outer.map((member) => member.id);
-      if (clients) others.push(CLIENTS);
-      for (const member of inner) {
-        for (const other of others) {
-          if (parameters.direction !== 'outbound') {
-            heals.push(world.block(other, member.id, parameters.types));
-          }
-          if (parameters.direction !== 'inbound') {
-            heals.push(world.block(member.id, other, parameters.types));
-          }
-        }
-      }
-    }
+    const heals = cuts.flatMap((cut) => blockLinks(world, cut, parameters));
     if (heals.length === 0) return null;
 
     return {
@@ -122,6 +108,30 @@ interface Cut {
   readonly inner: Side;
   readonly outer: Side;
   readonly clients: boolean;
+}
+
+/** Blocks the links across a cut, and returns a function for each link that heals it. */
+function blockLinks(
+  world: FaultWorld,
+  { inner, outer, clients }: Cut,
+  { direction, types }: Pick<FaultParameters, 'direction' | 'types'>,
+): (() => void)[] {
+  const others = outer.map((member) => member.id);
+  if (clients) others.push(CLIENTS);
+  const heals: (() => void)[] = [];
+  for (const { id } of inner) {
+    for (const other of others) {
+      if (direction !== 'outbound') heals.push(world.block(other, id, types));
+      if (direction !== 'inbound') heals.push(world.block(id, other, types));
+    }
+  }
+  return heals;
+}
+
+/** Cuts these members off from all other members. Returns a function that heals the cut. */
+export function isolate(world: FaultWorld, inner: Side): () => void {
+  const outer = world.members.filter((member) => !inner.includes(member));
+  return together(blockLinks(world, { inner, outer, clients: false }, { direction: 'symmetric' }));
 }
 
 function cutsOf(world: FaultWorld, parameters: FaultParameters, draw: Draw): Cut[] {

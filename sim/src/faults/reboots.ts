@@ -14,8 +14,11 @@ import { msg } from '../violations/text.ts';
 import { restartIfDown } from './crash.ts';
 import { memberFault } from './define.ts';
 
-/** Of each type and link, this many of the last messages arrive unasked. */
-const UNASKED = 2;
+/**
+ * For each type and link, this many of the previous boot's last messages are delivered even if the
+ * new boot sends no matching request.
+ */
+const LATE_COPIES = 2;
 
 export const reboots = memberFault({
   name: 'reboots',
@@ -64,7 +67,7 @@ class Reboots {
     const life = this.#draw.between('life', Math.ceil(heartbeat / 10), 2 * heartbeat);
     world.after(this.#draw.between('late', 0, life >> 1), () => {
       for (const copies of this.#earlier.values()) {
-        for (const copy of copies.splice(-UNASKED)) this.#deliver(copy);
+        for (const copy of copies.splice(-LATE_COPIES)) this.#deliver(copy);
       }
     });
     world.after(life, () => (left > 0 ? this.#reboot(left - 1) : this.#stop()));

@@ -14,7 +14,7 @@ export interface HandlerTime {
   readonly random: Stream;
   /** True time, which `spend` advances within an input. */
   now(): number;
-  /** Keeps the member from its further inputs for so long. */
+  /** Delays the member's further inputs by this time. */
   spend(milliseconds: number): void;
 }
 

@@ -1,10 +1,15 @@
 /**
  * Counts the different snapshots that a leader sends one follower (S25.catch-up). A leader that
- * keeps its log on disk needs one. If each is outdated before it arrives, no data is ever repeated,
- * and still the follower never catches up.
+ * keeps its log on disk needs to send only one. If each snapshot is outdated before it arrives, no
+ * data is ever repeated, and still the follower never catches up.
  */
 
-import { entrySize, type InstallSnapshot, type MemberId } from 'seedraft/core';
+import {
+  type AppendEntriesReply,
+  entrySize,
+  type InstallSnapshot,
+  type MemberId,
+} from 'seedraft/core';
 import { BOUNDS } from '../violations/checks.ts';
 import { msg, ref } from '../violations/text.ts';
 import { violated } from '../violations/violation.ts';
@@ -30,10 +35,12 @@ export class CatchUps {
     this.#byFollower[follower] = undefined;
   }
 
-  /** Call it for each answer of the follower. */
-  onAnswer(step: Step, follower: MemberId): void {
-    const catchUp = this.#current(step, follower);
-    if (catchUp !== undefined) catchUp.heardAt = step.message.at;
+  /** The count begins again once the follower has all committed entries. */
+  onAnswer(step: Step, { from, success, matchIndex }: AppendEntriesReply): void {
+    const catchUp = this.#current(step, from);
+    if (catchUp === undefined) return;
+    if (success && matchIndex >= step.raft.commitIndex) this.forget(from);
+    else catchUp.heardAt = step.message.at;
   }
 
   onFirstChunk(step: Step, { to, term, snapshot }: InstallSnapshot): void {

@@ -43,6 +43,9 @@ export class NoIdleWork extends Rule implements Hooks {
       'SNAPSHOT-EACH-ENTRY',
       'WINDOW-AGAIN',
       'PING-PONG',
+      'ROWS-SAVED-AGAIN',
+      'HASTY-HEARTBEAT',
+      'UNACKNOWLEDGED-AGAIN',
       'RESTART-IN-SNAPSHOT',
       'SESSION-GAP',
     ],
@@ -69,7 +72,7 @@ export class NoIdleWork extends Rule implements Hooks {
 
   onReceive(step: Step, message: PeerMessage): void {
     const { shadow, effects } = step;
-    if (message.type === 'AppendEntriesReply') this.#catchUps.onAnswer(step, message.from);
+    if (message.type === 'AppendEntriesReply') this.#catchUps.onAnswer(step, message);
     if (message.type !== 'AppendEntries' || effects.messages.length === 0) return;
     const last = message.prevLogIndex + message.entries.length;
     for (const reply of effects.messages) {

@@ -60,8 +60,8 @@ const POINTS = [
   'a leader was deposed before several commands proposed as one were committed',
 ] as const;
 /**
- * These are counted again for the runs that elect and read as a real member does by default. In the
- * sum over all runs, other settings would hide a feature that is dead there.
+ * These points are also counted separately for runs with the default settings for elections and
+ * reads. In the sum over all runs, other settings would hide a feature that is dead there.
  */
 const FEATURES = [
   'a leader stepped down without hearing of a higher term',

@@ -54,7 +54,7 @@ export class CheckedRows implements RowStore {
     this.#isWanted = true;
   }
 
-  /** The newest view is that of a backup. */
+  /** Records that the newest view belongs to a backup, and not to a snapshot. */
   backupBegan(): void {
     this.#openBackups += 1;
     this.#newest = this.#beforeNewest;

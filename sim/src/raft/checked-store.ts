@@ -137,7 +137,7 @@ export class CheckedStore implements Store {
       );
     }
     const first = Math.min(compactTo + 1, storedFrom ?? Infinity);
-    // Only a leader has followers for which to keep more.
+    // A leader may keep more entries on its disk, because its followers may need them.
     const own = this.#user.raft?.role === 'leader' ? compactTo + 1 : first;
     if (own < metadata.lastIncludedIndex - this.#keep) {
       throw this.#violation(

@@ -186,18 +186,23 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#connections.watches.check(changes);
   }
 
-  /** Compares what its disk holds with what it needs. Work in progress may still free space. */
-  auditDisk(): void {
+  /**
+   * Compares what the disk holds with what the member needs. A busy disk is left out, since work in
+   * progress may still free space. `isSettled` means that the member has been healthy for a while.
+   */
+  auditDisk(isSettled: boolean): void {
     const { disk, rows, raft } = this;
-    if (raft === null || this.diskFaults !== 'none') return;
+    if (raft === null) return;
     this.#snapshotAudit!.check();
     if (
+      this.diskFaults !== 'none' ||
       !disk!.isIdle ||
       rows?.isBusy ||
       this.store!.isWritingSnapshot ||
       this.#snapshotAudit!.isInstalling
     )
       return;
+    if (isSettled) this.#snapshotAudit!.checkAtRest();
     rows?.checkViews();
     disk!.audit?.(rows?.isUsed === true || raft.snapshot?.size === 0);
   }
@@ -318,6 +323,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         const { id, code } = item as { id: string; code: string };
         this.diskFaultState.failed(code);
         this.store!.failed(id);
+        this.#snapshotAudit!.onFailed(id, code);
         this.#progressRules!.snapshotFailed(replica);
         replica.snapshotFailed(at, id, code);
         return;

@@ -21,6 +21,8 @@ export class SnapshotAudit {
   #installing: { readonly seq: number; readonly id: string } | null = null;
   #incoming: SnapshotMetadata | null = null;
   readonly #sentAt = new Map<string, number>();
+  /** A snapshot that cannot be read stays on the disk for a manual repair. */
+  readonly #unreadable = new Set<string>();
 
   constructor(member: SimMember, plan: Plan) {
     this.#member = member;
@@ -42,6 +44,10 @@ export class SnapshotAudit {
     this.#sentAt.set(id, this.#member.clock());
   }
 
+  onFailed(id: string, code: string): void {
+    if (code !== 'NO_SPACE' && this.#sentAt.has(id)) this.#unreadable.add(id);
+  }
+
   onPersisted(seq: number): void {
     const installing = this.#installing;
     if (installing === null || seq < installing.seq) return;
@@ -57,8 +63,7 @@ export class SnapshotAudit {
 
   check(): void {
     const member = this.#member;
-    // A snapshot that cannot be read stays for a manual repair.
-    if (member.diskFaults !== 'none') return;
+
     const needless = [...member.store!.snapshots].filter((id) => !this.#isNeeded(id));
     if (needless.length === 0) return;
     throw violated(
@@ -67,9 +72,21 @@ export class SnapshotAudit {
     );
   }
 
+  /** Checks that an idle member, which has had time to clean up, does not store its state twice. */
+  checkAtRest(): void {
+    const member = this.#member;
+    const stored = member.disk!.storedSnapshot;
+    if (stored === undefined || !member.rows?.isUsed || member.raft!.snapshot?.size !== 0) return;
+    throw violated(
+      'S22.old-snapshots',
+      msg`${member} keeps the snapshot ${stored}, although its rows have replaced it`,
+    );
+  }
+
   #isNeeded(id: string): boolean {
     const { store, raft } = this.#member;
     if (id === this.#base || id === this.#installing?.id || store!.isWriting(id)) return true;
+    if (this.#unreadable.has(id)) return true;
     const incoming = this.#incoming;
     if (id === incoming?.id && incoming.lastIncludedIndex > raft!.lastApplied) return true;
     const sentAt = this.#sentAt.get(id);

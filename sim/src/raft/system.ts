@@ -107,17 +107,17 @@ export class RaftSystem implements System {
       yield* end.finishEffects();
     }
     if (this.#user?.settled !== undefined) yield* this.#settle(this.#user, verdict.core, end);
+    // The disks are audited before the drill, since its restarts could clean them up.
+    this.#auditDisks(verdict.core);
     if (this.#work === null) return PASS;
 
-    // The drill restarts members, and a start may clean up.
-    this.#auditDisks();
     const checks = yield* new Drill(this.world, this.#nemesis, this.clients).run(this.#work);
     this.#live = { ...this.#live, ...checks };
     return PASS;
   }
 
-  #auditDisks(): void {
-    for (const member of this.world.members) member.auditDisk();
+  #auditDisks(settled: readonly number[] = []): void {
+    for (const member of this.world.members) member.auditDisk(settled.includes(member.id));
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 
 import type { SimulatedPrograms } from '../engine/programs.ts';
-import { FAULT_CLASSES } from '../faults/index.ts';
+import { classesOf, FAULT_CLASSES, SITUATION_FAULTS } from '../faults/index.ts';
 import { LINEARIZABILITY } from '../properties/history.ts';
 import { RULES } from '../properties/index.ts';
 import { MESSAGE_TYPES } from '../properties/rulebook.ts';
@@ -38,7 +38,7 @@ export interface Expected {
 
 /** All names, for campaigns with all shipped scenarios. */
 export const EVERYTHING: Expected = {
-  faults: FAULT_CLASSES,
+  faults: [...FAULT_CLASSES, ...SITUATION_FAULTS.flatMap(classesOf)],
   rules: [...RULES.map(({ definition }) => definition.id), LINEARIZABILITY.id].concat(
     LIVENESS_RULES.map(({ id }) => id),
   ),

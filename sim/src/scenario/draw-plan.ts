@@ -52,7 +52,7 @@ import {
   drawSwitches,
   drawTrafficCuts,
   drawUserFaults,
-  hasOperator,
+  hasMembershipFault,
   touchesDisk,
 } from './swarm.ts';
 import { forSearch, forTables } from './tables.ts';
@@ -174,11 +174,13 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
 
   const keepsDriftBound = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
-  const faults = planFaults(scenario, base, duration).filter(
-    (planned, position) =>
-      position < scenario.faults.length ||
-      !(keepsDriftBound && isBeyondDriftBound([], [planned], raft)),
-  );
+  const faultsFrom = (source: typeof base): FaultPlan[] =>
+    planFaults(scenario, source, duration).filter(
+      (planned, position) =>
+        position < scenario.faults.length ||
+        !(keepsDriftBound && isBeyondDriftBound([], [planned], raft)),
+    );
+  const faults = faultsFrom(base);
 
   // A state on disk has no digest while it is being replaced.
   const canSample =
@@ -214,17 +216,46 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
     ...(scenario.schedule !== undefined && { schedule: scenario.schedule }),
     expect: scenario.expect,
   };
-  const isCalm = base.intensity === 'calm';
+
   const { drill: isNeeded, ...whole } = leavesAllToSeed(scenario)
-    ? derived(withSituations(plan, base.randomness, isCalm))
+    ? derived(planSituations(scenario, plan, base, faultsFrom))
     : plan;
   // A drill tests seedraft itself, so a user's machine gets one only on request.
   const isWanted =
     isNeeded ||
-    hasOperator(scenario.faults) ||
+    hasMembershipFault(scenario.faults) ||
     (isDrawn('membership') && draw.chance('drill', DRILLS));
-  const drill = scenario.drill ?? (scenario.liveness && workload.kind !== 'own' && isWanted);
+  const drill = scenario.liveness && (scenario.drill ?? (workload.kind !== 'own' && isWanted));
   return drill ? { ...whole, drill } : whole;
+}
+
+/**
+ * Adds the situations of the seed. They add faults and change the length of the run, so a variation
+ * is applied after them. A fault that gets a new id makes other random choices.
+ */
+function planSituations(
+  scenario: Scenario,
+  plan: Plan,
+  base: ReturnType<typeof beginPlan>,
+  faultsFrom: (source: typeof base) => FaultPlan[],
+): Plan {
+  // Draws have a state, so each repetition needs its own randomness.
+  const fromStart = (): Randomness => new Randomness(plan.root);
+  const situate = (given: Plan): Plan =>
+    withSituations(given, fromStart(), base.intensity === 'calm');
+  const situated = situate(plan);
+  if (situated === plan || base.variations.length === 0) return situated;
+
+  const drawWith = (randomness: Randomness): readonly FaultPlan[] =>
+    situate({ ...plan, faults: faultsFrom({ ...base, randomness, variations: [] }) }).faults;
+  const drawAll: FaultDrawer = (randomness, firstId) =>
+    drawWith(randomness).map((fault) => ({ ...fault, id: firstId + fault.id }));
+  const { duration } = situated;
+  const faults = base.variations.reduce(
+    (earlier, variation) => variedFaults(earlier, variation, { duration, drawAll }),
+    drawWith(fromStart()),
+  );
+  return { ...situated, faults, bytes: situated.bytes || (scenario.bytes ?? touchesDisk(faults)) };
 }
 
 /** The share of the seeds that end with a drill, beside those whose situation has one, in ppm. */

@@ -10,7 +10,7 @@ import type { FaultPlan, MixedSettings, Plan } from '../plan/plan.ts';
 import { formatDuration, formatRatio } from '../time/units.ts';
 import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';
-import { hasOperator } from './swarm.ts';
+import { hasMembershipFault } from './swarm.ts';
 
 /**
  * The plan cannot be expressed as a scenario: its members are not n1, n2, ... with learners last.
@@ -63,9 +63,10 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     ...(plan.checks !== undefined && { checks: plan.checks }),
     ...(plan.races !== undefined && { races: plan.races }),
     liveness: plan.liveness,
-    ...((plan.drill || (plan.liveness && hasOperator(plan.faults))) && {
-      drill: plan.drill === true,
-    }),
+    ...(plan.liveness &&
+      (plan.drill || hasMembershipFault(plan.faults)) && {
+        drill: plan.drill === true,
+      }),
     expect: plan.expect === 'pass' ? 'pass' : `violation ${plan.expect.violation}`,
   };
 

@@ -251,7 +251,10 @@ export const scenarioSchema = z.strictObject({
   checks: z.enum(['all', 'sampled']).optional(),
   /** Checks afterwards that a healed majority works again. */
   liveness: z.boolean().default(true),
-  /** Then heals all members, and demands that every request succeeds under load. */
+  /**
+   * After the liveness phase, a drill heals all members, and demands that every request succeeds
+   * under load.
+   */
   drill: z.boolean().optional(),
   expect: z
     .union(

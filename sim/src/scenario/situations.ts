@@ -34,7 +34,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   quiet,
 };
 
-/** These test only seedraft itself. Each fills a whole run, so a seed that has one has no other. */
+/**
+ * These situations test only seedraft itself. Each fills a whole run, so none is combined with
+ * another.
+ */
 const EXCLUSIVE: readonly Situation[] = [
   halfDone,
   halfDone,
@@ -46,7 +49,10 @@ const EXCLUSIVE: readonly Situation[] = [
   interruptedWrites,
   underLoad,
 ];
-/** Their share of the short runs with faults that have none of the others, in ppm. */
+/**
+ * The probability of an exclusive situation in a short run with faults and no other situation, in
+ * ppm.
+ */
 const EXCLUSIVE_SHARE = 700_000;
 
 export function withSituations(plan: Plan, randomness: Randomness, isCalm: boolean): Plan {

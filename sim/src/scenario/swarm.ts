@@ -214,8 +214,8 @@ function planFault(
   };
 }
 
-/** Whether an operator makes requests, which only a drill demands to succeed. */
-export function hasOperator(faults: readonly Pick<FaultPlan, 'fault'>[]): boolean {
+/** Such faults are requests of an operator, and only a drill demands that those succeed. */
+export function hasMembershipFault(faults: readonly Pick<FaultPlan, 'fault'>[]): boolean {
   return faults.some(({ fault }) => faultNamed(fault)?.group === 'membership');
 }
 

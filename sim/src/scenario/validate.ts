@@ -27,6 +27,7 @@ export function validate(scenario: Scenario, own?: readonly string[]): Problem[]
     ...checkFaults(scenario, members),
     ...checkSchedule(scenario),
     ...checkCalls(scenario),
+    ...checkDrill(scenario),
     ...checkRuleAndMessageNames(scenario),
   ];
 }
@@ -194,6 +195,16 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
     problems.push(...checkNames(line, path, members));
   });
   return problems;
+}
+
+function checkDrill({ drill, liveness }: Scenario): Problem[] {
+  if (!drill || liveness) return [];
+  return [
+    problem(
+      ['drill'],
+      'a drill follows the liveness phase; remove "drill: true" or "liveness: false"',
+    ),
+  ];
 }
 
 function checkCalls({ calls, faults, swarm, schedule, races }: Scenario): Problem[] {

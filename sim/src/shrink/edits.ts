@@ -46,13 +46,19 @@ export function cutAt(plan: Plan, until: number, liveness: boolean): Plan {
   const faults = plan.faults
     .filter(({ at }) => at < duration)
     .map((fault) => ({ ...fault, duration: Math.min(fault.duration, duration - fault.at) }));
-  return { ...plan, duration, faults, liveness };
+  return { ...(liveness ? plan : withoutDrill(plan)), duration, faults, liveness };
 }
+
+const withoutDrill = ({ drill: _, ...plan }: Plan): Plan => plan;
+
+/** Removes the liveness phase, and the drill that depends on it. */
+export const withoutLiveness = (plan: Plan): Plan => ({ ...withoutDrill(plan), liveness: false });
 
 /** Settings that cost time without changing the events. */
 export function modeEdits(): Edit[] {
   return [
-    edit('the liveness phase', (plan) => (plan.liveness ? { ...plan, liveness: false } : null)),
+    edit('the liveness phase', (plan) => (plan.liveness ? withoutLiveness(plan) : null)),
+    edit('the drill', (plan) => (plan.drill ? withoutDrill(plan) : null)),
     edit('the search over the history', (plan) =>
       plan.blackBox ? { ...plan, blackBox: false } : null,
     ),

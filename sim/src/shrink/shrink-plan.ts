@@ -24,6 +24,7 @@ import {
   modeEdits,
   seedEdits,
   timingEdits,
+  withoutLiveness,
   withoutStoreSettings,
   workloadEdits,
 } from './edits.ts';
@@ -135,7 +136,7 @@ export function shrinkPlan(
     const { simulatedMicros } = trial;
     if (simulatedMicros < best.duration)
       return attempt('what comes after', cutAt(best, simulatedMicros, false));
-    let changed = best.liveness && attempt('the liveness phase', { ...best, liveness: false });
+    let changed = best.liveness && attempt('the liveness phase', withoutLiveness(best));
     for (const percent of [25, 50, 75, 90]) {
       const until = Math.floor((best.duration * percent) / 100);
       changed = attempt('the end', cutAt(best, until, best.liveness)) || changed;

@@ -20,7 +20,7 @@ import { derived } from '../scenario/draw-plan.ts';
 import { parseStep } from '../steps/parse.ts';
 import { formatStep, type ScheduleStep } from '../steps/step.ts';
 import { ddmin } from './ddmin.ts';
-import { isExpressible, seedEdits, withoutMember } from './edits.ts';
+import { isExpressible, seedEdits, withoutLiveness, withoutMember } from './edits.ts';
 import type { SameFailure } from './same-failure.ts';
 import { onlySteps, sendsOf } from './sends.ts';
 import type { ShrinkBudget } from './shrink-plan.ts';
@@ -200,7 +200,7 @@ const withSteps = (plan: Plan, steps: readonly ScheduleStep[]): Plan => ({
 /** Settings that a schedule ignores get their defaults. */
 function withoutTime(plan: Plan): Plan {
   return derived({
-    ...plan,
+    ...withoutLiveness(plan),
     network: CALM_NETWORK,
     disk: CALM_DISK,
     workload: CALM_WORKLOAD,
@@ -208,7 +208,6 @@ function withoutTime(plan: Plan): Plan {
     bytes: false,
     turn: 0,
     blackBox: false,
-    liveness: false,
     duration: DEFAULTS.duration,
   });
 }

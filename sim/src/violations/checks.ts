@@ -105,7 +105,7 @@ const DEFINITIONS = {
     `A state on disk releases views that nobody reads, starts to delete dropped rows within ${BOUNDS.writesUntilDeleted} writes, and leaves none behind. At rest its values take at most ${BOUNDS.contentsFactor} times their size and the spare space.`,
   ),
   'S22.old-snapshots': efficiency(
-    `Beside its newest snapshot, a member keeps only one that it is writing or still needs to receive, and those that it sent within ${BOUNDS.snapshotTimeouts} election timeouts before the newest.`,
+    `Beside its newest snapshot, a member keeps only one that it is writing or still needs to receive, and those that it sent within ${BOUNDS.snapshotTimeouts} election timeouts before the newest. It keeps none that its rows have replaced.`,
   ),
   'S22.records': efficiency(
     `The store deletes every record that nothing needs within ${BOUNDS.writesUntilDeleted} writes, whichever boot wrote it.`,
@@ -140,7 +140,7 @@ const DEFINITIONS = {
     `A leader sends a follower the same data at most ${BOUNDS.resends} times per heartbeat (per election timeout for a snapshot).`,
   ),
   'S25.catch-up': efficiency(
-    `A leader that can keep its log on disk sends a follower that answers at most ${BOUNDS.workFactor} different snapshots.`,
+    `A leader that can keep its log on disk sends a follower that answers at most ${BOUNDS.workFactor} different snapshots before it has caught up.`,
   ),
   'S25.repeat': efficiency(
     `In a drill, members send entries and chunks, and take snapshots, at most ${BOUNDS.workFactor} times as often as needed.`,

@@ -147,4 +147,8 @@ test("a user's machine need not reach the situations that rely on a drill", () =
   expect(expectedFrom(undefined).sometimes).toContain(`${point}, with the default settings`);
   expect(sometimes).not.toContain(`${point}, with the default settings`);
   expect(sometimes).toContain(point);
+  for (const fault of ['reboots', 'interrupt']) {
+    expect(expectedFrom(undefined).faults).toContain(fault);
+    expect(expectedFrom({ machine: () => null }).faults).not.toContain(fault);
+  }
 });

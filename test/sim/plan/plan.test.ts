@@ -3,6 +3,7 @@
  * every seed, and must be deliberate. Also checks the swarm's shares, ranges, lengths, use of
  * bytes, and the tag for clock drift.
  */
+
 import { hash64 } from 'seedraft/codec';
 import {
   classesOf,
@@ -15,6 +16,7 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { cutAt, modeEdits } from '../../../sim/src/shrink/edits.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 const PLANS: readonly Plan[] = Array.from({ length: 400 }, (_, seed) =>
@@ -243,4 +245,24 @@ describe('a scenario and a seed', () => {
     const { root: _two, seed: _s2, ...two } = scenarioToPlan(scenario, '2');
     expect(one).toEqual(two);
   });
+});
+
+test('the shrinker removes a drill alone, or together with the liveness phase', () => {
+  const plan = scenarioToPlan(defineScenario({ name: 'drilled', drill: true }), '1');
+  const edited = (name) =>
+    modeEdits()
+      .find(({ what }) => what === name)
+      .apply(plan);
+  const plans = [
+    edited('the drill'),
+    edited('the liveness phase'),
+    cutAt(plan, 1, false),
+    cutAt(plan, 1, true),
+  ];
+  expect(plans.map(({ liveness, drill }) => [liveness, drill])).toEqual([
+    [true, undefined],
+    [false, undefined],
+    [false, undefined],
+    [true, true],
+  ]);
 });

@@ -9,8 +9,7 @@ import {
 } from 'seedraft/sim';
 import { expect, test } from 'vitest';
 
-/** A given length leaves out the situations, whose faults are not varied. */
-const SWARM = defineScenario({ name: 'swarm', swarm: 'all', workload: { for: '7s' } });
+const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 const planOf = (seed: string): Plan => scenarioToPlan(SWARM, seed);
 
 const PAIRS = Array.from({ length: 100 }, (_, n) => {

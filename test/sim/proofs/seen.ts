@@ -25,7 +25,7 @@ export class Seen {
   operations = [];
   /** `{ at, members, outgoing }` for each committed configuration. */
   configurations = [];
-  /** `{ at, name, type }` for snapshots, backups and requests of operators that were refused. */
+  /** `{ at, name, type }` for snapshots, truncations, requests of operators, and refusals. */
   events = [];
   result;
 
@@ -35,10 +35,11 @@ export class Seen {
 }
 
 /** Plays a scenario in a kind of run. */
-export function watch(kind, scenario, seed) {
+export function watch(kind, scenario, seed, observer = () => ({})) {
   const seen = new Seen();
   const own = kind === 'protocol' ? beats({ rules: [protocolRule(seen)] }) : SYSTEMS[kind];
-  const observers = (world) => (kind === 'protocol' ? [] : [raftObserver(seen, world)]);
+  const observers = (world) =>
+    kind === 'protocol' ? [] : [raftObserver(seen, world), observer(world)];
   seen.result = play(own, scenario, seed, { observers });
   return seen;
 }
@@ -109,7 +110,7 @@ function raftObserver(seen, world) {
   const witnesses = new Map();
 
   return {
-    onStep(member, message, { messages, persist, commits, replies }) {
+    onStep(member, message, { messages, persist, commits, replies, events }) {
       const { name, raft, boots } = member;
       const at = now();
       seen.steps.push({ at, name, clock: member.clock() });
@@ -120,6 +121,7 @@ function raftObserver(seen, world) {
       }
       if (message.type === 'PersistFailed') seen.failures.push({ at, name, code: message.code });
       if (message.type === 'PeerDown') note(member, 'told of a death');
+      if (events.some(({ type }) => type === 'Truncated')) note(member, 'truncation');
       seen.sent.push(...messages.map(shown));
       if (persist !== null) writes.begin(`${name} ${boots} ${persist.seq}`, at, name);
       for (const { result } of replies) if (result.code) note(member, result.code);
@@ -163,6 +165,7 @@ function raftObserver(seen, world) {
       const stored = raft.log.lastIndex;
       seen.restarts.push({ at: now(), name, stored, isRepairing: core.repairUntil > 0 });
     },
+    onOrder: (member, { type }) => note(member, type),
     onSealed: (member) => note(member, 'snapshot'),
     onRestore: (member) => note(member, 'restore'),
     onRead(member, operation) {

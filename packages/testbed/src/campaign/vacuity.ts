@@ -40,12 +40,14 @@ export function isFullyRandom(scenario: Scenario): boolean {
 
 /**
  * Only the built-in store has a reference model (S28), and only its state can be put on disk by a
- * seed. Only it gets a drill by default, which checks L8 and L9 and uses each feature with the
- * default settings.
+ * seed. By default, no other machine gets `reboots`, `interrupt` or a drill, which checks L8 and L9
+ * and uses each feature with the default settings.
  */
 const EXPECTED_OF_USER_MACHINE = {
   ...EVERYTHING,
-  faults: EVERYTHING.faults.filter((name) => name !== 'state-on-disk' && name !== 'state-rot'),
+  faults: EVERYTHING.faults.filter(
+    (name) => !['state-on-disk', 'state-rot', 'reboots', 'interrupt'].includes(name),
+  ),
   rules: EVERYTHING.rules.filter((id) => !['S28', 'L8', 'L9'].includes(id)),
   sometimes: EVERYTHING.sometimes.filter((point) => !point.endsWith('with the default settings')),
 };

@@ -18,11 +18,14 @@ export const OBSTACLES = [
   'slow leader',
 ] as const;
 
-/** More than the entries of any drill take. */
+/** The entries of any drill take fewer bytes than this. */
 const ENOUGH_STORED = 500_000;
 /** How long a snapshot takes on a slow link, if it has enough chunks, in election timeouts. */
 const SLOW_TRANSFER = 12;
-/** Operations of a slow disk in the shortest election timeout. A leader can stay with them. */
+/**
+ * A slow disk completes this many operations in the shortest election timeout, which is enough for
+ * a leader to keep its role.
+ */
 const SLOW_OPERATIONS = 16;
 
 export function* catchUp(
@@ -62,7 +65,7 @@ export function* catchUp(
       const peer = faults.leader()?.raft;
       if (!peer) return false;
       const needsSnapshot = raft.log.lastIndex + 1 < peer.log.firstIndex;
-      // Without the log on its disk, a leader promises this only while it compacts nothing.
+      // If the leader keeps no log on disk, each compaction can restart the catch-up.
       if (!keepsLog) load.set(needsSnapshot ? 'none' : 'light');
       if (appliedIndex < target || raft.repairUntil > 0) return false;
       if (world.now - since < cluster.longestTimeout && (keepsLog || !needsSnapshot)) return true;

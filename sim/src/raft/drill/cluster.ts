@@ -2,6 +2,7 @@
 
 import type { MemberId } from 'seedraft/core';
 import type { Phase } from '../../engine/system.ts';
+import { establishedLeader } from '../../faults/operator.ts';
 import { everySetting, longestTimeout } from '../../plan/settings.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';
@@ -13,7 +14,10 @@ import type { Nemesis } from '../nemesis.ts';
 import { type HealedLimits, healedLimitsForAll } from '../timing.ts';
 import type { World } from '../world.ts';
 
-/** A handover takes at most half as many messages, turns and disk operations in a row. */
+/**
+ * This is at least twice the number of sequential messages, turns and disk operations in a
+ * handover.
+ */
 const LATENCIES_PER_HANDOVER = 50;
 /** The base of a time limit that needs to cover no failed elections, in election timeouts. */
 const STABLE_TIMEOUTS = 15;
@@ -27,7 +31,7 @@ export class HealthyCluster {
   readonly heartbeat: Micros;
   readonly shortestTimeout: Micros;
   readonly longestTimeout: Micros;
-  /** Whether the timeouts leave room for a handover, so that no election is bad luck. */
+  /** Whether the timeouts are long enough that a healthy cluster has no spontaneous election. */
   readonly hasSlack: boolean;
   /** False while elections may occur by themselves. Every failed request is then retried. */
   isStable = false;
@@ -56,7 +60,7 @@ export class HealthyCluster {
     return this.members.map(({ id }) => id);
   }
 
-  /** Starts and heals members. One whose disk is lost stays out. */
+  /** Starts and heals members. A member whose disk is lost is left out. */
   admit(joining: readonly SimMember[]): void {
     for (const { disk } of joining) disk?.heal?.(this.limits.latency);
     this.members = [...this.members, ...joining.filter(({ id }) => this.faults.revive(id))];
@@ -72,16 +76,15 @@ export class HealthyCluster {
     this.faults.crash(member.id, 'kept');
   }
 
-  /** Waits for a leader that has committed its term and configuration, and that all follow. */
+  /** Waits for an established leader that all members follow. */
   *leader(): Phase<SimMember> {
     yield* this.demand('L9', 'has no leader that all members follow', () => this.#hasLeader());
     return this.world.member(this.faults.leader()!.id);
   }
 
   #hasLeader(): boolean {
-    const raft = this.faults.leader()?.raft;
-    if (!raft || raft.commitIndex < raft.configurationIndex) return false;
-    if (raft.log.termAt(raft.commitIndex) !== raft.currentTerm) return false;
+    const raft = establishedLeader(this.faults)?.raft;
+    if (!raft) return false;
     return raft.configuration.members.every(({ id }) => {
       const member = this.members.find((one) => one.id === id);
       return member === undefined || follows(member, raft);

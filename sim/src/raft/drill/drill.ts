@@ -39,6 +39,7 @@ export class Drill {
   readonly #cluster: HealthyCluster;
   readonly #requests: Requests;
   readonly #load: Load;
+  readonly #clients: Clients;
   readonly #draw: Draw;
   /** A valid query, unless the workload has made none. */
   readonly #query: unknown;
@@ -47,6 +48,7 @@ export class Drill {
 
   constructor(world: World, faults: Nemesis, clients: Clients) {
     this.#world = world;
+    this.#clients = clients;
     this.#cluster = new HealthyCluster(world, faults);
     this.#requests = new Requests(this.#cluster);
     this.#draw = world.randomness.draw('drill', 0);
@@ -96,7 +98,7 @@ export class Drill {
   #healAll(): void {
     const cluster = this.#cluster;
     const { members, committedConfiguration, network } = this.#world;
-    network.areLinksAlike = true;
+    network.ignoresAsymmetry = true;
     const staying = members.filter(
       ({ id, hasAmnesia }) => !hasAmnesia && entryOf(committedConfiguration, id) !== undefined,
     );
@@ -158,7 +160,7 @@ export class Drill {
   /** With null, the leader chooses its successor. */
   *#transfer(to: SimMember | null): Phase<void> {
     yield* this.#sameLeader();
-    yield* this.#outlastPromises();
+    yield* this.#awaitOldLeases();
     const what = msg`a transfer of leadership to ${to ?? 'any voter'}`;
     yield* this.#requests.demand(what, { type: 'TransferLeadership', target: to?.id ?? 0 });
     yield* this.#newLeader();
@@ -166,7 +168,7 @@ export class Drill {
   }
 
   /** After a start, a member votes for nobody while a lease of its previous boot may last. */
-  *#outlastPromises(): Phase<void> {
+  *#awaitOldLeases(): Phase<void> {
     const cluster = this.#cluster;
     if (!everySetting(this.#world.plan).some(({ leaseReads }) => leaseReads)) return;
     const startedAt = Math.max(...cluster.members.map((member) => member.startedAt));
@@ -183,6 +185,15 @@ export class Drill {
     yield* this.#requests.demand('a write', EMPTY_WRITE);
   }
 
+  /** Demands a real command, since empty writes never reach the machine and drawn ones may fail. */
+  *#command(member: SimMember): Phase<void> {
+    const cluster = this.#cluster;
+    const operation = this.#clients.submitFresh(cluster.ids, member.id);
+    cluster.checks.L8 += 1;
+    const failing = msg`has not acknowledged ${ref.operation(operation.id)}`;
+    yield* cluster.demand('L8', failing, () => operation.outcome === 'ok');
+  }
+
   *#serve(member: SimMember): Phase<void> {
     const requests = this.#requests;
     const { forwardProposals, maxForwardHops } = this.#world.plan.raft;
@@ -192,6 +203,8 @@ export class Drill {
     const write = { ...EMPTY_WRITE, sessionId, sequence: 1, firstIncomplete: 1 };
     yield* requests.demand('a write in a session', write, writer);
     yield* requests.demand('the end of a session', { type: 'CloseSession', sessionId }, writer);
+
+    yield* this.#command(member);
 
     const query = this.#query;
     if (query === undefined) return;
@@ -304,7 +317,10 @@ export class Drill {
     yield* this.#catchUp(member);
   }
 
-  /** Among faults, the next election would end a catch-up that is stuck. Here none follows. */
+  /**
+   * Interrupts a catch-up at most once. While faults go on, a later election would hide a catch-up
+   * that is stuck.
+   */
   *#catchUp(member: SimMember): Phase<void> {
     const cluster = this.#cluster;
     const leader = cluster.faults.leader() ?? member;
@@ -398,7 +414,10 @@ export class Drill {
     }
   }
 
-  /** Whether two heartbeats pass with little else. Timers of the machine may still add entries. */
+  /**
+   * Whether members send little but heartbeats for two intervals, and their disks are then idle.
+   * Timers of the machine may still add entries.
+   */
   *#isQuiet(): Phase<boolean> {
     const { members, heartbeat, world } = this.#cluster;
     const { sent } = world.network.counts;

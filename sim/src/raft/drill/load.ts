@@ -24,7 +24,10 @@ export const EMPTY_WRITE = {
   commands: [],
 } as const;
 
-/** The pause of a light load, in latencies. It suits one entry per round trip. */
+/**
+ * The time between the writes of a light load, in latencies. A leader that sends one entry per
+ * round trip can keep up with it.
+ */
 const LIGHT = 16;
 /** Limits the cost of a heavy load on a very fast network. */
 const WRITES_PER_HEARTBEAT = 20;
@@ -86,12 +89,10 @@ function submit(member: SimMember, request: ClientRequest): void {
 }
 
 /**
- * A client retries LOG_LIMIT. That is also the answer to a command that never fits in the log, and
- * to a forwarded one while only the leader's state is full.
+ * A client retries LOG_LIMIT, which a forwarded command gets if only the leader's state is full.
  */
-function mayRetryForEver({ raft, workload, memberLimits: limits }: Plan): boolean {
-  const mayBeFull = raft.forwardProposals && limits?.maxStateBytes !== undefined;
-  return mayBeFull || raft.maxLogBytes < Math.max(4_096, 8 * workload.valueBytes);
+function mayRetryForEver({ raft, memberLimits: limits }: Plan): boolean {
+  return raft.forwardProposals && limits?.maxStateBytes !== undefined;
 }
 
 function hasCapacity(plan: Plan): boolean {

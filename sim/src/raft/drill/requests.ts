@@ -4,7 +4,7 @@
  * broken feature may still succeed by chance if it is tried often enough.
  */
 
-import type { MemberChange } from 'seedraft/core';
+import { type MemberChange, memberOf } from 'seedraft/core';
 import type { ClientRefusalCode, ClientReply } from 'seedraft/replica';
 import type { Phase } from '../../engine/system.ts';
 import { msg, type Part } from '../../violations/text.ts';
@@ -39,8 +39,8 @@ export class Requests {
     const cluster = this.#cluster;
     const { world, heartbeat, limits } = cluster;
     const until = world.now + cluster.bound;
-    // With `autoPromote`, the leader changes roles by itself.
-    let mayBeDone = request.type === 'ChangeMembership' && world.plan.raft.autoPromote;
+    // Only an attempt with an unknown outcome can make a later attempt redundant.
+    let mayBeDone = false;
     cluster.checks.L8 += 1;
 
     for (let pause = 4 * limits.latency; ; pause = Math.min(2 * pause, 4 * heartbeat + 1)) {
@@ -56,6 +56,7 @@ export class Requests {
       if (reply?.type === 'Ok') return reply.value;
       const code = reply?.type === 'Refused' ? reply.code : null;
       if (code !== null && mayBeDone && REDUNDANT.includes(code)) return null;
+      if (code === 'INVALID_CHANGE' && isOvertakenByPromotion(request, asked)) return null;
       mayBeDone ||= code === null;
       const isRetried = !cluster.isStable || (code !== null && TRANSIENT.includes(code));
       if (!isRetried || world.now >= until) {
@@ -77,4 +78,15 @@ export class Requests {
     if (mode === 'explicit')
       yield* this.demand(msg`the end of ${what}`, { type, changes: [], mode });
   }
+}
+
+/** Whether the request updates a learner that the leader has promoted in the meantime. */
+function isOvertakenByPromotion(request: Order['request'], { raft }: SimMember): boolean {
+  if (request.type !== 'ChangeMembership' || raft === null) return false;
+  return request.changes.some(
+    (change) =>
+      change.type === 'update' &&
+      change.member.role === 'learner' &&
+      memberOf(raft.configuration, change.member.id)?.role === 'voter',
+  );
 }

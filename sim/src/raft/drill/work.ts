@@ -18,7 +18,7 @@ interface Account {
   readonly sent: Set<number>;
 }
 
-/** Covers the work that was due before the drill, and the probes of a new leader. */
+/** This margin covers the work that was due before the drill, and the probes of a new leader. */
 const ALLOWANCE = 4;
 
 export class WorkBounds implements Observer {

@@ -1,0 +1,35 @@
+/**
+ * Proves that a member deletes a snapshot that its rows have replaced, even if no entry follows.
+ */
+import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
+import { expect, test } from 'vitest';
+
+const QUIET = [
+  { at: '0s', campaign: 'n1' },
+  { at: '300ms', partition: { around: 'n3' }, for: '700ms' },
+  { at: '400ms', 'client-storm': '0%', for: '1600ms' },
+  { at: '900ms', snapshot: 'n1' },
+  { at: '1s', crash: 'n3', when: 'rows-pending', disk: 'kept', restart: '100ms' },
+];
+
+test('a start from the rows deletes the snapshot that they have replaced', () => {
+  const scenario = defineScenario({
+    name: 'quiet',
+    cluster: { voters: 3, state: 'disk', snapshot: { keep: 0 } },
+    workload: { rate: 100, mix: { put: 1 }, for: '2s' },
+    faults: QUIET,
+    liveness: false,
+  });
+  let start;
+  const onBoot = (member, { replacedSnapshot, core }) => {
+    start = { member, replacedSnapshot, applied: core.applied };
+  };
+  const result = run(scenarioToPlan(scenario, '1'), { observers: () => [{ onBoot }] });
+  expect(result.verdict, result.sentence).toBe('pass');
+
+  const { member, replacedSnapshot, applied } = start;
+  expect(replacedSnapshot).toBeDefined();
+  expect(member.replica.appliedIndex).toBe(applied);
+  expect(member.disk.storedSnapshot).toBeUndefined();
+  expect(member.store.snapshots).not.toContain(replacedSnapshot);
+});
