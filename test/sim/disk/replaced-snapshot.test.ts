@@ -6,18 +6,21 @@ import { expect, test } from 'vitest';
 
 const QUIET = [
   { at: '0s', campaign: 'n1' },
-  { at: '300ms', partition: { around: 'n3' }, for: '700ms' },
-  { at: '400ms', 'client-storm': '0%', for: '1600ms' },
-  { at: '900ms', snapshot: 'n1' },
-  { at: '1s', crash: 'n3', when: 'rows-pending', disk: 'kept', restart: '100ms' },
+  { at: '600ms', partition: { around: 'n3' }, for: '1s' },
+  { at: '800ms', 'client-storm': '0%', for: '1700ms' },
+  { at: '1400ms', snapshot: 'n1' },
+  { at: '1600ms', crash: 'n3', when: 'rows-pending', disk: 'kept', restart: '100ms' },
 ];
 
 test('a start from the rows deletes the snapshot that they have replaced', () => {
   const scenario = defineScenario({
     name: 'quiet',
     cluster: { voters: 3, state: 'disk', snapshot: { keep: 0 } },
-    workload: { rate: 100, mix: { put: 1 }, for: '2s' },
+    workload: { rate: 100, mix: { put: 1 }, for: '2500ms' },
     faults: QUIET,
+    // A crash site is noticed only at a step, so a heartbeat must arrive while the rows are
+    // written.
+    disk: { fsync: '60ms' },
     liveness: false,
   });
   let start;
