@@ -2,10 +2,13 @@
 import type { RaceFinding, RacePlan, RaceStatement } from 'seedraft/sim';
 import { shortened } from '../../servers/sessions/session.ts';
 import { shortSql } from '../recording/sql-text.ts';
-import { isControl, isWrite, mentions, shapeOf, takesLock, wordOfTable } from './orders.ts';
-import type { Executed } from './traffic.ts';
-import type { Race, Schedule } from './trials.ts';
-import { type Difference, type Failure, MASK, type Trial } from './verdict.ts';
+import { isCall } from './calls.ts';
+import { parsed } from './facts.ts';
+import type { Failure } from './judge.ts';
+import { type Difference, MASK, mainDifferences } from './masks.ts';
+import { isOfJob } from './orders.ts';
+import { isControl, isWrite, mentions, pointAt, statementShape, takesLock, wordOfTable } from './statements.ts';
+import { type Executed, type Race, RESPONSE, raceName, type Trial } from './trial.ts';
 
 const MAX_DIFFERENCES = 8;
 const MAX_ROWS = 3;
@@ -13,22 +16,6 @@ const MAX_ROW = 140;
 const MAX_STATEMENTS = 30;
 const MAX_STATEMENT = 220;
 const MAX_RESULT = 100;
-
-export const nameOfRace = ({ steps }: Pick<Race, 'steps'>): string =>
-  steps.map(({ name }) => name).join(' + ');
-
-/** Leaves out what follows from another difference, such as the columns of a row too many. */
-export function tellingOf(all: readonly Difference[]): readonly Difference[] {
-  const has = (aspect: Difference['aspect'], path: string): boolean =>
-    all.some((one) => one.aspect === aspect && one.path === path);
-  const order = ['rows', 'amount', 'repeats', 'removed', 'value'];
-  return all
-    .filter(({ aspect, table, path }) => {
-      if (aspect === 'rows' || aspect === 'amount') return true;
-      return !has('rows', table) && !has('amount', path);
-    })
-    .sort((one, other) => order.indexOf(one.aspect) - order.indexOf(other.aspect));
-}
 
 function rowsText([count]: readonly string[], [other]: readonly string[]): string {
   const rows = Math.abs(Number(count ?? 0));
@@ -46,7 +33,7 @@ function valuesText(values: readonly string[], others: readonly string[], none: 
   return shown.length > MAX_ROWS ? `${shown.length} values` : shown.join(' and ');
 }
 
-function linesOf({ path, aspect, found, expected }: Difference, { changes }: Trial): string[] {
+function differenceLines({ path, aspect, found, expected }: Difference, { changes }: Trial): string[] {
   if (aspect === 'repeats') return [`${path}: new rows have the same value`];
   if (aspect === 'removed')
     return [`${path}: ${found.length} values are removed instead of ${expected.length}`];
@@ -59,77 +46,93 @@ function linesOf({ path, aspect, found, expected }: Difference, { changes }: Tri
   }
   const rows = changes
     .filter(({ table, before }) => table === path && before === null)
-    .map(({ after }) => `  ${shortened(JSON.stringify(after![''] ?? after), MAX_ROW)}`);
+    .map(({ after }) => `  ${shortened(JSON.stringify(parsed(after![''] ?? after)), MAX_ROW)}`)
+    .slice(0, MAX_ROWS);
+  if (isCall(path)) {
+    const [calls, wanted] = [Number(found[0] ?? 0), Number(expected[0] ?? 0)];
+    return [`${path}: ${calls} call${calls === 1 ? '' : 's'} instead of ${wanted}`, ...rows];
+  }
   const isAlike = Number(found[0]) * Number(expected[0]) > 0;
   const instead = isAlike ? Math.abs(Number(expected[0])) : rowsText(expected, found);
   return [
     `${path}: ${rowsText(found, expected)} instead of ${instead}`,
-    ...rows.slice(0, MAX_ROWS),
+    ...rows,
   ];
 }
 
-function headlineOf(
+function headline(
   { kind, steps }: Race,
-  { cause }: Failure,
-  { crash }: Trial,
-  { overlap }: Schedule,
+  { cause, differences }: Failure,
+  { crash, schedule }: Trial,
 ): string {
   const [one, other] = steps.map(({ name }) => `"${name}"`);
   if (kind === 'retry')
     return `${one} takes effect again if it is repeated after its answer was lost`;
-  const how = overlap === null ? 'in turn' : 'at once';
+  const how = schedule.isConcurrent ? 'at once' : 'in turn';
   const when = {
     twice: `if it is sent twice ${how}`,
     pair: `if they are sent ${how}`,
     users: `if two users send it ${how}`,
     last: `if two users send it ${how} for the last item`,
+    job: other ? `if it is sent during the job of ${one}` : 'if it is sent again during its job',
   }[kind];
-  const subject = kind === 'pair' ? `${one} and ${other}` : one;
+  const subject = kind === 'pair' ? `${one} and ${other}` : (other ?? one);
   const verb = (plural: string, singular = `${plural}s`): string =>
     kind === 'pair' ? plural : singular;
   if (cause === 'crash')
     return `${subject} ${verb('crash', 'crashes')} ${crash!.split(' ')[0]} ${when}`;
+  if (cause === 'no answer') return `${subject} ${verb('hang')} ${when}`;
+  if (cause === 'server error') return `${subject} ${verb('cause')} a server error ${when}`;
   if (cause === 'both succeed')
-    return `${subject} ${verb('both succeed', 'succeeds twice')} ${when}`;
+    return `${subject} ${verb('both succeed', other ? 'succeeds' : 'succeeds twice')} ${when}`;
+  if (differences.every(({ table }) => isCall(table)))
+    return `${subject} ${verb('make')} wrong calls to another program ${when}`;
   return `${subject} ${verb('leave')} wrong data ${when}`;
 }
 
-function contextOf(
-  race: Race,
-  { cause, nearest }: Failure,
-  trial: Trial,
-  { cutAfter }: Schedule,
-): string[] {
+function contextLines(race: Race, { cause, nearest, differences }: Failure, trial: Trial): string[] {
   if (cause === 'crash') return trial.crash!.split('\n').slice(0, 4);
   if (race.kind === 'retry') {
-    const lost = cutAfter === 'response' ? 'to the client' : 'of the database to a commit';
+    const isOfCall = isCall(findTarget(trial)?.statement.text ?? '');
+    const server = isOfCall ? 'of another program' : 'of the database to a commit';
+    const lost = trial.schedule.interference?.at === RESPONSE ? 'to the client' : server;
     return [`The connection broke before the answer ${lost}. Against one request:`];
   }
-  const refusal = ({ replies }: Trial): string | undefined => {
-    const at = replies.findIndex(({ outcome }) => outcome !== 'ok');
-    return at < 0
-      ? undefined
-      : `the ${at === 0 ? 'first' : 'second'} is refused: ${replies[at]!.reason}`;
-  };
-  if (cause === 'both succeed') return [`In turn, ${refusal(nearest)}`];
-  const atOnce = refusal(trial) === undefined ? [] : [`At once, ${refusal(trial)}`];
-  return [...atOnce, 'Against the same requests in turn:'];
+  if (cause === 'both succeed') {
+    const other = `the second gets another answer: ${nearest.replies[1]!.reason}`;
+    return [`In turn, ${refusals(nearest)[0] ?? other}`];
+  }
+  return [
+    ...refusals(trial).map((text) => `At once, ${text}`),
+    ...(differences.length === 0 ? [] : ['Against the same requests in turn:']),
+  ];
 }
 
-function titlesOf({ kind, steps }: Race, { order }: Trial): readonly [string, string] {
+const refusals = ({ replies }: Trial): string[] =>
+  replies.flatMap(({ outcome, isServerError, reason }, at) => {
+    const how = outcome === 'refused' && !isServerError ? 'is refused' : 'fails';
+    return outcome === 'ok' ? [] : `the ${at === 0 ? 'first' : 'second'} ${how}: ${reason}`;
+  });
+
+/** Returns the statement at which the schedule has interfered. */
+const findTarget = ({ statements, schedule }: Trial): Executed | undefined =>
+  statements.find((one) => pointAt(one, statements) === schedule.interference?.at);
+
+function columnTitles({ kind, steps }: Race, { schedule: { order } }: Trial): readonly [string, string] {
   const { name } = steps[0]!;
   if (kind === 'pair') return [steps[order[0]!]!.name, steps[order[1]!]!.name];
+  if (kind === 'job') return [`${name} and its job`, steps[1]?.name ?? `second ${name}`];
   if (kind === 'twice') return [`first ${name}`, `second ${name}`];
   if (kind === 'retry') return [name, 'its retry'];
   return [`${name} of user ${order[0]! + 1}`, `${name} of user ${order[1]! + 1}`];
 }
 
 /** Skips the lines that send different statements, such as that of a helper for all queries. */
-function tellingLines(all: readonly Executed[]): (one: Executed) => string | null {
+function sourceLineChooser(all: readonly Executed[]): (one: Executed) => string | null {
   const shapes = new Map<string, Set<string>>();
   for (const one of all)
     for (const line of one.lines)
-      shapes.set(line, (shapes.get(line) ?? new Set()).add(shapeOf(one)));
+      shapes.set(line, (shapes.get(line) ?? new Set()).add(statementShape(one.statement)));
   const count = (line: string): number => shapes.get(line)!.size;
   return ({ lines }) => {
     const [best] = lines.toSorted((one, other) => count(one) - count(other));
@@ -139,17 +142,11 @@ function tellingLines(all: readonly Executed[]): (one: Executed) => string | nul
 }
 
 /** Keeps the writes, locks and transactions, and the reads of the tables that differ. */
-function statementsOf(
-  trial: Trial,
-  { differences }: Failure,
-  { holdAfter }: Schedule,
-): RaceStatement[] {
-  const all = trial.statements
-    .filter(({ answer }) => answer !== null)
-    .sort((one, other) => one.answer!.event - other.answer!.event);
-  const held = all.filter(({ request }) => request === 0)[(holdAfter ?? 0) - 1];
+function shownStatements(trial: Trial, { differences }: Failure): RaceStatement[] {
+  const all = trial.statements.filter((one) => one.sender !== 'worker' || isOfJob(one));
+  const held = findTarget(trial);
   const differing = new Set(differences.map(({ table }) => wordOfTable(table)));
-  const rankOf = (one: Executed): number => {
+  const relevance = (one: Executed): number => {
     if (one === held || one.hasWaited || one.answer!.isError || takesLock(one)) return 0;
     const isAbout = mentions(one, differing);
     if (isWrite(one)) return isAbout ? 0 : 3;
@@ -161,13 +158,13 @@ function statementsOf(
       .find((later) => later.request === one.request && mentions(later, differing));
     return next !== undefined && isWrite(next) ? 2 : 4;
   };
-  const ranks = new Map(all.map((one) => [one, rankOf(one)]));
+  const ranks = new Map(all.map((one) => [one, relevance(one)]));
   const ranked = all.toSorted((one, other) => ranks.get(one)! - ranks.get(other)!);
   const isShort = all.length <= MAX_STATEMENTS;
   const shown = new Set(
     ranked.filter((one) => isShort || ranks.get(one)! < 5).slice(0, MAX_STATEMENTS),
   );
-  const lineOf = tellingLines(all);
+  const lineOf = sourceLineChooser(all);
 
   const leftOut = [0, 0];
   return all.flatMap((one) => {
@@ -175,7 +172,7 @@ function statementsOf(
     const before = leftOut[request]!;
     leftOut[request] = shown.has(one) ? 0 : before + 1;
     if (!shown.has(one)) return [];
-    const text = shortSql(statement.text, MAX_STATEMENT);
+    const text = isCall(statement.text) ? statement.text : shortSql(statement.text, MAX_STATEMENT);
     const result = answer!.text === text.toUpperCase() ? '' : shortened(answer!.text, MAX_RESULT);
     return {
       request,
@@ -189,26 +186,25 @@ function statementsOf(
   });
 }
 
-export function findingOf(
+export function describeFinding(
   race: Race,
   plan: RacePlan,
-  schedule: Schedule,
   trial: Trial,
   failure: Failure,
-): RaceFinding {
-  const telling = tellingOf(failure.differences);
-  const more = telling.length - MAX_DIFFERENCES;
+): Omit<RaceFinding, 'allowEntries' | 'ignoreEntries' | 'end'> {
+  const main = mainDifferences(failure.differences);
+  const more = main.length - MAX_DIFFERENCES;
   return {
     race: plan,
-    name: nameOfRace(race),
-    headline: headlineOf(race, failure, trial, schedule),
+    name: raceName(race),
+    headline: headline(race, failure, trial),
     differences: [
-      ...contextOf(race, failure, trial, schedule),
-      ...telling.slice(0, MAX_DIFFERENCES).flatMap((one) => linesOf(one, trial)),
+      ...contextLines(race, failure, trial),
+      ...main.slice(0, MAX_DIFFERENCES).flatMap((one) => differenceLines(one, trial)),
       ...(more > 0 ? [`and ${more} more differences`] : []),
     ],
-    requests: titlesOf(race, trial),
-    statements: statementsOf(trial, failure, schedule),
+    requests: columnTitles(race, trial),
+    statements: shownStatements(trial, failure),
     alsoIn: [],
   };
 }

@@ -2,33 +2,31 @@
 import { Randomness } from 'seedraft/sim';
 import { type Phase, UserMistake } from '#simulator';
 import type { ClientIteration } from '../../define.ts';
-import { shortened } from '../../servers/sessions/session.ts';
 import type { ClientModule } from '../client-iterations.ts';
 import type { Host } from '../host.ts';
-import { describe, type ProgramFunctions } from '../seen.ts';
+import type { ProgramFunctions } from '../seen.ts';
 import type { ProgramWorld } from '../world.ts';
+import { readReply } from './replies.ts';
 import type { Traffic } from './traffic.ts';
+import type { Step } from './trial.ts';
 
-export type Action = () => unknown;
+type Action = () => unknown;
 /** Records an action as an operation, and never rejects. */
-export type Perform = (action: Action) => Promise<unknown>;
-
-/** A call of `operation`. */
-export interface Step {
-  readonly name: string;
-  /** Counts the calls with this name in one iteration, from 1. */
-  readonly occurrence: number;
-}
+type Perform = (action: Action) => Promise<unknown>;
 
 export interface Performed extends Step {
-  /** Null if it has succeeded. */
   error: string | null;
+  /** Sums up the answer and the number of statements, which change when a loop meets a limit. */
+  course: string;
 }
 
 export interface HeldStep {
+  readonly name: string;
   readonly host: Host;
   readonly action: Action;
   readonly perform: Perform;
+  /** Lets the client go on to another step. The returned function has that step once it is held. */
+  resume(output: unknown, next: Step): () => HeldStep | undefined;
 }
 
 export interface Iteration {
@@ -37,28 +35,22 @@ export interface Iteration {
   readonly choices: number | null;
 }
 
-export const keyOf = ({ name, occurrence }: Step): string => `${occurrence} ${name}`;
-
-const MAX_REASON = 160;
-
-export const reasonOf = (error: unknown): string =>
-  shortened(describe(error).replaceAll(/\s+/g, ' '), MAX_REASON);
+export const stepKey = ({ name, occurrence }: Step): string => `${occurrence} ${name}`;
 
 export class Flow {
   readonly performed: Performed[] = [];
   readonly held: HeldStep[] = [];
   usesRandom = false;
-  /** Set when the client function has returned or thrown. */
+  /** This is set when the client function has returned or thrown. */
   end: { readonly error: unknown } | null = null;
   readonly #host: Host;
-  /** Neighbours. All but the last return undefined at once, so that the next one is reached. */
-  readonly #wanted: readonly Step[];
+  /** All wanted steps but the last return undefined at once, so that the next one is reached. */
+  #wanted: readonly Step[];
   readonly #counts = new Map<string, number>();
+  readonly #traffic: Traffic;
 
-  readonly #takeStatus: () => number;
-
-  constructor(host: Host, wanted: readonly Step[], takeStatus: () => number) {
-    this.#takeStatus = takeStatus;
+  constructor(host: Host, wanted: readonly Step[], traffic: Traffic) {
+    this.#traffic = traffic;
     this.#host = host;
     this.#wanted = wanted;
   }
@@ -74,29 +66,45 @@ export class Flow {
     this.#counts.set(name, occurrence);
 
     const next = this.#wanted[this.held.length];
-    if (next?.name === name && next.occurrence === occurrence) {
-      this.held.push({ host: this.#host, action, perform });
-      return this.hasArrived ? new Promise(() => {}) : Promise.resolve(undefined);
-    }
+    if (next?.name === name && next.occurrence === occurrence)
+      return this.#hold({ name, host: this.#host, action, perform });
 
-    const step: Performed = { name, occurrence, error: 'it has not ended' };
+    const step: Performed = { name, occurrence, error: 'it has not ended', course: '' };
     this.performed.push(step);
+    const traffic = this.#traffic;
+    const { statements } = traffic;
+    const onEnd = (failure: { readonly error: unknown } | null): void => {
+      const { outcome, reason, gist } = readReply(name, failure, traffic.takeCall(this.#host));
+      step.error = outcome === 'ok' ? null : reason;
+      step.course = `${gist} ${traffic.statements - statements}`;
+    };
     return perform(async () => {
       try {
-        this.#takeStatus();
+        traffic.takeCall(this.#host);
         const output = await action();
-        const status = this.#takeStatus();
-        step.error = status >= 400 ? `HTTP ${status}` : null;
+        onEnd(null);
         return output;
       } catch (error) {
-        step.error = reasonOf(error);
+        onEnd({ error });
         throw error;
       }
     });
   }
+
+  #hold(step: Omit<HeldStep, 'resume'>): Promise<unknown> {
+    return new Promise((resolve) => {
+      const resume: HeldStep['resume'] = (output, next) => {
+        this.#wanted = [...this.#wanted, next];
+        inProgram(this.#host, () => resolve(output));
+        return () => this.held[this.#wanted.length - 1];
+      };
+      this.held.push({ ...step, resume });
+      if (!this.hasArrived) resolve(undefined);
+    });
+  }
 }
 
-/** Of one iteration, in µs. */
+/** One iteration may take this many µs. */
 const TIME_LIMIT = 600_000_000;
 
 export class Flows {
@@ -115,7 +123,7 @@ export class Flows {
     return this.#clients.has(host);
   }
 
-  /** Called within the client's program, once that has loaded. */
+  /** This is called within the client's program, once that has loaded. */
   add(host: Host, module: ClientModule): void {
     this.#clients.set(host, { run: module.default as Action, random: Math.random });
   }
@@ -136,7 +144,7 @@ export class Flows {
 
   /** Runs one iteration to its end, or until it has arrived at the wanted steps. */
   *run(host: Host, { number, choices }: Iteration, wanted: readonly Step[] = []): Phase<Flow> {
-    const flow = new Flow(host, wanted, () => this.#traffic.takeStatus(host));
+    const flow = new Flow(host, wanted, this.#traffic);
     this.#current.set(host, flow);
     const { run, random } = this.#clients.get(host)!;
     const client = Number(host.name.replace(/\D+/g, ''));

@@ -1,69 +1,28 @@
 /** Chooses the statements after which the first request waits for the second. */
-import type { Executed } from './traffic.ts';
-import type { Trial } from './verdict.ts';
+import { isCall } from './calls.ts';
+import { isControl, isOpaque, isSql, isWrite, mentions, pointAt, tablesWrittenBy, takesLock, wordOfTable, wordsIn } from './statements.ts';
+import type { Executed, Interference, Point, Trial } from './trial.ts';
 
-const WRITTEN =
-  /\b(?:insert\s+into|update|delete\s+from|merge\s+into)\s+(?:only\s+)?(?:\S+\.)?"?([\w$]+)/gi;
-const SQL =
-  /^(\(|(select|with|insert|update|delete|merge|show|savepoint|release|lock|call|do)\b|set \S+( \S+)? (=|to) )/i;
-const LOCKS = /\bfor (update|share|no key|key)\b|advisory/i;
+/** A worker takes and finishes jobs with scripts and blocking reads, which are no part of a job. */
+const QUEUE_COMMAND = /^(EVAL|B[LRZ]|XREAD|PING|INFO|CLIENT|HELLO)/;
 
-export const isControl = ({ statement }: Executed): boolean =>
-  /^(begin|start transaction|commit|end|rollback|abort|multi|exec|discard)\b/i.test(statement.text);
-
-/** The statement without its values. */
-export const shapeOf = ({ statement }: Executed): string =>
-  statement.text.replaceAll(/'[^']*'|\S*\d\S*/g, '?');
-
-const wordsOf = ({ statement }: Executed): readonly string[] =>
-  statement.text.toLowerCase().match(/[\w$]+/g) ?? [];
-
-/** The last part of the name of a table, as a word of a statement. */
-export const wordOfTable = (table: string): string =>
-  table
-    .toLowerCase()
-    .match(/[\w$]+/g)
-    ?.at(table.includes(':') ? 0 : -1) ?? '';
-
-export const mentions = (executed: Executed, tables: ReadonlySet<string>): boolean =>
-  wordsOf(executed).some((word) => tables.has(word));
-
-function tablesWrittenBy({ statement }: Executed): string[] {
-  const names = [...statement.text.matchAll(WRITTEN)].map(([, name]) => name!.toLowerCase());
-  // `FOR UPDATE OF` and `DO UPDATE SET` name none.
-  return names.filter((name) => !/^(set|of|skip|nowait)$/.test(name));
-}
-
-export const isWrite = (executed: Executed): boolean =>
-  !isControl(executed) && (executed.statement.commits || tablesWrittenBy(executed).length > 0);
-
-/** A command of Redis, or a call of a function, which names no table. */
-function isOpaque(executed: Executed): boolean {
-  const { text } = executed.statement;
-  if (!SQL.test(text)) return !isControl(executed);
-  const callsFunction =
-    /^(call|do)\b|^select (\* from )?[\w."]+ ?\(/i.test(text) && !/\) .*\bfrom\b/i.test(text);
-  return callsFunction && !takesLock(executed);
-}
-
-export const takesLock = ({ statement }: Executed): boolean => LOCKS.test(statement.text);
-
-/** Also those that only a trigger or a function has written. */
-export function writtenTables({ statements, changes }: Trial): ReadonlySet<string> {
+/** The result includes the tables that only a trigger or a function has written. */
+function writtenTables({ statements, changes }: Trial): ReadonlySet<string> {
   return new Set([
     ...statements.flatMap(tablesWrittenBy),
     ...changes.map(({ table }) => wordOfTable(table)),
   ]);
 }
 
-/** What selects its rows: the `WHERE` of SQL, or the key of Redis. */
-function targetOf({ statement: { text } }: Executed): string {
-  if (!SQL.test(text)) return text.split(' ', /^eval/i.test(text) ? 4 : 2).at(-1)!;
+/** Returns what selects the rows: the `WHERE` of SQL, or the key of Redis. */
+function selector({ statement }: Executed): string {
+  const { text } = statement;
+  if (!isSql(statement)) return text.split(' ', /^eval/i.test(text) ? 4 : 2).at(-1)!;
   return text.slice(Math.max(0, text.toLowerCase().lastIndexOf(' where ')));
 }
 
 /**
- * Whether the requests of a sequential trial may affect each other. Two steps must share a table
+ * Tells whether the requests of a sequential trial may affect each other. Two steps must share a table
  * that is written, and two users also rows of it.
  */
 export function mayConflict(trial: Trial, isOfTwoUsers: boolean): boolean {
@@ -72,13 +31,14 @@ export function mayConflict(trial: Trial, isOfTwoUsers: boolean): boolean {
   const [first, second] = [0, 1].map((request) => {
     const own = trial.statements.filter((one) => one.request === request && !isControl(one));
     return own.flatMap((one) => {
+      if (isCall(one.statement.text) || isOfQueue(one)) return [];
       if (isOpaque(one))
-        return [isOfTwoUsers && !SQL.test(one.statement.text) ? targetOf(one) : ''];
-      const written = wordsOf(one).filter((word) => tables.has(word));
-      return isOfTwoUsers && written.length > 0 ? [targetOf(one)] : written;
+        return [isOfTwoUsers && !isSql(one.statement) ? selector(one) : ''];
+      const written = wordsIn(one.statement).filter((word) => tables.has(word));
+      return isOfTwoUsers && written.length > 0 ? [selector(one)] : written;
     });
   }) as [string[], string[]];
-  // A number that has changed by two amounts is in a row of both.
+  // Two users with rows of their own change an even number of rows, so an odd one is shared.
   const amounts = [...trial.facts.values()].filter(({ aspect }) => aspect === 'amount');
   const sharesRow = isOfTwoUsers && amounts.some(({ values }) => values.length % 2 === 1);
   return (
@@ -89,25 +49,30 @@ export function mayConflict(trial: Trial, isOfTwoUsers: boolean): boolean {
   );
 }
 
-/** The statements of the first request, in the order in which they were answered. */
-function ofFirst({ statements }: Trial): Executed[] {
-  return statements
-    .filter(({ request, answer }) => request === 0 && answer !== null)
-    .sort((one, other) => one.answer!.event - other.answer!.event);
-}
+const isOfQueue = ({ sender, statement }: Executed): boolean =>
+  sender === 'worker' && QUEUE_COMMAND.test(statement.text);
 
-/** The positions of the statements that commit, from 1. */
-export function commitsOf(trial: Trial): number[] {
-  return ofFirst(trial).flatMap(({ statement }, at) => (statement.commits ? at + 1 : []));
-}
+export const isOfJob = (one: Executed): boolean => one.sender !== 'request' && !isOfQueue(one);
+
+const ofFirstRequest = ({ statements }: Trial): Executed[] =>
+  statements.filter(({ request, sender }) => request === 0 && sender !== 'worker');
+
+/** Returns the statements of the job that the first request has set off. */
+export const ofFirstJob = ({ statements }: Trial): Executed[] =>
+  statements.filter((one) => one.request === 0 && isOfJob(one));
+
+export const commitPoints = (trial: Trial): Point[] =>
+  ofFirstRequest(trial)
+    .filter(({ statement }) => statement.commits)
+    .map((one) => pointAt(one, trial.statements));
 
 /**
- * Returns positions from 1, the most promising first. A wait after a statement that the other
- * request cannot affect is the same as one before it, and so is left out.
+ * Returns the delays of the first request or of its job, the most promising first. A delay after a
+ * statement that the other request cannot affect equals one before it, and so is left out.
  */
-export function holdsOf(inTurn: Trial): number[] {
-  const statements = ofFirst(inTurn);
-  const tables = writtenTables(inTurn);
+export function chooseDelays(sequence: Trial, party: 'request' | 'job'): Interference[] {
+  const statements = party === 'job' ? ofFirstJob(sequence) : ofFirstRequest(sequence);
+  const tables = writtenTables(sequence);
   const conflicts = (one: Executed): boolean =>
     one.statement.commits ||
     isWrite(one) ||
@@ -127,9 +92,16 @@ export function holdsOf(inTurn: Trial): number[] {
     const next = statements.slice(at + 1).find(conflicts);
     if (next !== undefined && isWrite(next)) return 0;
     const isNew = (table: string): boolean =>
-      !statements.slice(0, at).some((earlier) => wordsOf(earlier).includes(table));
-    return wordsOf(one).some((word) => tables.has(word) && isNew(word)) ? 2 : 4;
+      !statements.slice(0, at).some((earlier) => wordsIn(earlier.statement).includes(table));
+    return wordsIn(one.statement).some((word) => tables.has(word) && isNew(word)) ? 2 : 4;
   };
   const scores = new Map(positions.map((at) => [at, score(at)]));
-  return positions.sort((one, other) => scores.get(one)! - scores.get(other)!).map((at) => at + 1);
+  return positions
+    .sort((one, other) => scores.get(one)! - scores.get(other)!)
+    .flatMap((position) => {
+      const one = statements[position]!;
+      const at = pointAt(one, sequence.statements);
+      const types = one.precedesPause ? (['hold', 'pause'] as const) : (['hold'] as const);
+      return types.map((type) => ({ type, at }));
+    });
 }

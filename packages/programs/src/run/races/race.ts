@@ -1,55 +1,50 @@
-/** Tries one race: in turn, for what may happen, and then at once in each promising order. */
+/** Tries one race: sequentially, to learn what may happen, and then in each concurrent schedule. */
 import type { Phase } from '#simulator';
-import { tellingOf } from './findings.ts';
-import { commitsOf, holdsOf, isWrite, mayConflict } from './orders.ts';
-import { NotTried, type Race, type Schedule, type Trials } from './trials.ts';
-import { type Failure, rankOf, Sequences, type Trial } from './verdict.ts';
+import { allowedBy } from './exemptions.ts';
+import { type Failure, findBreakdown, judge, judgeRetry, severityRank, succeedsTwice } from './judge.ts';
+import { Masks, mainDifferences, repeatsFirstRun } from './masks.ts';
+import { isOfJob, mayConflict } from './orders.ts';
+import { concurrentSchedules, deferredJobs, singleRequests, wholeSequences } from './schedules.ts';
+import { isWrite } from './statements.ts';
+import { NeedsChange, NotTried, type Race, raceName, type Schedule, type Trial } from './trial.ts';
+import type { Trials } from './trials.ts';
 
 export interface Failed {
-  /** The position of the schedule, from 1. */
+  /** This is the position of the schedule, from 1. */
   readonly order: number;
-  readonly schedule: Schedule;
   readonly trial: Trial;
   readonly failure: Failure;
 }
 
 export interface Tried {
+  /** This is the most severe failure that no earlier finding explains. */
   readonly failed: Failed | null;
+  /** Lists the causes and paths that must be allowed for every schedule to pass. */
+  readonly subjects: readonly string[];
   readonly orders: number;
   readonly ordersLeftOut: number;
+  readonly masked: readonly string[];
   readonly notes: readonly string[];
-  /** Whether a trial had both requests refused, or one that other trials had not. */
+  /** This is true if refusals suggest that the trials have used something up. */
   readonly wasRefused: boolean;
 }
 
-export interface Limits {
+export interface RaceOptions {
   readonly maxOrders: number;
-  /** Tries only the schedule at this position. */
+  /** If this is set, only the schedule at this position is tried. */
   readonly order: number | undefined;
+  /** Holds the entries of `races.allow`. */
+  readonly allow: readonly string[];
+  /** Holds the entries that would allow the findings so far. */
+  readonly reported: readonly string[];
 }
 
 /** The step writes nothing, so there is nothing to compare. */
 export class ChangesNothing extends NotTried {}
+/** The requests cannot affect each other. */
+export class Independent extends NotTried {}
 
-type Order = Trial['order'];
-
-/** How much longer than alone the second request may take before it counts as blocked. */
-const PATIENCE = { factor: 1.5, micros: 100_000 };
-const MAX_CONFIRMATIONS = 3;
-
-function ordersOf({ kind }: Race): { readonly whole: Order[]; readonly single: Order[] } {
-  if (kind === 'retry') return { whole: [[0]], single: [] };
-  if (kind === 'twice') return { whole: [[0, 0]], single: [[0]] };
-  return {
-    whole: [
-      [0, 1],
-      [1, 0],
-    ],
-    single: [[0], [1]],
-  };
-}
-
-class CrashesInTurn extends Error {
+class SequenceCrashes extends Error {
   readonly trial: Trial;
 
   constructor(trial: Trial) {
@@ -58,111 +53,212 @@ class CrashesInTurn extends Error {
   }
 }
 
-/** Returns null if the two requests share no data. Throws NotTried. */
-export function* tryRace(trials: Trials, race: Race, limits: Limits): Phase<Tried | null> {
-  try {
-    return yield* tryOrders(trials, race, limits);
-  } catch (thrown) {
-    if (!(thrown instanceof CrashesInTurn)) throw thrown;
-    const { trial } = thrown;
-    const schedule = { order: trial.order, overlap: null };
-    const failure: Failure = { cause: 'crash', differences: [], nearest: trial };
-    const failed = { order: 1, schedule, trial, failure };
-    return { failed, orders: 1, ordersLeftOut: 0, notes: [], wasRefused: false };
-  }
-}
+const MAX_CONFIRMATIONS = 3;
 
-function* tryOrders(trials: Trials, race: Race, limits: Limits): Phase<Tried | null> {
-  const sequences = new Sequences(race.kind === 'twice');
-  const { whole, single } = ordersOf(race);
-  function* inTurn(orders: readonly Order[]): Phase<void> {
-    for (const order of orders) {
-      const trial = yield* trials.run(race, { order, overlap: null });
-      if (trial.crash !== null && order.length === 2) throw new CrashesInTurn(trial);
-      assertSequence(race, trial);
-      sequences.add(trial);
+const hasRefusal = ({ replies }: Trial): boolean => replies.some(({ outcome }) => outcome !== 'ok');
+const hasSuccess = ({ replies }: Trial): boolean => replies.some(({ outcome }) => outcome === 'ok');
+
+export class RaceAttempt {
+  readonly #trials: Trials;
+  readonly #race: Race;
+  readonly #options: RaceOptions;
+  readonly #sequences: Trial[] = [];
+  readonly #concurrent: Omit<Failed, 'failure'>[] = [];
+  readonly #notes: string[] = [];
+  #ordersLeftOut = 0;
+
+  constructor(trials: Trials, race: Race, options: RaceOptions) {
+    this.#trials = trials;
+    this.#race = race;
+    this.#options = options;
+  }
+
+  /** Throws NotTried if the race cannot be tried with its present settings. */
+  *run(): Phase<Tried> {
+    try {
+      const firstRuns = yield* this.#learnSequences();
+      yield* this.#runConcurrently(firstRuns);
+      return this.#result(yield* this.#investigate(firstRuns));
+    } catch (thrown) {
+      if (!(thrown instanceof SequenceCrashes)) throw thrown;
+      this.#sequences.push(thrown.trial);
+      this.#concurrent.splice(0, Infinity, { order: 1, trial: thrown.trial });
+      return this.#result(this.#suspects()[0] ?? null);
     }
   }
-  yield* inTurn(whole.slice(0, 1));
-  const [first] = sequences.trials;
-  if (whole.length === 1 && first!.facts.size === 0) {
-    // The second request may have undone the first, as with a toggle.
-    if (first!.statements.some(isWrite)) yield* inTurn(single);
-    if (sequences.trials.every(({ facts }) => facts.size === 0))
-      throw new ChangesNothing('it changes nothing');
-  }
-  const isOfTwo = whole.length === 2;
-  if (isOfTwo && !mayConflict(sequences.trials[0]!, race.kind !== 'pair')) return null;
-  yield* inTurn(whole.slice(1));
-  // One that is refused only after the first may be half of a write skew.
-  const hasSecond = ({ order, replies }: Trial): boolean =>
-    replies[order.indexOf(1)]?.outcome === 'ok';
-  if (race.kind === 'pair' && !sequences.trials.some(hasSecond))
-    throw new NotTried('the second step needs the first');
-  yield* inTurn(whole);
 
-  const { schedules, ordersLeftOut } = schedulesOf(
-    race,
-    sequences.trials.slice(0, whole.length),
-    limits.maxOrders,
-  );
-  const all: Omit<Failed, 'failure'>[] = [];
-  const isRefused: boolean[] = [];
-  for (const [at, schedule] of schedules.entries()) {
-    if (limits.order !== undefined && limits.order !== at + 1) continue;
-    const trial = yield* trials.run(race, schedule);
-    isRefused.push(trial.replies.every(({ outcome }) => outcome !== 'ok'));
-    const isAsPlanned = trial.hasStruck || (schedule.holdAfter ?? schedule.cutAfter) === undefined;
-    if (isAsPlanned) all.push({ order: at + 1, schedule, trial });
+  *#runSequences(schedules: readonly Schedule[]): Phase<void> {
+    const race = this.#race;
+    for (const schedule of schedules) {
+      const trial = yield* this.#trials.run(race, schedule);
+      if (trial.crash !== null && schedule.order.length === 2) throw new SequenceCrashes(trial);
+      if (schedule.interference === undefined) {
+        if (!race.needsNewUsers && !repeatsFirstRun(trial, this.#sequences))
+          throw new NeedsChange('needsNewUsers');
+        assertUsable(race, trial);
+      }
+      this.#sequences.push(trial);
+    }
   }
-  if (all.length === 0 && race.kind === 'retry')
-    throw new NotTried('no commit was seen, after which its connection could break');
 
-  const judge = (trial: Trial): Failure | null =>
-    race.kind === 'retry' ? sequences.judgeRetry(trial) : sequences.judge(trial);
-  const failing = (): Failed[] =>
-    all
-      .flatMap((one) =>
-        [judge(one.trial)].flatMap((failure) => (failure ? { ...one, failure } : [])),
-      )
-      .sort(byGravity);
-  // Chance may have made two repetitions equal, and a request that is refused may leave no trace.
-  if (failing().length > 0) yield* inTurn([...single, ...single, ...whole]);
+  /** Returns one trial of each whole sequence. */
+  *#learnSequences(): Phase<readonly Trial[]> {
+    const [race, sequences] = [this.#race, this.#sequences];
+    const [forward, ...backward] = wholeSequences(race);
+    yield* this.#runSequences([forward!]);
+    const first = sequences[0]!;
+    if (!race.hasJob && first.statements.some(isOfJob)) throw new NeedsChange('hasJob');
+    if (backward.length === 0 && first.facts.size === 0) {
+      // The second request may have undone the first, as with a toggle.
+      if (first.statements.some(isWrite)) yield* this.#runSequences(singleRequests(race));
+      if (sequences.every(({ facts }) => facts.size === 0))
+        throw new ChangesNothing('it changes nothing');
+    }
+    if (backward.length > 0 && !mayConflict(first, race.kind !== 'pair'))
+      throw new Independent('they share no data');
 
-  const notes = notesOf(
-    sequences,
-    all.map(({ trial }) => trial),
-  );
-  const outcomes = new Set(
-    sequences.trials.map(
-      ({ order, replies }) => `${order} ${replies.map(({ outcome }) => outcome)}`,
-    ),
-  );
-  const wasRefused =
-    outcomes.size > new Set(sequences.trials.map(({ order }) => String(order))).size ||
-    isRefused.includes(true);
-  const result = { orders: all.length, ordersLeftOut, notes, wasRefused };
-  const suspects = failing();
-  for (const suspect of suspects.slice(0, MAX_CONFIRMATIONS)) {
-    const trial = yield* trials.run(race, suspect.schedule, true);
-    const failure = judge(trial);
-    if (failure !== null && isAlike(failure, suspect.failure))
-      return { ...result, failed: { ...suspect, trial, failure } };
+    yield* this.#runSequences(backward);
+    const firstRuns = sequences.slice(0, 1 + backward.length);
+    // A step that is refused only after the first one may be half of a write skew.
+    const secondActs = ({ schedule, replies, statements }: Trial): boolean => {
+      const at = schedule.order.indexOf(1);
+      const writes = statements.some((one) => one.request === at && isWrite(one));
+      return replies[at]!.outcome === 'ok' || (race.steps[1]!.error !== null && writes);
+    };
+    yield* this.#runSequences([forward!]);
+    if (race.kind === 'pair' && !firstRuns.some(secondActs))
+      throw new Independent('the second step needs the first');
+    return firstRuns;
   }
-  const paths = suspects.flatMap(({ failure }) =>
-    tellingOf(failure.differences).map(({ path }) => path),
-  );
-  if (suspects.length > 0)
-    notes.push(
-      `${[...new Set(paths)].join(', ') || 'the outcome'} differed once, and not when that order was repeated`,
+
+  *#runConcurrently(firstRuns: readonly Trial[]): Phase<void> {
+    const { maxOrders, order } = this.#options;
+    const { schedules, leftOut } = concurrentSchedules(this.#race, firstRuns, maxOrders);
+    this.#ordersLeftOut = leftOut;
+    for (const [at, schedule] of schedules.entries()) {
+      if (order !== undefined && order !== at + 1) continue;
+      const trial = yield* this.#trials.run(this.#race, schedule);
+      if (trial.isAsPlanned) this.#concurrent.push({ order: at + 1, trial });
+      // A cache in memory may have saved the statement, since it has seen this user before.
+      else if (this.#concurrent.length === 0 && !this.#race.needsNewUsers)
+        throw new NeedsChange('needsNewUsers');
+    }
+    if (this.#concurrent.length > 0) return;
+    throw new Independent(
+      this.#race.kind === 'retry'
+        ? 'no commit was seen, after which its connection could break'
+        : 'it has no two statements between which a request could come',
     );
-  return { ...result, failed: null };
+  }
+
+  #judge(trial: Trial, entries: readonly string[]): Failure | null {
+    const isAllowed = allowedBy([...this.#options.allow, ...entries], this.#race);
+    return (this.#race.kind === 'retry' ? judgeRetry : judge)(trial, this.#sequences, isAllowed);
+  }
+
+  /** Returns the failures that these entries do not allow, the most severe first. */
+  #suspects(entries = this.#options.reported): Failed[] {
+    // A schedule with a delay comes first, since it repeats exactly.
+    const rank = ({ failure, trial }: Failed): number =>
+      2 * severityRank(failure) + Number(trial.schedule.interference === undefined);
+    return this.#concurrent
+      .flatMap((one) => {
+        const failure = this.#judge(one.trial, entries);
+        return failure === null ? [] : { ...one, failure };
+      })
+      .sort((one, other) => rank(one) - rank(other));
+  }
+
+  /** Runs the further sequences that may explain a suspect, and confirms one that remains. */
+  *#investigate(firstRuns: readonly Trial[]): Phase<Failed | null> {
+    const race = this.#race;
+    const whole = wholeSequences(race);
+    const deferred = deferredJobs(race, firstRuns);
+    const singlesFor = (suspects: readonly Failed[]): Schedule[] =>
+      suspects.some(({ trial }) => hasRefusal(trial)) ? singleRequests(race) : [];
+    const isSuspect = (): boolean => this.#suspects([]).length > 0;
+
+    // The last repetition also shows whether a limit in memory has refused the later trials.
+    if (isSuspect() || this.#concurrent.some(({ trial }) => !hasSuccess(trial)))
+      yield* this.#runSequences(whole);
+    for (let round = 0; round < 2 && isSuspect(); round += 1)
+      yield* this.#runSequences([...singlesFor(this.#suspects([])), ...deferred]);
+
+    const repeated = new Set<number>();
+    while (repeated.size < MAX_CONFIRMATIONS) {
+      const suspect = this.#suspects().find(({ order }) => !repeated.has(order));
+      if (suspect === undefined) break;
+      repeated.add(suspect.order);
+      const { schedule } = suspect.trial;
+      const trial = yield* this.#trials.run(race, schedule, true);
+      // A slow sequence shows which values depend only on how long a request takes.
+      const slow = schedule.patience === undefined ? [] : [{ ...schedule, isConcurrent: false }];
+      const singles = singlesFor([{ ...suspect, trial }]);
+      if (findBreakdown(trial) === null)
+        yield* this.#runSequences([...whole, ...singles, ...deferred, ...slow]);
+      const failure = this.#judge(trial, this.#options.reported);
+      if (failure !== null && isAlike(failure, suspect.failure))
+        return { ...suspect, trial, failure: this.#judge(trial, [])! };
+    }
+
+    const unconfirmed = new Set(this.#suspects().flatMap(({ failure }) => subjectsIn(failure)));
+    if (unconfirmed.size > 0) {
+      this.#notes.push(
+        `${[...unconfirmed].join(', ')} differed once, and not when that order was repeated`,
+      );
+    }
+    return null;
+  }
+
+  /** Allowing one subject may uncover the next, so each trial is judged until it passes. */
+  #subjects(trials: readonly Trial[]): string[] {
+    const subjects: string[] = [];
+    const entries = (): string[] => subjects.map((one) => `${raceName(this.#race)}: ${one}`);
+    for (const trial of trials) {
+      for (let count = -1; count < subjects.length; ) {
+        count = subjects.length;
+        const failure = this.#judge(trial, entries());
+        const found = new Set(failure === null ? [] : subjectsIn(failure));
+        subjects.push(...[...found].filter((one) => !subjects.includes(one)));
+      }
+    }
+    return subjects;
+  }
+
+  #result(failed: Failed | null): Tried {
+    const sequences = this.#sequences;
+    const trials = this.#concurrent.map(({ trial }) => trial);
+    const plain = sequences.filter(({ schedule }) => schedule.interference === undefined);
+    const kinds = (key: (trial: Trial) => unknown): number => new Set(plain.map(key)).size;
+    const isUnsteady =
+      kinds(({ schedule, replies }) => `${schedule.order} ${replies.map((one) => one.outcome)}`) >
+      kinds(({ schedule }) => String(schedule.order));
+    const subjects = this.#subjects(failed === null ? trials : [failed.trial, ...trials]);
+    return {
+      failed,
+      subjects,
+      orders: trials.length,
+      ordersLeftOut: this.#ordersLeftOut,
+      masked: new Masks(sequences).paths(sequences),
+      notes: [...this.#notes, ...(subjects.length > 0 ? [] : this.#remarks(trials))],
+      wasRefused: isUnsteady || (hasSuccess(sequences[0]!) && !trials.every(hasSuccess)),
+    };
+  }
+
+  #remarks(trials: readonly Trial[]): string[] {
+    if (this.#race.kind === 'retry') {
+      const crash = trials.find((one) => one.crash !== null)?.crash;
+      return crash ? [`a retry met no service, since ${crash.split('\n')[0]}`] : [];
+    }
+    const deletesTwice = (trial: Trial): boolean =>
+      trial.replies[0]!.isDeletion && succeedsTwice(trial, this.#sequences);
+    return trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : [];
+  }
 }
 
-/** One with a held statement comes first, since it repeats exactly. */
-function byGravity(one: Failed, other: Failed): number {
-  const isLoose = ({ schedule }: Failed): number => Number(schedule.holdAfter === undefined);
-  return rankOf(one.failure) - rankOf(other.failure) || isLoose(one) - isLoose(other);
+function subjectsIn({ cause, differences }: Failure): string[] {
+  const paths = mainDifferences(differences).map(({ path }) => path);
+  return cause === 'state' ? paths : [cause, ...paths];
 }
 
 function isAlike(one: Failure, other: Failure): boolean {
@@ -170,67 +266,14 @@ function isAlike(one: Failure, other: Failure): boolean {
   return one.differences.some(({ path }) => other.differences.some((was) => was.path === path));
 }
 
-/** Throws NotTried unless the trial shows what the race's requests do in turn. */
-function assertSequence({ kind }: Race, { order, replies, crash }: Trial): void {
-  const [first] = replies;
+/** Throws NotTried unless the trial shows what the race's requests do sequentially. */
+function assertUsable({ kind, steps }: Race, { schedule: { order }, replies, crash }: Trial): void {
   if (crash !== null) throw new NotTried(`even in turn, ${crash.split('\n')[0]}`);
-  const lost = replies.find(({ outcome }) => outcome === 'unknown');
+  const lost = replies.find(({ outcome }) => outcome === 'unknown' || outcome === 'hung');
   if (lost !== undefined) throw new NotTried(`even in turn, it gets no answer: ${lost.reason}`);
 
-  const mayBeRefused = kind === 'pair' && order[0] === 1;
-  if (first!.outcome !== 'ok' && !mayBeRefused)
-    throw new NotTried(
-      `${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${first!.reason}`,
-    );
-}
-
-function schedulesOf(
-  { kind }: Race,
-  inTurn: readonly Trial[],
-  maxOrders: number,
-): { readonly schedules: readonly Schedule[]; readonly ordersLeftOut: number } {
-  if (kind === 'retry') {
-    const cuts = ['response' as const, ...commitsOf(inTurn[0]!)];
-    const schedules = cuts.map(
-      (cutAfter): Schedule => ({ order: [0, 0], overlap: null, cutAfter }),
-    );
-    return {
-      schedules: schedules.slice(0, maxOrders),
-      ordersLeftOut: Math.max(0, cuts.length - maxOrders),
-    };
-  }
-
-  const longest = Math.max(
-    ...inTurn.flatMap(({ replies }) => replies.map(({ duration }) => duration)),
-  );
-  const overlap = Math.ceil(PATIENCE.factor * longest) + PATIENCE.micros;
-  // Two users are alike, so it does not matter which of them waits.
-  const leading = kind === 'pair' ? inTurn : inTurn.slice(0, 1);
-  const share = Math.ceil(maxOrders / leading.length);
-  const holds = leading.map(holdsOf);
-  const held = leading.flatMap(({ order }, at) =>
-    holds[at]!.slice(0, share).map((holdAfter): Schedule => ({ order, overlap, holdAfter })),
-  );
-  return {
-    schedules: [...held, { order: inTurn[0]!.order, overlap: 0 }],
-    ordersLeftOut: holds.flat().length - held.length,
-  };
-}
-
-function notesOf(sequences: Sequences, atOnce: readonly Trial[]): string[] {
-  const errorIn = (trials: readonly Trial[]): string | undefined =>
-    trials.flatMap(({ replies }) => replies).find(({ status }) => (status ?? 0) >= 500)?.reason;
-  const hasSingles = sequences.trials.every(({ order }) => order.length === 1);
-  const error = hasSingles || errorIn(sequences.trials) !== undefined ? undefined : errorIn(atOnce);
-  const { blindSpots } = sequences;
-  const crash = hasSingles ? atOnce.find((one) => one.crash !== null)?.crash : undefined;
-  return [
-    ...(crash ? [`a retry met no service, since ${crash.split('\n')[0]}`] : []),
-    ...(error === undefined ? [] : [`a request fails with a server error only at once: ${error}`]),
-    ...(blindSpots.length === 0
-      ? []
-      : [
-          `${blindSpots.join(', ')} could not be compared, since the change is another one each time`,
-        ]),
-  ];
+  const { outcome, isServerError, reason } = replies[0]!;
+  const isRefusedByDesign = steps[0]!.error !== null && !isServerError;
+  if (outcome === 'ok' || isRefusedByDesign || (kind === 'pair' && order[0] === 1)) return;
+  throw new NotTried(`${order[0] === 1 ? 'for a second user, ' : ''}it is refused: ${reason}`);
 }

@@ -3,7 +3,7 @@
  * workload.
  */
 import {
-  type RaceFinding,
+  type PlayOptions,
   type RaceKind,
   type RacePlan,
   type RaceReport,
@@ -11,333 +11,284 @@ import {
 } from 'seedraft/sim';
 import { inconclusive, PASS, type Phase, type RunOutcome, UserMistake } from '#simulator';
 import type { RacesOptions } from '../../define.ts';
-import type { Host } from '../host.ts';
 import type { Machine } from '../machines.ts';
 import type { Startup } from '../startup.ts';
 import type { ProgramWorld } from '../world.ts';
-import { findingOf, nameOfRace, tellingOf } from './findings.ts';
-import { type Flow, Flows, keyOf, type Step } from './flows.ts';
-import { isWrite, shapeOf } from './orders.ts';
-import { ChangesNothing, type Failed, type Tried, tryRace } from './race.ts';
+import { Exemptions } from './exemptions.ts';
+import { Flows, stepKey } from './flows.ts';
+import { ChangesNothing, Independent, RaceAttempt, type Tried } from './race.ts';
+import { Report } from './report.ts';
 import { Services } from './services.ts';
-import { factsOf } from './state.ts';
+import { isWrite } from './statements.ts';
 import { type KnownStep, learnSteps } from './steps.ts';
+import { Supplies } from './supplies.ts';
 import { Traffic } from './traffic.ts';
-import { Entangled, NotTried, type Race, Trials } from './trials.ts';
-import { rankOf } from './verdict.ts';
+import { NeedsChange, NotTried, type Race, raceName } from './trial.ts';
+import { type Parts, Trials } from './trials.ts';
 
 export const RACE = 'RACE';
 
 const DEFAULT_ORDERS = 12;
-/** In µs. */
+const MAX_REFILLS = 2;
+/** The client's file may take this many µs to load. */
 const MAX_LOADING = 300_000_000;
-/** If something is used up within so many iterations, each trial gets the data of the setup. */
-const SOON = 20;
-/** Each trial for the last item repeats the steps that use up the others. */
-const MAX_STEPS_BEFORE_LAST = 400;
-
-interface Found extends Failed {
-  readonly race: Race;
-  readonly finding: RaceFinding;
-}
 
 export interface SearchOptions {
   readonly world: ProgramWorld;
   readonly machines: readonly Machine[];
   readonly startups: readonly Startup[];
   readonly options: RacesOptions;
-  readonly onProgress: ((text: string) => void) | undefined;
+  readonly onProgress: PlayOptions['onProgress'];
 }
 
 export class RaceSearch {
   readonly flows: Flows;
-  /** How many have been tried. */
-  orders = 0;
   readonly #given: SearchOptions;
-  readonly #clients: readonly Host[];
-  readonly #traffic: Traffic;
-  readonly #services: Services;
+  readonly #parts: Parts;
   readonly #trials: Trials;
+  readonly #exemptions: Exemptions;
+  readonly #report = new Report();
   #steps: readonly KnownStep[] = [];
-  /** The steps that write nothing, and those that fail once something is used up. */
+  /** These sets hold the keys of the steps that only read, set off a job, or share data. */
   readonly #reads = new Set<string>();
-  readonly #exhausted = new Set<string>();
-  readonly #found: Found[] = [];
-  readonly #tried: Record<RaceKind, number> = { twice: 0, pair: 0, users: 0, last: 0, retry: 0 };
-  readonly #notTried: RaceReport['notTried'][number][] = [];
-  readonly #notes = new Set<string>();
-  #ordersLeftOut = 0;
+  readonly #withJob = new Set<string>();
+  readonly #shared = new Set<string>();
 
   constructor(given: SearchOptions) {
-    const { world, machines, startups } = given;
-    const clients = world.members.slice(machines.length);
-    const traffic = new Traffic(world, clients);
+    const { world, machines, startups, options } = given;
+    const traffic = new Traffic(world, machines);
     this.#given = given;
-    this.#clients = clients;
-    this.#traffic = traffic;
     this.flows = new Flows(world, traffic);
-    this.#services = new Services(world, machines, startups, traffic);
-    const isIgnored = (path: string): boolean => this.#isIgnored(path);
-    this.#trials = new Trials({
+    this.#exemptions = new Exemptions(options);
+    this.#parts = {
       world,
-      clients,
+      clients: world.members.slice(machines.length),
       flows: this.flows,
       traffic,
-      services: this.#services,
-      isIgnored,
-    });
+      services: new Services(world, machines, startups, traffic),
+      isIgnored: this.#exemptions.isIgnored,
+    };
+    this.#trials = new Trials(this.#parts);
   }
 
-  #isIgnored(path: string): boolean {
-    const { ignore = [] } = this.#given.options;
-    return ignore.some(
-      (name) => path.startsWith(name) && /^($|\.|\[)/.test(path.slice(name.length)),
-    );
+  /** Counts the concurrent schedules that were tried. */
+  get orders(): number {
+    return this.#report.orders;
   }
 
-  /** Releases what a run that ends early holds of the real process. */
+  /** Removes the async hook of a trial, which a run that ends early would leave in the process. */
   stop(): void {
-    this.#traffic.end();
+    this.#parts.traffic.end();
   }
 
   *run(wanted: 'all' | RacePlan): Phase<RunOutcome> {
-    const { world, machines, onProgress } = this.#given;
+    const { world, onProgress } = this.#given;
+    const report = this.#report;
+    yield* this.#awaitClients();
+    onProgress?.('learning the steps of the client');
+    yield* this.#parts.traffic.polls.learn();
+    this.#steps = yield* learnSteps(this.#trials);
+    this.#assertKnownNames();
+
+    const supplies = new Supplies(this.#trials, this.#parts, this.#steps);
+    const plans = this.#plans(wanted);
+    if (wanted !== 'all' && !wanted.afterOthers) {
+      // The races that would have shown these properties of the step do not run.
+      const { step } = this.#steps[wanted.step - 1]!;
+      if (wanted.kind === 'last') supplies.exhausted.add(step.name);
+      if (wanted.kind === 'job') this.#withJob.add(stepKey(step));
+    }
+    for (const [at, plan] of plans.entries()) {
+      const { name } = this.#steps[plan.step - 1]!.step;
+      onProgress?.(`race ${at + 1} of ${plans.length}: "${name}", ${plan.kind}`);
+      for (const race of this.#races(plan)) if (yield* this.#try(race, plan, supplies)) break;
+    }
+
+    if (wanted !== 'all') report.keepOnly(wanted);
+    else if (world.plan.raceStep === undefined) {
+      const names = this.#steps.flatMap(({ step, next }) => [step.name, `${step.name} + ${next?.name}`]);
+      for (const note of this.#exemptions.unusedEntries(names)) report.notes.add(note);
+    }
+    const { findings, notTried } = this.report();
+    if (findings.length > 0)
+      throw new Violation(RACE, findings.map(({ headline }) => headline).join('\n'));
+    if (report.orders > 0) return PASS;
+    const reasons = notTried.map(({ name, reason }) => `"${name}": ${reason}`);
+    return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}`);
+  }
+
+  *#awaitClients(): Phase<void> {
+    const { world, machines } = this.#given;
+    const { clients } = this.#parts;
     if (!machines.some(({ server }) => server !== undefined)) {
       throw new UserMistake(
         'races compares what changes in databases, and programs has none. Add one: db: postgres(), or cache: redis()',
       );
     }
-    if (this.#clients.length === 0)
+    if (clients.length === 0)
       throw new UserMistake("races needs a client, whose steps it sends: client: './client.js'");
-    const haveLoaded = (): boolean => this.#clients.every((host) => this.flows.has(host));
+    const haveLoaded = (): boolean => clients.every((host) => this.flows.has(host));
     if (!(yield { until: world.now + MAX_LOADING, isMet: haveLoaded })) {
       throw new UserMistake(
         `the client's file has not loaded after ${MAX_LOADING / 1e6} s. Let its top level end, and send requests in its default export`,
       );
     }
-    onProgress?.('learning the steps of the client');
-    this.#steps = yield* learnSteps(this.#trials, (choices) => this.#measured(choices));
-    this.#assertKnownNames();
-
-    const plans = this.#plans(wanted);
-    for (const [at, plan] of plans.entries()) {
-      const { name } = this.#steps[plan.step - 1]!.step;
-      const found = this.#found.length === 0 ? '' : `; ${this.#findings().length} found`;
-      onProgress?.(`race ${at + 1} of ${plans.length}: "${name}", ${plan.kind}${found}`);
-      // Only the wanted race is reported.
-      if (wanted !== 'all' && at === plans.length - 1) this.#found.length = 0;
-      yield* this.#try(plan);
-    }
-
-    const findings = this.#findings();
-    if (findings.length > 0)
-      throw new Violation(RACE, findings.map(({ headline }) => headline).join('\n'));
-    if (this.orders > 0) return PASS;
-    const reasons = this.#notTried.map(({ name, reason }) => `"${name}": ${reason}`);
-    return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}`);
   }
 
-  *#measured(choices: number | null): Phase<{ flow: Flow; rows: string }> {
-    yield* this.#services.begin();
-    const flow = yield* this.#trials.iterate(choices);
-    const { changes } = yield* this.#services.end();
-    const facts = [...factsOf(changes, () => false)].sort();
-    const counts = facts.map(([key, { aspect, values }]) =>
-      aspect === 'rows' ? `${key} ${values[0]}` : aspect === 'amount' ? key : '',
-    );
-    return { flow, rows: counts.filter(Boolean).join() };
-  }
-
-  /** A misspelled step would not be retried, and the search would pass. */
+  /** A misspelled step would not be tried, and the search would pass. */
   #assertKnownNames(): void {
     const names = [...new Set(this.#steps.map(({ step }) => step.name))];
-    const { retry = [], allow = [] } = this.#given.options;
-    const unknown = retry.find((name) => !names.includes(name));
-    if (unknown !== undefined) {
+    const assertKnown = (option: string, name: string | undefined): void => {
+      if (name === undefined || names.includes(name)) return;
       throw new UserMistake(
-        `races.retry names "${unknown}", which is no step of the client. Use one of: ${names.join(', ')}`,
+        `${option} names "${name}", which is no step of the client. Use one of: ${names.join(', ')}`,
       );
-    }
-    const known = [
-      ...names,
-      ...this.#steps.map(({ step, next }) => `${step.name} + ${next?.name}`),
-    ];
-    for (const name of allow.filter((one) => !known.includes(one)))
-      this.#notes.add(`races.allow names "${name}", which is no step of the client`);
+    };
+    for (const name of this.#given.options.retry ?? []) assertKnown('races.retry', name);
+    assertKnown('--step', this.#given.world.plan.raceStep);
+  }
+
+  #isSelected(name: string | undefined): boolean {
+    return name !== undefined && (this.#given.world.plan.raceStep ?? name) === name;
   }
 
   #plans(wanted: 'all' | RacePlan): RacePlan[] {
     const { retry = [] } = this.#given.options;
     const of = (kind: RaceKind, isWanted: (known: KnownStep) => boolean = () => true): RacePlan[] =>
-      this.#steps.flatMap((known, at) => (isWanted(known) ? { kind, step: at + 1 } : []));
-    const succeeds = ({ error }: KnownStep): boolean => error === null;
-    // What `twice` learns about a step saves trials of the others.
+      this.#steps.flatMap((known, at) => {
+        const partner = kind === 'pair' || kind === 'job' ? known.next : null;
+        const isSelected = this.#isSelected(known.step.name) || this.#isSelected(partner?.name);
+        return isSelected && isWanted(known) ? { kind, step: at + 1 } : [];
+      });
+    // What `twice` learns about a step saves trials of the other kinds.
     const all = [
       ...of('twice'),
       ...of('retry', ({ step }) => retry.includes(step.name)),
-      ...of('users', succeeds),
-      ...of('pair', (known) => succeeds(known) && known.next !== null),
-      ...of('last', succeeds),
+      ...of('users'),
+      ...of('pair', ({ next }) => next !== null),
+      ...of('job'),
+      ...of('last', ({ step }) => step.error === null),
     ];
     if (wanted === 'all') return all;
     const at = all.findIndex(({ kind, step }) => kind === wanted.kind && step === wanted.step);
     if (at < 0)
       throw new UserMistake(`the client has no race "${wanted.kind}" at its step ${wanted.step}`);
-    if (wanted.kind === 'last') this.#exhausted.add(this.#steps[wanted.step - 1]!.step.name);
     return [...(wanted.afterOthers ? all.slice(0, at) : []), wanted];
   }
 
-  *#try(plan: RacePlan): Phase<void> {
-    const { kind } = plan;
-    const { step, next, choices, error } = this.#steps[plan.step - 1]!;
+  /** A job races with the next step, and with its own step. Any other plan has one race. */
+  #races({ kind, step: position }: RacePlan): Race[] {
+    const { step, next, choices } = this.#steps[position - 1]!;
+    if (kind !== 'retry' && this.#reads.has(stepKey(step))) return [];
     const steps = kind === 'pair' ? [step, next!] : [step];
-    const name = nameOfRace({ steps });
-    if (kind === 'last' && !this.#exhausted.has(name)) return;
-    if (kind !== 'retry' && this.#reads.has(keyOf(step))) return;
-    const isNextIdle = kind === 'pair' && this.#reads.has(keyOf(next!));
-    if (isNextIdle && !(yield* this.#writesIfFirst({ kind, steps, choices }))) return;
+    const hasJob = steps.some((one) => this.#withJob.has(stepKey(one)));
+    const race = { kind, steps, choices, hasJob };
+    if (kind !== 'job') return [race];
+
+    // The client cannot go on from one step more than once, so each trial needs a new user.
+    const withNext = next ? [{ ...race, steps: [step, next], needsNewUsers: true, hasJob: true }] : [];
+    // A step that is not selected, or is allowed, has not shown whether it has a job.
+    if (!this.#isSelected(step.name) || this.#exemptions.allow.includes(step.name)) return withNext;
+    return hasJob ? [...withNext, race] : [];
+  }
+
+  /** Returns true if the race has a new finding. */
+  *#try(race: Race, plan: RacePlan, supplies: Supplies): Phase<boolean> {
+    const { world, onProgress } = this.#given;
+    const { kind, steps } = race;
+    const step = steps[0]!;
+    if (kind !== 'retry' && this.#exemptions.allow.includes(raceName(race))) {
+      if (kind === 'twice' || kind === 'pair') this.#report.skip(race, 'races.allow names it', false);
+      return false;
+    }
+    const isNextIdle = kind === 'pair' && this.#reads.has(stepKey(steps[1]!));
+    if (isNextIdle && !(yield* this.#writesIfFirst(race))) return false;
 
     try {
-      if (kind !== 'retry' && this.#given.options.allow?.includes(name)) {
-        if (kind === 'twice' || kind === 'pair') throw new NotTried('races.allow names it');
-        return;
-      }
-      if (error !== null) throw new NotTried(`it is refused in every iteration: ${error}`);
-      const race: Race = { kind, steps, choices };
-      const earlierUsers = kind === 'last' ? yield* this.#usersBeforeLast(race) : undefined;
-      if (earlierUsers === 0) return;
-      const tried = yield* this.#tryInEachWay(
-        { ...race, ...(earlierUsers && { earlierUsers }) },
-        plan,
-      );
-      if (tried === null) throw new NotTried('they share no data');
-      this.#note(race, plan, tried);
+      const ready = kind === 'last' ? yield* this.#forLastItem(race, supplies) : race;
+      if (ready === null) return false;
+      const tried = yield* this.#tryInEachWay(ready, plan, supplies);
+      if (kind === 'users') this.#shared.add(stepKey(step));
+      const { events, hash } = world.choices;
+      const finding = this.#report.add(race, plan, tried, { events, hash, simulatedMicros: world.now });
+      if (finding !== null) onProgress?.(finding);
+      return finding !== null;
     } catch (thrown) {
       if (!(thrown instanceof NotTried)) throw thrown;
-      if (thrown instanceof ChangesNothing) this.#reads.add(keyOf(step));
-      this.#notTried.push({ kind, name, reason: thrown.message });
+      const isRead = thrown instanceof ChangesNothing;
+      if (kind === 'job' && (isRead || thrown instanceof Independent)) return false;
+      const isRefused = kind === 'twice' && step.error !== null;
+      if (isRead || isRefused) this.#reads.add(stepKey(step));
+      const reason = isRefused ? `it is refused in every iteration: ${step.error}` : thrown.message;
+      this.#report.skip(race, reason, isRefused || !isRead);
+      return false;
     }
+  }
+
+  /** Returns null if the step has no last item, or if the race of two users was already for it. */
+  *#forLastItem(race: Race, supplies: Supplies): Phase<Race | null> {
+    const step = race.steps[0]!;
+    const isExhausted = (): boolean => supplies.exhausted.has(step.name);
+    if (!isExhausted() && !this.#shared.has(stepKey(step))) return null;
+    if (!isExhausted()) yield* supplies.probe(race);
+    if (!isExhausted())
+      throw new NotTried(`nothing ran out within ${this.#parts.services.iterations} users`);
+    const earlierUsers = yield* supplies.usersBeforeLast(race);
+    return earlierUsers === 0 ? null : { ...race, earlierUsers };
   }
 
   /** The second step of a pair may change nothing only because it comes late, as a cancellation. */
   *#writesIfFirst(race: Race): Phase<boolean> {
-    if (this.#given.options.allow?.includes(nameOfRace(race))) return false;
     try {
-      const { statements } = yield* this.#trials.run(race, { order: [1, 0], overlap: null });
-      return statements.some((one) => one.request === 0 && isWrite(one));
+      const { statements } = yield* this.#trials.run(
+        { ...race, needsNewUsers: true },
+        { order: [1], isConcurrent: false },
+      );
+      return statements.some(isWrite);
     } catch (thrown) {
-      this.#traffic.end();
       if (thrown instanceof NotTried) return false;
       throw thrown;
     }
   }
 
-  /** Varies what may have kept the race from being made. Throws NotTried. */
-  *#tryInEachWay(given: Race, { order }: RacePlan): Phase<Tried | null> {
-    const limits = { maxOrders: this.#given.options.orders ?? DEFAULT_ORDERS, order };
+  /** Changes the settings of a race until it can be tried. Throws NotTried if none helps. */
+  *#tryInEachWay(given: Race, { order }: RacePlan, supplies: Supplies): Phase<Tried> {
+    const options = {
+      maxOrders: this.#given.options.orders ?? DEFAULT_ORDERS,
+      order,
+      allow: this.#exemptions.allow,
+      reported: this.#report.findings.flatMap(({ allowEntries }) => allowEntries),
+    };
     let race = given;
-    for (let hasRestarted = false; ; ) {
+    let refills = 0;
+    const refill = function* (): Phase<boolean> {
+      if (race.kind === 'last' || refills === MAX_REFILLS) return false;
+      if (!(yield* supplies.refill(race, refills > 0))) return false;
+      refills += 1;
+      return true;
+    };
+    for (;;) {
       try {
-        const tried = yield* tryRace(this.#trials, race, limits);
-        // What ran out during its trials has made them pass, or differ.
-        if (hasRestarted || !tried?.wasRefused || !(yield* this.#restartIfUsedUp(race)))
-          return tried;
-        hasRestarted = true;
+        // Each attempt has a race object of its own, and so begins with a new user.
+        const tried = yield* new RaceAttempt(this.#trials, { ...race }, options).run();
+        if (race.hasJob && race.kind === 'twice') this.#withJob.add(stepKey(race.steps[0]!));
+        // If something ran out during the trials, they may have passed or differed because of that.
+        if (!tried.wasRefused || !(yield* refill())) return tried;
       } catch (thrown) {
-        this.#traffic.end();
-        if (!(thrown instanceof NotTried) || thrown instanceof ChangesNothing) throw thrown;
-        if (thrown instanceof Entangled && !race.startsLate) race = { ...race, startsLate: true };
-        else if (!hasRestarted && (yield* this.#restartIfUsedUp(race))) hasRestarted = true;
-        else if (race.kind === 'users' && !race.isApart) race = { ...race, isApart: true };
+        const isFinal = thrown instanceof ChangesNothing || thrown instanceof Independent;
+        if (!(thrown instanceof NotTried) || isFinal) throw thrown;
+        if (thrown instanceof NeedsChange && !race[thrown.setting])
+          race = { ...race, [thrown.setting]: true };
+        else if (this.#trials.wasRestored) race = { ...race, needsNewUsers: true };
+        else if (yield* refill()) race = { ...race, needsNewUsers: given.needsNewUsers === true };
+        else if (race.kind === 'users' && !race.isApart) race = { ...given, isApart: true };
         else throw thrown;
       }
     }
   }
 
-  /** Finds out with a plain iteration whether a step that has worked fails now. */
-  *#restartIfUsedUp({ choices, steps }: Race): Phase<boolean> {
-    const [trials, services] = [this.#trials, this.#services];
-    if (trials.restartsEachTime) return false;
-    const { performed } = yield* trials.iterate(choices);
-    const hasWorked = (one: Step): boolean =>
-      this.#steps.some(({ step, error }) => error === null && keyOf(step) === keyOf(one));
-    const last = performed.findIndex((one) => keyOf(one) === keyOf(steps.at(-1)!));
-    const failed = performed
-      .slice(0, last < 0 ? undefined : last + 1)
-      .find((one) => one.error !== null && hasWorked(one));
-    if (failed === undefined) return false;
-
-    this.#exhausted.add(failed.name);
-    trials.restartsEachTime = services.iterations <= SOON;
-    if (!trials.restartsEachTime) yield* services.restart();
-    return true;
-  }
-
-  /** Counts the iterations after which only one more succeeds. Throws NotTried. */
-  *#usersBeforeLast({ choices, steps: [step] }: Race): Phase<number> {
-    yield* this.#services.restart();
-    for (let users = 0, calls = 0; calls <= MAX_STEPS_BEFORE_LAST; users += 1) {
-      const { performed } = yield* this.#trials.iterate(choices);
-      calls += Math.max(1, performed.length);
-      const isRefused = performed.some((one) => keyOf(one) === keyOf(step!) && one.error !== null);
-      if (isRefused) return Math.max(0, users - 1);
-    }
-    throw new NotTried('it takes too long to get to the last item. Let the setup create fewer');
-  }
-
-  #note(race: Race, plan: RacePlan, { failed, orders, ordersLeftOut, notes }: Tried): void {
-    this.#tried[race.kind] += 1;
-    this.orders += orders;
-    this.#ordersLeftOut += ordersLeftOut;
-    for (const note of notes) this.#notes.add(`"${nameOfRace(race)}": ${note}`);
-    if (failed === null) return;
-    const { order, schedule, trial, failure } = failed;
-    const finding = findingOf(race, { ...plan, order }, schedule, trial, failure);
-    this.#found.push({ ...failed, race, finding });
-  }
-
-  /** The gravest first. One that another explains is only named there. */
-  #findings(): RaceFinding[] {
-    const kept: { readonly found: Found; readonly alsoIn: Set<string> }[] = [];
-    for (const found of this.#found.toSorted(
-      (one, other) => rankOf(one.failure) - rankOf(other.failure),
-    )) {
-      const same = kept.find((one) => isSameBug(one.found, found));
-      if (same === undefined) kept.push({ found, alsoIn: new Set() });
-      else if (same.found.finding.name !== found.finding.name) same.alsoIn.add(found.finding.name);
-    }
-    return kept.map(({ found, alsoIn }) => ({ ...found.finding, alsoIn: [...alsoIn] }));
-  }
-
   report(): RaceReport {
-    return {
-      findings: this.#findings(),
-      steps: this.#steps.map(({ step }) => step.name),
-      tried: this.#tried,
-      orders: this.orders,
-      ordersLeftOut: this.#ordersLeftOut,
-      notTried: this.#notTried,
-      notes: [...this.#notes],
-    };
+    const steps = this.#steps.map(({ step }) => step);
+    return this.#report.summary(steps.filter(({ name }) => this.#isSelected(name)));
   }
-}
-
-/**
- * The same data differs, and the races share a step, or the statements that the first one sends.
- */
-function isSameBug(graver: Found, other: Found): boolean {
-  if ((graver.race.kind === 'retry') !== (other.race.kind === 'retry')) return false;
-  const pathsOf = ({ failure }: Found): string[] =>
-    tellingOf(failure.differences).map(({ path }) => path);
-  const [paths, own] = [pathsOf(graver), pathsOf(other)];
-  if (!own.every((path) => paths.includes(path))) return false;
-  // Without a difference in the data, only the cause can tell.
-  if (own.length === 0 && graver.failure.cause !== other.failure.cause) return false;
-
-  const shapesOf = ({ trial }: Found): string =>
-    String(trial.statements.filter(({ request }) => request === 0).map(shapeOf));
-  const sharesStep = other.race.steps.some(({ name }) =>
-    graver.race.steps.some((one) => one.name === name),
-  );
-  return sharesStep || shapesOf(graver) === shapesOf(other);
 }

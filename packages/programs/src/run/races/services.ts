@@ -1,4 +1,4 @@
-/** The services and databases between two trials: quiet, read, and started anew. */
+/** Reads, restores and restarts the services and their databases between two trials. */
 import { EventKind, Violation } from 'seedraft/sim';
 import { type Phase, UserMistake } from '#simulator';
 import type { ChangeReader, Reading, RowChange } from '../../servers/changes/changes.ts';
@@ -11,14 +11,13 @@ import type { Startup } from '../startup.ts';
 import type { ProgramWorld } from '../world.ts';
 import type { Traffic } from './traffic.ts';
 
-/** Background work is over when nothing has been written for so long. Many poll each second. */
-const QUIET = 1_100_000;
-const MAX_SETTLING = 3_000_000;
+/** These times are in µs. */
+const DOWNTIME = 1_100_000;
 const MAX_READING = 60_000_000;
 const MAX_START = 300_000_000;
 
 export class Services {
-  /** The iterations of the client since the services last began with the data of their setup. */
+  /** Counts the iterations of the client since the databases had the data of their setup. */
   iterations = 0;
   readonly #world: ProgramWorld;
   readonly #machines: readonly Machine[];
@@ -42,7 +41,6 @@ export class Services {
 
   /** From now on changes count, and a service that dies ends only the trial. */
   *begin(): Phase<void> {
-    yield* this.#settle();
     this.#readers ??= this.#openReaders();
     for (const reader of this.#readers) yield* this.#read(reader.begin());
 
@@ -60,7 +58,8 @@ export class Services {
   }
 
   *end(): Phase<{ readonly changes: readonly RowChange[]; readonly crash: string | null }> {
-    yield* this.#settle();
+    yield* this.#traffic.settle();
+    this.#traffic.end();
     this.#world.tolerates = null;
     const changes: (readonly RowChange[])[] = [];
     for (const reader of this.#readers!) changes.push(yield* this.#read(reader.end()));
@@ -74,6 +73,12 @@ export class Services {
     };
   }
 
+  /** Reverts what the last trial has changed. Returns false if that is not possible. */
+  *undo(): Phase<boolean> {
+    for (const reader of this.#readers!) if (!(yield* this.#read(reader.undo()))) return false;
+    return true;
+  }
+
   /** Starts all services anew, on databases as their setup has left them. */
   *restart(): Phase<void> {
     const world = this.#world;
@@ -81,7 +86,7 @@ export class Services {
     world.defer(0, EventKind.Later, 0, () => {
       world.reportFault(
         'restart',
-        'the services start anew, since the client has used something up',
+        'the services start anew, on the data of their setup',
       );
       for (const host of hosts) {
         world.crash(host, 'kept');
@@ -89,7 +94,7 @@ export class Services {
       }
     });
     // The clients learn that their connections are closed.
-    yield { until: world.now + QUIET, isMet: null };
+    yield { until: world.now + DOWNTIME, isMet: null };
     this.#readers = null;
     this.iterations = 0;
     yield* this.#boot(hosts);
@@ -108,15 +113,6 @@ export class Services {
       ALIVE,
       `${host.name} does not start again: ${failure ?? 'it is not ready'}`,
     );
-  }
-
-  *#settle(): Phase<void> {
-    const world = this.#world;
-    const limit = world.now + MAX_SETTLING;
-    for (let until = world.now + QUIET; world.now < Math.min(until, limit); ) {
-      yield { until: Math.min(until, limit), isMet: null };
-      until = this.#traffic.lastWrite + QUIET;
-    }
   }
 
   #openReaders(): ChangeReader[] {

@@ -1,31 +1,43 @@
 /** Learns the steps of the user's client from a few of its iterations. */
 import { type Phase, UserMistake } from '#simulator';
-import { type Flow, keyOf, type Performed, type Step } from './flows.ts';
+import { type Flow, stepKey, type Performed } from './flows.ts';
+import type { Step } from './trial.ts';
 import type { Trials } from './trials.ts';
 
 export interface KnownStep {
   readonly step: Step;
-  /** The one after it, in the iteration in which it first succeeded. */
+  /** This step followed in the iteration in which `step` first succeeded. */
   readonly next: Step | null;
   readonly choices: number | null;
-  /** Why it has never succeeded, or null. */
-  readonly error: string | null;
 }
 
-/** For a client whose iterations are all alike, and for one whose are not. */
+/** A few iterations are enough if they are all alike. */
 const FEW_ITERATIONS = 3;
 const MANY_ITERATIONS = 24;
-/** Further calls with one name are a loop. */
-const MAX_OCCURRENCE = 3;
+const FIRST_ROUNDS = 3;
+const MAX_LATER_ROUNDS = 6;
+
+/**
+ * Of a loop, the search tries the first rounds, the last two, and each round after which the
+ * service behaves differently, since that round has taken the last place.
+ */
+function isWorthTrying(step: Performed, performed: readonly Performed[]): boolean {
+  if (step.occurrence <= FIRST_ROUNDS) return true;
+  const rounds = performed.filter(({ name }) => name === step.name).slice(FIRST_ROUNDS);
+  const before = (differ: (one: Performed, next: Performed) => boolean): Performed[] =>
+    rounds.slice(0, -1).filter((one, at) => differ(one, rounds[at + 1]!));
+  const chosen = new Set([
+    ...rounds.slice(-2),
+    ...before((one, next) => one.error === null && next.error !== null),
+    ...before((one, next) => one.course !== next.course),
+  ]);
+  return [...chosen].slice(0, MAX_LATER_ROUNDS).includes(step);
+}
 
 const courseOf = ({ performed }: Flow): string =>
-  performed.map((one) => `${keyOf(one)} ${one.error === null}`).join();
+  performed.map((one) => `${stepKey(one)} ${one.error === null}`).join();
 
-/** `measured` runs an iteration, and says what it has done to the number of rows. */
-export function* learnSteps(
-  trials: Trials,
-  measured: (choices: number | null) => Phase<{ flow: Flow; rows: string }>,
-): Phase<KnownStep[]> {
+export function* learnSteps(trials: Trials): Phase<KnownStep[]> {
   const first = yield* trials.iterate(null);
   if (first.end!.error !== undefined) throw thrownBy(first);
   if (first.performed.length === 0) {
@@ -37,21 +49,21 @@ export function* learnSteps(
   // With the same choices a client may also draw the same ids, and then does nothing new.
   let repeatsChoices = first.usesRandom;
   if (repeatsChoices) {
-    const [one, other] = [yield* measured(0), yield* measured(0)];
+    const [one, other] = [yield* trials.measure(0), yield* trials.measure(0)];
     repeatsChoices = courseOf(one.flow) === courseOf(other.flow) && one.rows === other.rows;
   }
 
   const known = new Map<string, KnownStep>();
   const learn = ({ performed }: Flow, choices: number | null): void => {
     performed.forEach((one: Performed, at) => {
-      if (one.occurrence > MAX_OCCURRENCE || known.get(keyOf(one))?.error === null) return;
+      if (known.get(stepKey(one))?.step.error === null || !isWorthTrying(one, performed)) return;
       const next = performed[at + 1] ?? null;
-      known.set(keyOf(one), { step: one, next, choices, error: one.error });
+      known.set(stepKey(one), { step: one, next, choices });
     });
   };
   if (!repeatsChoices) learn(first, null);
 
-  const names = ({ performed }: Flow): string => performed.map(keyOf).join();
+  const names = ({ performed }: Flow): string => performed.map(stepKey).join();
   let isUniform = !first.usesRandom;
   for (let count = 1; count < (isUniform ? FEW_ITERATIONS : MANY_ITERATIONS); count += 1) {
     const choices = repeatsChoices ? count : null;

@@ -1,198 +1,56 @@
-/**
- * Watches the two requests of a trial, and orders them. It only delays bytes on their way, as a
- * network may, so every order that it makes can also happen in production.
- */
+/** Decodes the connections of all programs from their start, also between trials. */
+import type { Phase } from '#simulator';
 import type { TcpActivity } from '../../kernel/activity.ts';
 import { type Connection, otherEnd } from '../../kernel/tcp.ts';
-import type { Session, Statement } from '../../servers/sessions/session.ts';
+import type { Answer, Session } from '../../servers/sessions/session.ts';
 import type { Host } from '../host.ts';
+import type { Machine } from '../machines.ts';
 import { sessionFor } from '../recording/payloads.ts';
-import { statusIn } from '../seen.ts';
 import type { ProgramWorld } from '../world.ts';
-import { type Origin, Origins } from './origins.ts';
+import { Call } from './calls.ts';
+import { Exchange } from './exchange.ts';
+import { Polls } from './polls.ts';
+import type { Interference } from './trial.ts';
 
-export interface Executed extends Origin {
-  readonly statement: Statement;
-  /** Null until the server has answered. */
-  answer: { readonly text: string; readonly isError: boolean; readonly event: number } | null;
-  /** Whether the other request has ended its wait. */
-  hasWaited: boolean;
-}
+/** A service that never rests is given this many periods of quiet to finish its work. */
+const MAX_QUIET_PERIODS = 3;
 
-/** What happens to the first request. A number counts its statements, from 1. */
-export interface Interference {
-  /** The answer to this statement is held back. */
-  readonly holdAfter?: number;
-  /** Its connection breaks in place of the answer to this statement, or of that to the client. */
-  readonly cutAfter?: number | 'response';
-}
-
-export class Exchange {
-  readonly origins: Origins;
-  /** In the order of sending. */
-  readonly statements: Executed[] = [];
-  /** The last status of HTTP for each request. */
-  readonly statuses: [number | null, number | null] = [null, null];
-  /** Whether the interference has struck. */
-  hasStruck = false;
-  /** True if the requests share a connection in a way that keeps them from being sent in turn. */
-  isEntangled = false;
-  readonly #world: ProgramWorld;
-  readonly #clients: readonly Host[];
-  readonly #interference: Interference;
-  /** By the id of a connection's dialing end: for whom it was last written to. */
-  readonly #senders = new Map<number, Origin | null>();
-  readonly #unanswered = new Map<Statement, { executed: Executed; connection: number }>();
-  /** By request: the connections on which its bytes wait. */
-  readonly #held = [new Map<Connection, Host>(), new Map<Connection, Host>()] as const;
-  /** By request: the connection of its last statement. */
-  readonly #lastUsed: (number | null)[] = [null, null];
-  #isSecondWithheld = true;
-  #answered = 0;
-
-  constructor(
-    world: ProgramWorld,
-    clients: readonly Host[],
-    interference: Interference,
-    wantsLines: boolean,
-  ) {
-    this.#world = world;
-    this.#clients = clients;
-    this.#interference = interference;
-    this.origins = new Origins(() => world.choices.events, wantsLines);
-  }
-
-  /** Lets the bytes of a request go on. */
-  release(request: Origin['request']): void {
-    if (request === 1) this.#isSecondWithheld = false;
-    for (const [connection, host] of this.#held[request]) {
-      host.systemTimers.setImmediate(() => connection.release());
-      host.arm();
-    }
-    this.#held[request].clear();
-  }
-
-  onRead({ id }: Connection): void {
-    const origin = this.#senders.get(id - (id % 2)) ?? null;
-    // The lines of one program say nothing in the next.
-    this.origins.onInput(id % 2 === 0 ? origin : origin && { ...origin, lines: [] });
-  }
-
-  onRequest(host: Host, connection: Connection, statements: readonly Statement[]): void {
-    const origin = this.origins.current();
-    this.#senders.set(connection.id, origin);
-    if (origin === null) return;
-    const other = this.#sharerOf(origin, connection, statements);
-    for (const [at, statement] of statements.entries()) {
-      const sender = other !== null && at >= statements.length / 2 ? other : origin;
-      const executed = { ...sender, statement, answer: null, hasWaited: false };
-      this.#lastUsed[sender.request] = connection.id;
-      this.statements.push(executed);
-      this.#unanswered.set(statement, { executed, connection: connection.id });
-    }
-
-    if (!this.#isSecondWithheld || !this.#clients.includes(host)) return;
-    if (origin.request === 1) this.#hold(1, host, connection);
-    else if (this.#held[1].has(connection)) {
-      this.isEntangled = true;
-      this.release(1);
-    }
-  }
-
-  /**
-   * A client such as node-redis writes all commands of one turn together, for whoever came first.
-   * If they are the same commands twice and the other request was due, the second half is its own.
-   */
-  #sharerOf({ request }: Origin, { id }: Connection, sent: readonly Statement[]): Origin | null {
-    const other = request === 0 ? 1 : 0;
-    const isWaiting = this.statements.some((one) => one.request === other && one.answer === null);
-    if (isWaiting || this.#lastUsed[other] !== id || this.statuses[other] !== null) return null;
-    const commands = sent.map(({ text }) => text.split(' ')[0]);
-    const half = Math.floor(commands.length / 2);
-    const isDouble = String(commands.slice(0, half)) === String(commands.slice(half));
-    return isDouble ? { request: other, lines: [] } : null;
-  }
-
-  onResponse(host: Host, connection: Connection, status: number | null): void {
-    const request = this.#senders.get(otherEnd(connection.id))?.request;
-    if (request === undefined || !this.#clients.some(({ id }) => id === connection.peer)) return;
-    const isLost = request === 0 && this.#interference.cutAfter === 'response' && !this.hasStruck;
-    if (isLost && this.#hasCommitted) this.#cut(host, connection);
-    else this.statuses[request] = status ?? this.statuses[request];
-  }
-
-  get #hasCommitted(): boolean {
-    return this.statements.some(({ statement, answer }) => statement.commits && answer !== null);
-  }
-
-  onAnswer(host: Host, connection: Connection, answer: ReturnType<Session['reply']>[number]): void {
-    const executed = answer.statement && this.#unanswered.get(answer.statement)?.executed;
-    if (!executed) return;
-    this.#unanswered.delete(executed.statement);
-    executed.answer = { ...answer, event: this.#world.choices.events - 1 };
-    if (executed.request === 1) return;
-
-    this.#answered += 1;
-    if (this.#answered === this.#interference.cutAfter) this.#cut(host, connection);
-    if (this.#answered !== this.#interference.holdAfter) return;
-    this.hasStruck = true;
-    this.#hold(0, host, connection);
-  }
-
-  onWoken({ id }: Connection, by: number): void {
-    const waker = this.#senders.get(otherEnd(by))?.request;
-    for (const { executed, connection } of this.#unanswered.values()) {
-      const isWoken = connection === otherEnd(id) && waker === 1 - executed.request;
-      executed.hasWaited ||= isWoken && !/^commit\b/i.test(executed.statement.text);
-    }
-  }
-
-  #hold(request: Origin['request'], host: Host, connection: Connection): void {
-    connection.hold();
-    this.#held[request].set(connection, host);
-  }
-
-  #cut(server: Host, connection: Connection): void {
-    this.hasStruck = true;
-    connection.hold();
-    const client = this.#world.member(connection.peer);
-    const cut = { isOver: true };
-    server.tcp.cutOff(connection.id, cut, true);
-    if (client.tcp.isWorking(otherEnd(connection.id)))
-      client.tcp.cutOff(otherEnd(connection.id), cut, true);
-    client.arm();
-  }
-}
-
-/** Decodes the connections to databases from their start, also between trials. */
 export class Traffic {
-  /** When a database last answered a statement that commits. */
-  lastWrite = 0;
+  readonly polls: Polls;
+  /** Counts the answered statements and calls, apart from idle polls. */
+  statements = 0;
+  #lastActivity = 0;
   #exchange: Exchange | null = null;
   readonly #world: ProgramWorld;
   readonly #clients: readonly Host[];
+  /** These two maps use the id of a connection's dialing end. */
   readonly #sessions = new Map<number, Session | null>();
-  readonly #statuses = new Map<number, number>();
+  readonly #calls = new Map<number, Call>();
+  readonly #lastCalls = new Map<Host, Call>();
+  /** A call to one of these hosts is judged by what it causes in a database, and is no fact. */
+  readonly #inner: Set<Host>;
 
-  constructor(world: ProgramWorld, clients: readonly Host[]) {
+  constructor(world: ProgramWorld, machines: readonly Machine[]) {
     this.#world = world;
-    this.#clients = clients;
+    this.polls = new Polls(world);
+    this.#clients = world.members.slice(machines.length);
+    this.#inner = new Set(world.members.filter((_, at) => !machines[at]?.service));
     world.tcpObservers.push((host, connection, did) => this.#onTcp(host, connection, did));
   }
 
-  /** The last status of HTTP that a host was sent since the previous call, or 0. */
-  takeStatus({ id }: Host): number {
-    const status = this.#statuses.get(id) ?? 0;
-    this.#statuses.delete(id);
-    return status;
+  /** Returns the last request that a client has sent since the previous call of this method. */
+  takeCall(client: Host): Call | undefined {
+    const call = this.#lastCalls.get(client);
+    this.#lastCalls.delete(client);
+    return call;
   }
 
-  /** Whether the running code belongs to one of the two requests of a trial. */
+  /** Tells whether the running code belongs to one of the two requests of a trial. */
   get isWithinRequest(): boolean {
     return Boolean(this.#exchange?.origins.current());
   }
 
-  begin(interference: Interference, wantsLines: boolean): Exchange {
+  begin(interference: Interference | undefined, wantsLines: boolean): Exchange {
     this.#exchange = new Exchange(this.#world, this.#clients, interference, wantsLines);
     return this.#exchange;
   }
@@ -202,29 +60,76 @@ export class Traffic {
     this.#exchange = null;
   }
 
+  /** Waits until background work has ended, or until the condition is met. */
+  *settle(isMet: (() => boolean) | null = null): Phase<void> {
+    const world = this.#world;
+    const { quiet } = this.polls;
+    const limit = world.now + MAX_QUIET_PERIODS * quiet;
+    for (let until = world.now + quiet; world.now < Math.min(until, limit); ) {
+      if (yield { until: Math.min(until, limit), isMet }) return;
+      until = this.#lastActivity + quiet;
+    }
+  }
+
   #onTcp(host: Host, connection: Connection, activity: TcpActivity): void {
-    const exchange = this.#exchange;
-    if (activity.type === 'read') exchange?.onRead(connection);
-    if (activity.type === 'woken') exchange?.onWoken(connection, activity.by);
-    if (activity.type !== 'wrote') return;
+    if (activity.type === 'read') this.#exchange?.onRead(connection);
+    if (activity.type === 'woken') this.#exchange?.onWoken(connection, activity.by);
+    if (activity.type === 'closed') this.#calls.delete(connection.id);
+    const peer = this.#world.members[connection.peer - 1];
+    if (activity.type !== 'wrote' || peer === undefined) return;
+    if (connection.id % 2 === 1) this.#onReply(host, peer, connection, activity.bytes);
+    else if (peer.server === null) this.#onCall(host, peer, connection, activity.bytes);
+    else if (host.server === null) this.#onStatements(host, connection, activity.bytes);
+  }
 
-    const { id, peer } = connection;
-    const { bytes } = activity;
-    if (id % 2 === 0) {
-      const isToDatabase = host.server === null && this.#world.members[peer - 1]?.server;
-      if (isToDatabase && !this.#sessions.has(id))
-        this.#sessions.set(id, sessionFor(Buffer.from(bytes)));
-      const statements = this.#sessions.get(id)?.request(bytes) ?? [];
-      exchange?.onRequest(host, connection, statements);
-      return;
-    }
+  #onStatements(host: Host, connection: Connection, bytes: Uint8Array): void {
+    const { id } = connection;
+    this.#inner.add(host);
+    if (!this.#sessions.has(id)) this.#sessions.set(id, sessionFor(Buffer.from(bytes)));
+    const statements = this.#sessions.get(id)?.request(bytes) ?? [];
+    for (const statement of statements) this.polls.onSent(statement);
+    this.#exchange?.onRequest(host, connection, statements);
+  }
 
-    for (const answer of this.#sessions.get(otherEnd(id))?.reply(bytes) ?? []) {
-      if (answer.statement?.commits) this.lastWrite = this.#world.now;
-      exchange?.onAnswer(host, connection, answer);
+  #onCall(host: Host, peer: Host, connection: Connection, bytes: Uint8Array): void {
+    const call = Call.begin(bytes, peer.name.replace(/-\d+$/, ''));
+    if (call !== null) this.#calls.set(connection.id, call);
+    this.#calls.get(connection.id)?.request.add(bytes);
+    const isOfClient = this.#clients.includes(host);
+    if (call !== null && isOfClient) {
+      this.#lastCalls.set(host, call);
+      this.#exchange?.onClientCall(call);
     }
-    const status = statusIn(bytes);
-    if (status !== null) this.#statuses.set(peer, status);
-    exchange?.onResponse(host, connection, status);
+    const isOutside = call !== null && this.#isOutside(host, peer);
+    this.#exchange?.onRequest(host, connection, isOutside ? [call] : []);
+  }
+
+  #isOutside(caller: Host, callee: Host): boolean {
+    // Of all hosts, only the user's services have a startup.
+    return caller.options.startup !== undefined && !this.#inner.has(callee);
+  }
+
+  #onReply(host: Host, peer: Host, connection: Connection, bytes: Uint8Array): void {
+    const id = otherEnd(connection.id);
+    for (const answer of this.#sessions.get(id)?.reply(bytes) ?? [])
+      this.#onAnswer(host, connection, answer);
+    if (this.#clients.includes(peer) && this.#exchange?.cutsResponse(host, connection)) return;
+
+    const call = this.#calls.get(id);
+    if (call === undefined) return;
+    const wasOpen = call.status === null;
+    call.response.add(bytes);
+    if (!wasOpen || call.status === null || !this.#isOutside(peer, host)) return;
+    const answer = { statement: call, text: String(call.status), isError: call.status >= 400 };
+    this.#onAnswer(host, connection, answer);
+  }
+
+  #onAnswer(host: Host, connection: Connection, answer: Answer): void {
+    const isIdle = this.polls.isIdle(answer);
+    if (!isIdle) {
+      this.statements += 1;
+      this.#lastActivity = this.#world.now;
+    }
+    this.#exchange?.onAnswer(host, connection, answer, isIdle);
   }
 }

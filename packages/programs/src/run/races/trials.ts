@@ -1,46 +1,21 @@
-/** One trial: a new user gets to a step, and then its two requests are sent in a given order. */
-import type { RaceKind } from 'seedraft/sim';
+/**
+ * Runs trials. A user gets to the step of a race once, and the rows and keys are restored before
+ * each further trial, so that all trials share their values and cost only two requests.
+ */
 import type { Phase } from '#simulator';
 import type { Host } from '../host.ts';
 import type { ProgramWorld } from '../world.ts';
-import { type Flow, type Flows, type HeldStep, inProgram, reasonOf, type Step } from './flows.ts';
+import { callsAsRows } from './calls.ts';
+import { toFacts } from './facts.ts';
+import type { Flow, Flows, HeldStep } from './flows.ts';
+import { errorText } from './replies.ts';
+import { GAP, Sending } from './sending.ts';
 import type { Services } from './services.ts';
-import { factsOf } from './state.ts';
-import type { Exchange, Interference, Traffic } from './traffic.ts';
-import type { Reply, Trial } from './verdict.ts';
-
-export interface Race {
-  readonly kind: RaceKind;
-  /** One step, or for a pair two. */
-  readonly steps: readonly Step[];
-  /** See Iteration. */
-  readonly choices: number | null;
-  /** The two users have different iterations, since with the same one they are one user. */
-  readonly isApart?: boolean;
-  /** The iterations that use up all items but the last. */
-  readonly earlierUsers?: number;
-  /** The second request cannot be made before the first is over. */
-  readonly startsLate?: boolean;
-}
-
-export interface Schedule extends Interference {
-  readonly order: Trial['order'];
-  /**
-   * In µs: how long the second request may run while the first is held. Null sends them in turn.
-   */
-  readonly overlap: number | null;
-}
-
-/** A race cannot be made. The message says why. */
-export class NotTried extends Error {}
-export class Entangled extends NotTried {}
+import type { Traffic } from './traffic.ts';
+import { NeedsChange, NotTried, type Race, type Schedule, type Step, type Trial } from './trial.ts';
 
 /** A client may reach a step in only some of its iterations. */
 const MAX_ITERATIONS = 12;
-/** In µs. */
-const GAP = 20_000;
-const MAX_REQUEST = 180_000_000;
-const GAVE_UP = /time[d ]*out|abort|fetch failed|terminated|socket hang up|ECONN|EPIPE/i;
 
 export interface Parts {
   readonly world: ProgramWorld;
@@ -52,10 +27,14 @@ export interface Parts {
 }
 
 export class Trials {
-  /** The client uses something up so soon that each trial needs the data of the setup. */
+  /** The client uses something up so soon that each new user needs the data of the setup. */
   restartsEachTime = false;
   readonly #parts: Parts;
   #iterations = 0;
+  /** This is the user of the last trial, as long as nothing else has run since. */
+  #user: { readonly race: Race; readonly held: readonly HeldStep[] } | null = null;
+  /** This is true if the last trial began on restored data. */
+  wasRestored = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -65,36 +44,86 @@ export class Trials {
   *iterate(choices: number | null, wanted: readonly Step[] = []): Phase<Flow> {
     const { flows, clients, services } = this.#parts;
     services.iterations += 1;
+    this.#user = null;
     return yield* flows.run(clients[0]!, { number: ++this.#iterations, choices }, wanted);
   }
 
-  /** `hasStruck` tells whether the first request got as far as the schedule's interference. */
-  *run(race: Race, schedule: Schedule, wantsLines = false): Phase<Trial & { hasStruck: boolean }> {
-    const { services, traffic, isIgnored } = this.#parts;
+  /** Runs an iteration, and sums up which rows it has added and which numbers it has changed. */
+  *measure(choices: number | null): Phase<{ flow: Flow; rows: string }> {
+    const { services, traffic } = this.#parts;
+    yield* traffic.settle();
+    yield* services.begin();
+    const flow = yield* this.iterate(choices);
+    const { changes } = yield* services.end();
+    const facts = [...toFacts(changes, { from: 0, to: 0 }, () => false)].sort();
+    const counts = facts.map(([key, { aspect, values }]) =>
+      aspect === 'rows' ? `${key} ${values[0]}` : aspect === 'amount' ? key : '',
+    );
+    return { flow, rows: counts.filter(Boolean).join() };
+  }
+
+  /**
+   * A trial that confirms a finding has a new user, so that no finding rests on restored data. It
+   * also records source lines.
+   */
+  *run(race: Race, schedule: Schedule, confirms = false): Phase<Trial> {
+    const { world, clients, services, traffic, isIgnored } = this.#parts;
+    const held = yield* this.#prepare(race, confirms);
+    yield* services.begin();
+    // A replica needs a moment to receive the restored rows.
+    yield { until: world.now + GAP, isMet: null };
+
+    const clock = (): number => clients[0]!.wallMicros() / 1000;
+    const from = clock();
+    const exchange = traffic.begin(schedule.interference, confirms);
+    let replies: Trial['replies'];
+    try {
+      replies = yield* new Sending(this.#parts, exchange, race, schedule).run(held);
+    } catch (thrown) {
+      if (thrown instanceof NotTried) yield* services.end();
+      throw thrown;
+    }
+    const { changes: stored, crash } = yield* services.end();
+    const period = { from, to: clock() };
+    // A request that hangs may keep its locks and connections for ever.
+    const hangs = replies.some(({ outcome }) => outcome === 'hung');
+    if (hangs) yield* services.restart();
+    if ((hangs || crash !== null) && !race.needsNewUsers) throw new NeedsChange('needsNewUsers');
+
+    const changes = [...stored, ...callsAsRows([...exchange.calls])];
+    return {
+      schedule,
+      start: race.needsNewUsers ? 0 : this.#iterations,
+      period,
+      replies,
+      changes,
+      facts: toFacts(changes, period, isIgnored),
+      statements: exchange.statements,
+      isAsPlanned: schedule.interference === undefined || exchange.hasStruck,
+      crash,
+    };
+  }
+
+  *#prepare(race: Race, wantsNewUser: boolean): Phase<readonly HeldStep[]> {
+    const { services, traffic } = this.#parts;
+    this.wasRestored = this.#user?.race === race && !race.needsNewUsers && !wantsNewUser;
+    if (this.wasRestored) {
+      if (yield* services.undo()) return this.#user!.held;
+      throw new NeedsChange('needsNewUsers');
+    }
+
     if (this.restartsEachTime || race.earlierUsers !== undefined) yield* services.restart();
     for (let user = 0; user < (race.earlierUsers ?? 0); user += 1)
       yield* this.iterate(race.choices);
     const held = yield* this.#arrive(race);
-
-    yield* services.begin();
-    const exchange = traffic.begin(schedule, wantsLines);
-    const steps = schedule.order.map((at) => held[at] ?? held[0]!);
-    const { replies, isInTurn } = yield* this.#send(
-      exchange,
-      steps,
-      schedule,
-      race.startsLate === true,
-    );
-    traffic.end();
-    const { changes, crash } = yield* services.end();
-    if (!isInTurn) throw new Entangled('its two requests cannot be sent in turn');
-
-    const { statements, hasStruck } = exchange;
-    const facts = factsOf(changes, isIgnored);
-    return { order: schedule.order, replies, changes, facts, statements, crash, hasStruck };
+    yield* traffic.settle();
+    this.#user = { race, held };
+    return held;
   }
 
-  *#arrive({ kind, steps, choices, isApart }: Race): Phase<readonly HeldStep[]> {
+  *#arrive({ kind, steps: all, choices, isApart }: Race): Phase<readonly HeldStep[]> {
+    // Beside a job, the client gets to its second step during the trial.
+    const steps = kind === 'job' ? all.slice(0, 1) : all;
     let flow = yield* this.iterate(choices, steps);
     const tookAnotherWay = ({ hasArrived, held, end, performed }: Flow): boolean =>
       !hasArrived &&
@@ -112,90 +141,6 @@ export class Trials {
     if (!other.hasArrived) throw new NotTried(whyNotArrived(other, 'a second user'));
     return [flow.held[0]!, other.held[0]!];
   }
-
-  /**
-   * Both actions begin together, and the bytes of the second wait. So it is the same request in
-   * turn as at once, whatever token or cookie the answer to the first brings.
-   */
-  *#send(
-    exchange: Exchange,
-    steps: readonly HeldStep[],
-    { overlap, holdAfter }: Schedule,
-    startsLate: boolean,
-  ): Phase<{ readonly replies: readonly Reply[]; readonly isInTurn: boolean }> {
-    const { world } = this.#parts;
-    const replies: (Reply | undefined)[] = steps.map(() => undefined);
-    const sentAt = [world.now, world.now];
-    const start = (request: 0 | 1): void => {
-      const onEnd = (failure: { readonly error: unknown } | null): void => {
-        replies[request] = replyOf(
-          failure,
-          exchange.statuses[request],
-          world.now - sentAt[request]!,
-        );
-      };
-      const { perform, action } = steps[request]!;
-      void exchange.origins.within(request, () =>
-        perform(async () => {
-          try {
-            const output = await action();
-            onEnd(null);
-            return output;
-          } catch (error) {
-            onEnd({ error });
-            throw error;
-          }
-        }),
-      );
-    };
-    const wait = function* (isMet: () => boolean): Phase<void> {
-      if (yield { until: world.now + MAX_REQUEST, isMet }) return;
-      throw new NotTried(`it has not ended after ${MAX_REQUEST / 1e6} s`);
-    };
-
-    const [first, second] = steps;
-    const isOneClient = second?.host === first!.host;
-    inProgram(first!.host, () => {
-      start(0);
-      if (isOneClient && !startsLate) start(1);
-    });
-    if (second === undefined) {
-      yield* wait(() => replies[0] !== undefined);
-      return { replies: replies as Reply[], isInTurn: true };
-    }
-
-    if (overlap === null || holdAfter !== undefined)
-      yield* wait(
-        () => replies[0] !== undefined || (holdAfter !== undefined && exchange.hasStruck),
-      );
-    if (overlap === null) yield { until: world.now + GAP, isMet: null };
-    const wasEarly =
-      exchange.isEntangled ||
-      replies[1] !== undefined ||
-      exchange.statements.some(({ request, answer }) => request === 1 && answer !== null);
-
-    sentAt[1] = world.now;
-    exchange.release(1);
-    if (!isOneClient || startsLate) inProgram(second.host, () => start(1));
-    yield { until: world.now + (overlap ?? 0), isMet: () => replies[1] !== undefined };
-    exchange.release(0);
-    yield* wait(() => replies.every((reply) => reply !== undefined));
-    return { replies: replies as Reply[], isInTurn: overlap !== null || !wasEarly };
-  }
-}
-
-function replyOf(
-  failure: { readonly error: unknown } | null,
-  status: number | null,
-  duration: number,
-): Reply {
-  if (failure === null) {
-    const isRefused = (status ?? 0) >= 400;
-    return { outcome: isRefused ? 'refused' : 'ok', status, reason: `HTTP ${status}`, duration };
-  }
-  const reason = reasonOf(failure.error) || `HTTP ${status}`;
-  const hasGivenUp = (status ?? 0) < 400 && GAVE_UP.test(reason);
-  return { outcome: hasGivenUp ? 'unknown' : 'refused', status, reason, duration };
 }
 
 function whyNotArrived({ held, performed, end }: Flow, who: string): string {
@@ -203,5 +148,5 @@ function whyNotArrived({ held, performed, end }: Flow, who: string): string {
   const refused = performed.find(({ error }) => error !== null);
   if (refused !== undefined)
     return `for ${who}, "${refused.name}" fails before it: ${refused.error}`;
-  return `${who} does not get to it${end?.error === undefined ? '' : `: ${reasonOf(end.error)}`}`;
+  return `${who} does not get to it${end?.error === undefined ? '' : `: ${errorText(end.error)}`}`;
 }

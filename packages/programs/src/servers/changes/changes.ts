@@ -1,15 +1,17 @@
-/** What has changed in a real server between two moments. */
+/** Describes what has changed in a real server between two moments. */
 import type { Wait } from '#simulator';
 
 export type Row = Readonly<Record<string, unknown>>;
 
 export interface RowChange {
-  /** For Redis, the pattern of the key. */
+  /** For Redis, this is the pattern of the key. */
   readonly table: string;
   readonly before: Row | null;
   readonly after: Row | null;
-  /** By column, the table whose ids it holds: that of a foreign key, or the row's own. */
+  /** Maps each column that holds ids to their table, which may be the row's own. */
   readonly ids: Readonly<Record<string, string>>;
+  /** This is true for a key of Redis that has a time to live. */
+  readonly expires?: boolean;
 }
 
 /** Yields the condition for which it waits. */
@@ -19,6 +21,8 @@ export interface ChangeReader {
   /** Marks the moment from which changes count. */
   begin(): Reading<void>;
   end(): Reading<readonly RowChange[]>;
+  /** Reverts the changes that `end` has just returned. Returns false if that is not possible. */
+  undo(): Reading<boolean>;
 }
 
 /** Replaces the parts of a key that differ for each user, such as ids, with `*`. */

@@ -17,7 +17,12 @@ const IS_TABLE = `relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384
   AND c.oid::regclass::text <> c.oid::text`;
 const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;
   SELECT pg_snapshot_xmin(pg_current_snapshot())::text::xid`;
-const TABLE_IDS = `SELECT string_agg(oid::text, ',' ORDER BY oid) FROM pg_class c WHERE ${IS_TABLE}`;
+/** The result changes when a table is created, dropped, truncated or given a column. */
+const LAYOUT = `SELECT string_agg(concat_ws(' ', oid::regclass, relfilenode, relnatts), ',' ORDER BY oid)
+  FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND oid >= 16384`;
+/** In the role of a replica, a session fires no triggers and checks no foreign keys. */
+const UNDO_SETTINGS = `SET LOCAL session_replication_role = replica;
+  SET LOCAL synchronous_commit = off; SET LOCAL lock_timeout = '100ms'`;
 const nameOf = (oid: string): string =>
   `coalesce(pg_partition_root(${oid}), ${oid})::regclass::text`;
 const TABLES = `SELECT json_build_object(
@@ -25,6 +30,8 @@ const TABLES = `SELECT json_build_object(
   'name', ${nameOf('c.oid')},
   'key', (SELECT json_agg(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid
     AND attnum = ANY (indkey) WHERE indrelid = c.oid AND indisprimary),
+  'columns', (SELECT string_agg(quote_ident(attname), ',' ORDER BY attnum) FROM pg_attribute
+    WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''),
   'serials', (SELECT json_agg(attname) FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid
     AND adnum = attnum WHERE attrelid = c.oid
     AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%')),
@@ -37,8 +44,17 @@ interface Table {
   readonly source: string;
   readonly name: string;
   readonly key: readonly string[] | null;
+  /** Lists the columns that an INSERT can set, as SQL. */
+  readonly columns: string | null;
   readonly serials: readonly string[] | null;
   readonly references: Readonly<Record<string, string>> | null;
+}
+
+interface StoredRow {
+  readonly ctid: string;
+  /** This SQL literal keeps each value exactly, which JSON does not. */
+  readonly literal: string;
+  readonly row: Row;
 }
 
 function framed(type: string, body: Buffer): Buffer {
@@ -73,14 +89,16 @@ class Session {
     const values: string[] = [];
     const hasMessage = (): boolean =>
       replies.length > (replies.peek(5)?.readUInt32BE(1) ?? Infinity);
+    let error: string | undefined;
     for (;;) {
       if (!hasMessage()) yield () => hasMessage() || console.isClosed;
-      if (!hasMessage()) throw unreadable('it has closed the connection');
+      if (!hasMessage()) throw unreadable(error ?? 'it has closed the connection');
       const message = replies.take(1 + replies.peek(5)!.readUInt32BE(1))!;
       const type = String.fromCharCode(message[0]!);
+      if (type === 'Z' && error !== undefined) throw unreadable(error);
       if (type === 'Z') return values;
       if (type === 'D') values.push(message.toString('utf8', 11));
-      if (type === 'E') throw unreadable(/\0M([^\0]*)/.exec(String(message))![1]!);
+      if (type === 'E') error = /\0M([^\0]*)/.exec(String(message))![1]!;
     }
   }
 }
@@ -88,29 +106,29 @@ class Session {
 const unreadable = (why: string): UserMistake =>
   new UserMistake(`the tables of PostgreSQL cannot be read: ${why}`);
 
-/** A prepared statement, since planning it for a hundred tables takes longer than running it. */
+/** Uses a prepared statement, since planning for a hundred tables takes longer than reading. */
 class TouchedRows {
   readonly session: Session;
-  #ids: string | undefined;
+  layout: string | undefined;
   #tables: readonly Table[] = [];
 
   constructor(session: Session) {
     this.session = session;
   }
 
-  /** The rows that were written since a transaction, or have ever been locked or deleted. */
-  *since(transaction: string): Reading<Map<string, { table: Table; rows: string[] }>> {
-    const [ids] = yield* this.session.query(TABLE_IDS);
-    if (ids !== this.#ids) yield* this.#prepare();
-    this.#ids = ids;
+  /** Returns the rows that were written since a transaction, or were ever locked or deleted. */
+  *since(transaction: string): Reading<Map<string, { table: Table; rows: StoredRow[] }>> {
+    const [layout] = yield* this.session.query(LAYOUT);
+    if (layout !== this.layout) yield* this.#prepare();
+    this.layout = layout;
 
     const found = new Map(
-      this.#tables.map((table) => [table.source, { table, rows: [] as string[] }]),
+      this.#tables.map((table) => [table.source, { table, rows: [] as StoredRow[] }]),
     );
     if (found.size === 0) return found;
     for (const line of yield* this.session.query(`EXECUTE touched('${transaction}')`)) {
-      const start = line.indexOf('{');
-      found.get(this.#tables[Number(line.slice(0, start))]!.source)!.rows.push(line.slice(start));
+      const [at, ctid, literal, row] = JSON.parse(line) as [number, string, string, Row];
+      found.get(this.#tables[at]!.source)!.rows.push({ ctid, literal, row });
     }
     return found;
   }
@@ -120,7 +138,8 @@ class TouchedRows {
     if (this.#tables.length === 0) return;
     const parts = this.#tables.map(
       ({ source }, at) =>
-        `SELECT '${at}' || to_json(r.*) FROM ONLY ${source} r WHERE xmax <> '0' OR age(xmin) <= age($1)`,
+        `SELECT json_build_array(${at}, ctid, quote_literal(ROW(r.*)::text), to_json(r.*))
+          FROM ONLY ${source} r WHERE xmax <> '0' OR age(xmin) <= age($1)`,
     );
     yield* this.session.query(`DEALLOCATE ALL; SET plan_cache_mode = force_generic_plan;
       PREPARE touched(xid) AS ${parts.join(' UNION ALL ')}`);
@@ -130,8 +149,10 @@ class TouchedRows {
 interface Database {
   readonly earlier: TouchedRows;
   readonly now: TouchedRows;
-  /** The oldest transaction that the earlier snapshot may not see. Empty without a snapshot. */
+  /** This is the oldest transaction that the snapshot may not see, or empty without a snapshot. */
   transaction: string;
+  /** These statements revert the latest changes. */
+  undo: string[];
 }
 
 export class PostgresChanges implements ChangeReader {
@@ -148,7 +169,7 @@ export class PostgresChanges implements ChangeReader {
     for (const name of yield* this.#server.query(DATABASES)) {
       const connect = (): TouchedRows => new TouchedRows(new Session(this.#open(), name));
       if (!this.#databases.has(name))
-        this.#databases.set(name, { earlier: connect(), now: connect(), transaction: '' });
+        this.#databases.set(name, { earlier: connect(), now: connect(), transaction: '', undo: [] });
       const database = this.#databases.get(name)!;
       const sql = database.transaction === '' ? BEGIN : `COMMIT; ${BEGIN}`;
       database.transaction = (yield* database.earlier.session.query(sql))[0]!;
@@ -162,26 +183,57 @@ export class PostgresChanges implements ChangeReader {
       const before = yield* earlier.since(transaction);
       yield* earlier.session.query('COMMIT');
       database.transaction = '';
+      database.undo = [];
       for (const [source, { table, rows }] of yield* now.since(transaction)) {
-        for (const change of changesOf(table, before.get(source)?.rows ?? [], rows))
-          changes.push(change);
+        const old = before.get(source)?.rows ?? [];
+        const [removed, added] = [without(old, rows), without(rows, old)];
+        for (const change of pairRows(table, removed, added)) changes.push(change);
+        database.undo.push(...undoStatements(table, removed, added));
       }
     }
     return changes;
   }
+
+  *undo(): Reading<boolean> {
+    const databases = [...this.#databases.values()];
+    if (databases.some(({ earlier, now }) => earlier.layout !== now.layout)) return false;
+    try {
+      for (const { now, undo } of databases)
+        if (undo.length > 0) yield* now.session.query([UNDO_SETTINGS, ...undo].join(';'));
+      return true;
+    } catch (error) {
+      // For example, a transaction of the service may still lock one of the rows.
+      if (error instanceof UserMistake) return false;
+      throw error;
+    }
+  }
 }
 
-function without(rows: readonly string[], others: readonly string[]): Row[] {
+type Rows = readonly StoredRow[];
+
+function without(rows: Rows, others: Rows): Rows {
   const counts = new Map<string, number>();
-  for (const row of others) counts.set(row, (counts.get(row) ?? 0) + 1);
-  const rest = rows.filter((row) => counts.set(row, (counts.get(row) ?? 0) - 1).get(row)! < 0);
-  return rest.map((row) => JSON.parse(row) as Row);
+  for (const { literal } of others) counts.set(literal, (counts.get(literal) ?? 0) + 1);
+  return rows.filter(
+    ({ literal }) => counts.set(literal, (counts.get(literal) ?? 0) - 1).get(literal)! < 0,
+  );
+}
+
+function undoStatements({ source, columns }: Table, removed: Rows, added: Rows): string[] {
+  const places = added.map(({ ctid }) => `'${ctid}'`).join();
+  const rows = removed.map(({ literal }) => `${literal}::${source}`).join();
+  return [
+    places && `DELETE FROM ONLY ${source} WHERE ctid IN (${places})`,
+    rows &&
+      `INSERT INTO ${source} (${columns}) OVERRIDING SYSTEM VALUE
+        SELECT ${columns} FROM unnest(ARRAY[${rows}])`,
+  ].filter(Boolean);
 }
 
 /** Without a primary key, rows are paired by likeness, which costs the square of their number. */
 const MAX_PAIRED = 100;
 
-function changesOf(table: Table, earlier: readonly string[], now: readonly string[]): RowChange[] {
+function pairRows(table: Table, removed: Rows, added: Rows): RowChange[] {
   const { key, serials, references } = table;
   const name = table.name.replaceAll('"', '');
   const own = [...(key?.length === 1 ? key : []), ...(serials ?? [])].map((one) => [one, name]);
@@ -193,8 +245,8 @@ function changesOf(table: Table, earlier: readonly string[], now: readonly strin
 
   const keyOf = (row: Row, at: number): string =>
     JSON.stringify(key?.map((column) => row[column]) ?? at);
-  const gone = new Map(without(earlier, now).map((row, at) => [keyOf(row, at), row]));
-  const changes = without(now, earlier).map((after): RowChange => {
+  const gone = new Map(removed.map(({ row }, at) => [keyOf(row, at), row]));
+  const changes = added.map(({ row: after }): RowChange => {
     const id = key === null ? mostAlike(gone, after) : keyOf(after, 0);
     const before = gone.get(id) ?? null;
     gone.delete(id);

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UserMistake } from '#simulator';
 import type { Console } from '../console.ts';
+import { isBullKey, jobChanges } from './bull.ts';
 import { type ChangeReader, patternOf, type Reading, type Row, type RowChange } from './changes.ts';
 
 const DUMP = `
@@ -16,19 +17,44 @@ for number in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
     local type = redis.call('TYPE', key).ok
     local read = reads[type] or {'DUMP'}
     local value = redis.call(read[1], key, unpack(read, 2))
-    all[#all + 1] = cjson.encode({number, key, type, redis.call('PEXPIRETIME', key), value})
+    local expiry = redis.call('PEXPIRETIME', key)
+    all[#all + 1] = cjson.encode({number, key, type, expiry, value, redis.call('DUMP', key)})
   end
 end
 local time = redis.call('TIME')
-return '[' .. time[1] .. '999,[' .. table.concat(all, ',') .. ']]'`;
+local millis = string.format('%s%03d', time[1], time[2] / 1000)
+return '[' .. millis .. ',[' .. table.concat(all, ',') .. ']]'`;
 
-type Key = readonly [database: string, key: string, type: string, expiry: number, value: unknown];
-type Dump = readonly [time: number, keys: readonly Key[]];
+const RESTORE = `
+for _, one in ipairs(cjson.decode(ARGV[1])) do
+  redis.call('SELECT', one[1])
+  if one[3] then redis.call('RESTORE', one[2], one[3], one[4], 'REPLACE')
+  else redis.call('DEL', one[2]) end
+end
+return 'OK'`;
+
+/** Keys and values may be binary, so each character of these strings stands for one byte. */
+type Key = readonly [
+  database: string,
+  key: string,
+  type: string,
+  expiry: number,
+  value: unknown,
+  serialized: string,
+];
+
+interface Dump {
+  readonly time: number;
+  readonly keys: ReadonlyMap<string, Key>;
+}
+
+const decoded = (bytes: string): string => String(Buffer.from(bytes, 'latin1'));
 
 export class RedisChanges implements ChangeReader {
   readonly #console: Console;
   #password: string | undefined;
-  #earlier: readonly Key[] = [];
+  #earlier: Dump = { time: 0, keys: new Map() };
+  #later = this.#earlier;
 
   constructor(open: () => Console, password: string | undefined) {
     this.#console = open();
@@ -36,42 +62,61 @@ export class RedisChanges implements ChangeReader {
   }
 
   *begin(): Reading<void> {
-    [, this.#earlier] = yield* this.#dump();
+    this.#earlier = yield* this.#dump();
   }
 
   *end(): Reading<readonly RowChange[]> {
-    const [time, keys] = yield* this.#dump();
-    const idOf = ([database, key]: Key): string => `${database} ${key}`;
-    const gone = new Map(this.#earlier.map((key) => [idOf(key), key]));
-    const changes: RowChange[] = [];
-    const add = (before: Key | undefined, after: Key | undefined): void =>
-      void changes.push({
-        table: patternOf((before ?? after)![1]),
+    this.#later = yield* this.#dump();
+    const { time, keys } = this.#later;
+    return this.#pairs().flatMap(([before, after]) => {
+      const [database, key, type, expiry] = (after ?? before)!;
+      const hasExpired = after === undefined && expiry >= 0 && expiry <= time;
+      if (hasExpired || isDeepStrictEqual(before?.[4], after?.[4])) return [];
+      const change = {
+        table: patternOf(decoded(key)),
         before: before === undefined ? null : rowOf(before),
         after: after === undefined ? null : rowOf(after),
         ids: {},
-      });
-    for (const key of keys) {
-      const before = gone.get(idOf(key));
-      gone.delete(idOf(key));
-      if (!isDeepStrictEqual(before?.[4], key[4])) add(before, key);
-    }
-    // Nobody has removed a key that has expired.
-    for (const key of gone.values()) if (key[3] < 0 || key[3] > time) add(key, undefined);
-    return changes;
+        expires: expiry >= 0,
+      };
+      const isInQueue = isBullKey(key, (other) => keys.get(`${database} ${other}`)?.[4]);
+      if (!isInQueue) return change;
+      return type === 'hash' ? jobChanges(change) : [];
+    });
+  }
+
+  /** Each key that expires also gets back the time that it had left. */
+  *undo(): Reading<boolean> {
+    const keys = this.#pairs().flatMap(([before, after]) => {
+      if (before === undefined) return [after!.slice(0, 2)];
+      const [database, key, , expiry, , serialized] = before;
+      if (expiry < 0 && isDeepStrictEqual(before, after)) return [];
+      const left = expiry < 0 ? 0 : Math.max(1, expiry - this.#earlier.time);
+      return [[database, key, String(left), serialized]];
+    });
+    yield* this.#command('EVAL', RESTORE, '0', JSON.stringify(keys));
+    return true;
+  }
+
+  #pairs(): (readonly [before: Key | undefined, after: Key | undefined])[] {
+    const [earlier, later] = [this.#earlier.keys, this.#later.keys];
+    const ids = new Set([...later.keys(), ...earlier.keys()]);
+    return [...ids].map((id) => [earlier.get(id), later.get(id)]);
   }
 
   *#dump(): Reading<Dump> {
-    if (this.#password !== undefined) yield* this.#command('AUTH', this.#password);
+    if (this.#password !== undefined)
+      yield* this.#command('AUTH', Buffer.from(this.#password).toString('latin1'));
     this.#password = undefined;
-    return JSON.parse(yield* this.#command('EVAL', DUMP, '0')) as Dump;
+    const [time, keys] = JSON.parse(yield* this.#command('EVAL', DUMP, '0')) as [number, Key[]];
+    return { time, keys: new Map(keys.map((key) => [`${key[0]} ${key[1]}`, key])) };
   }
 
   *#command(...words: readonly string[]): Reading<string> {
     const console = this.#console;
     const { replies } = console;
-    const parts = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
-    console.send(Buffer.from(`*${words.length}\r\n${parts.join('')}`));
+    const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
+    console.send(Buffer.from(`*${words.length}\r\n${parts.join('')}`, 'latin1'));
 
     yield () => console.isClosed || replies.peek(replies.length)!.includes('\n');
     const line = replies.takeLine() ?? '-it has closed the connection';
@@ -80,7 +125,7 @@ export class RedisChanges implements ChangeReader {
     if (!line.startsWith('$')) return line;
     const length = Number(line.slice(1)) + 2;
     yield () => replies.length >= length;
-    return String(replies.take(length));
+    return replies.take(length)!.toString('latin1');
   }
 }
 
@@ -94,7 +139,8 @@ function fieldsOf(list: readonly unknown[]): Row {
 }
 
 /** The column without a name is the key's whole value. */
-function rowOf([, , type, , value]: Key): Row {
+function rowOf([, , type, , bytes]: Key): Row {
+  const value: unknown = JSON.parse(decoded(JSON.stringify(bytes)));
   // Lua encodes an empty list as an object.
   const list = Array.isArray(value) ? (value as unknown[]) : [];
   if (type === 'hash' || type === 'zset') return { '': fieldsOf(list) };

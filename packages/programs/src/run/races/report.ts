@@ -1,0 +1,109 @@
+/** Collects the findings of a search, and what it has and has not covered. */
+import type { RaceFinding, RaceKind, RacePlan, RaceReport } from 'seedraft/sim';
+import { allowedBy, CAUSES } from './exemptions.ts';
+import { describeFinding } from './findings.ts';
+import { severityRank } from './judge.ts';
+import type { Tried } from './race.ts';
+import { type Race, raceName, type Step } from './trial.ts';
+
+interface Found {
+  readonly finding: RaceFinding;
+  readonly rank: number;
+  readonly alsoIn: Set<string>;
+}
+
+export class Report {
+  /** Counts the concurrent schedules that were tried. */
+  orders = 0;
+  readonly notes = new Set<string>();
+  #found: Found[] = [];
+  readonly #tried: { readonly race: Race; readonly orders: number }[] = [];
+  readonly #notTried: { readonly race: Race; readonly reason: string; readonly isGap: boolean }[] = [];
+  readonly #masked = new Set<string>();
+  #ordersLeftOut = 0;
+
+  /** Lists the findings, the most severe first. */
+  get findings(): RaceFinding[] {
+    return this.#found
+      .toSorted((one, other) => one.rank - other.rank)
+      .map(({ finding, alsoIn }) => ({ ...finding, alsoIn: [...alsoIn] }));
+  }
+
+  /** Drops the findings of all other races. */
+  keepOnly({ kind, step }: RacePlan): void {
+    this.#found = this.#found.filter(
+      ({ finding: { race } }) => race.kind === kind && race.step === step,
+    );
+  }
+
+  /** `isGap` is false if the race is left out on purpose, or if there is nothing to try. */
+  skip(race: Race, reason: string, isGap: boolean): void {
+    this.#notTried.push({ race, reason, isGap });
+  }
+
+  /** Returns the new finding, if there is one. A race that an earlier one explains is named there. */
+  add(race: Race, plan: RacePlan, tried: Tried, end: RaceFinding['end']): RaceFinding | null {
+    const { failed, subjects, orders } = tried;
+    const name = raceName(race);
+    this.#tried.push({ race, orders });
+    this.orders += orders;
+    this.#ordersLeftOut += tried.ordersLeftOut;
+    for (const path of tried.masked) this.#masked.add(path);
+    for (const note of tried.notes) this.notes.add(`"${name}": ${note}`);
+    if (failed === null) {
+      const same = this.#found.find(({ finding }) =>
+        subjects.some(allowedBy(finding.allowEntries, race)),
+      );
+      if (same?.finding.name !== name) same?.alsoIn.add(name);
+      return null;
+    }
+
+    const { order, trial, failure } = failed;
+    const finding = {
+      ...describeFinding(race, { ...plan, order }, trial, failure),
+      allowEntries: race.kind === 'retry' ? [] : subjects.map((one) => `${name}: ${one}`),
+      ignoreEntries: subjects.some((one) => CAUSES.includes(one)) ? [] : subjects,
+      end,
+    };
+    this.#found.push({ finding, rank: severityRank(failure), alsoIn: new Set() });
+    return finding;
+  }
+
+  #coverage(name: string, steps: readonly Step[]): RaceReport['coverage'][number] {
+    const hasStep = ({ race }: { race: Race }): boolean =>
+      race.steps.some((one) => one.name === name);
+    const tried = this.#tried.filter(hasStep);
+    const rounds = steps.filter((one) => one.name === name);
+    const refusal = rounds.every(({ error }) => error !== null) ? rounds[0]!.error : null;
+    // A step that is always refused has been tested if it has raced with another step.
+    const gap = this.#notTried.filter(hasStep).find(({ race: { kind, steps: [step] }, isGap }) => {
+      if (!isGap || (kind !== 'twice' && kind !== 'retry')) return false;
+      return step!.error === null || (refusal !== null && tried.length === 0);
+    });
+    return {
+      name,
+      kinds: [...new Set(tried.map(({ race }) => race.kind))],
+      orders: tried.reduce((sum, { orders }) => sum + orders, 0),
+      rounds: rounds.map(({ occurrence }) => occurrence),
+      refusal,
+      untested: gap?.reason ?? null,
+    };
+  }
+
+  summary(steps: readonly Step[]): RaceReport {
+    const names = steps.map(({ name }) => name);
+    const tried: Record<RaceKind, number> = { twice: 0, pair: 0, users: 0, last: 0, retry: 0, job: 0 };
+    for (const { race } of this.#tried) tried[race.kind] += 1;
+    return {
+      findings: this.findings,
+      steps: names,
+      coverage: [...new Set(names)].map((name) => this.#coverage(name, steps)),
+      tried,
+      orders: this.orders,
+      ordersLeftOut: this.#ordersLeftOut,
+      notTried: this.#notTried.map(({ race, reason }) => ({ kind: race.kind, name: raceName(race), reason })),
+      masked: [...this.#masked].sort(),
+      notes: [...this.notes],
+    };
+  }
+}
