@@ -280,9 +280,12 @@ export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 
 /** What `seedraft races` tries, and what it compares. */
 export interface RacesOptions {
-  /** Steps whose races are intended, and are not tried. A pair is named `'one + other'`. */
+  /**
+   * Lists the intended races. `'pay: orders.note'` accepts one difference, as a finding prints it.
+   * A name alone, such as `'pay'` or `'pay + cancel'`, is not tried at all.
+   */
   readonly allow?: readonly string[];
-  /** What is not compared: `'jobs'`, `'orders.note'`, or keys of Redis as `'limit:*'`. */
+  /** Lists what is never compared, such as `'jobs'` or `'orders.note'`. `*` matches any text. */
   readonly ignore?: readonly string[];
   /** Steps that a client may repeat if it gets no answer. They must then take effect only once. */
   readonly retry?: readonly string[];

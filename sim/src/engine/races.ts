@@ -31,12 +31,37 @@ export interface RaceFinding {
   readonly statements: readonly RaceStatement[];
   /** Other races with the same differences, by name. */
   readonly alsoIn: readonly string[];
+  /** These entries of `races.allow` accept the finding, and keep its steps under test. */
+  readonly allowEntries: readonly string[];
+  /** These entries of `races.ignore` hide it. The list is empty if more than data differs. */
+  readonly ignoreEntries: readonly string[];
+  /** Says how far the search had come when this race ended. */
+  readonly end: {
+    readonly events: number;
+    readonly hash: string;
+    readonly simulatedMicros: number;
+    readonly operations: number;
+  };
 }
 
 export interface RaceReport {
-  /** The gravest first. */
+  /** The most severe finding comes first. */
   readonly findings: readonly RaceFinding[];
   readonly steps: readonly string[];
+  /** Says for each name of a step what was tried with it. */
+  readonly coverage: readonly {
+    readonly name: string;
+    readonly kinds: readonly RaceKind[];
+    readonly orders: number;
+    /** Lists which of its calls within one iteration were chosen, from 1. */
+    readonly rounds: readonly number[];
+    /** Says why the step never succeeds, or is null if it does. */
+    readonly refusal: string | null;
+    /** Says why the step could not be tested. It is null for a read and for an allowed step. */
+    readonly untested: string | null;
+  }[];
+  /** Lists the paths that were not compared exactly, since they differ between sequential runs. */
+  readonly masked: readonly string[];
   /** The races that were tried, by kind. */
   readonly tried: Readonly<Record<RaceKind, number>>;
   /** The orders of statements that were tried, and those that a limit left out. */

@@ -8,7 +8,7 @@ import type { ImpossibleHistory } from '../violations/impossible.ts';
 import type { MachineFinding } from '../violations/machine.ts';
 import type { ViolationSubject } from '../violations/text.ts';
 import type { OperationOutcomes } from './outcomes.ts';
-import type { RaceReport } from './races.ts';
+import type { RaceFinding, RaceReport } from './races.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Options for a run of any kind. */
@@ -35,8 +35,8 @@ export interface PlayOptions {
   };
   /** Stops after this many events, without a check at the end. */
   readonly stopAt?: number;
-  /** @internal Tells what a search for races is doing. */
-  readonly onProgress?: (text: string) => void;
+  /** @internal Tells what a search for races is doing, and each finding as soon as it is made. */
+  readonly onProgress?: (progress: string | RaceFinding) => void;
 }
 
 export interface RunResult {

@@ -153,22 +153,23 @@ export type MixedSettings = Partial<
   readonly level?: number;
 };
 
-export const RACE_KINDS = ['twice', 'pair', 'users', 'last', 'retry'] as const;
+export const RACE_KINDS = ['twice', 'pair', 'users', 'last', 'retry', 'job'] as const;
 
 /**
- * Two requests that are sent together: one step twice; a step and the next one; the same step of
- * two users, also when only one item is left; or a step whose answer was lost, and its retry.
+ * Says what is sent together: one step twice; a step and the next one; the same step of two users,
+ * also when only one item is left; a step whose answer was lost and its retry; or a step and the
+ * job that an earlier request has set off.
  */
 export type RaceKind = (typeof RACE_KINDS)[number];
 
-/** One race of a search, so that a finding has a short run of its own. */
+/** Names one race of a search. */
 export interface RacePlan {
   readonly kind: RaceKind;
   /** From 1, in the order in which the client's steps were first seen. */
   readonly step: number;
   /** From 1, among the orders of its statements. Default: all. */
   readonly order?: number | undefined;
-  /** Runs all races before it too, for one that needs what they have left behind. */
+  /** Runs all earlier races too, so that the run is the beginning of the whole search. */
   readonly afterOthers?: boolean | undefined;
 }
 
@@ -244,5 +245,7 @@ export interface Plan {
   readonly calls?: readonly PlannedCall[];
   /** For programs: a search for races takes the place of workload and faults. */
   readonly races?: 'all' | RacePlan;
+  /** Limits a search for races to those in which the step with this name takes part. */
+  readonly raceStep?: string;
   readonly expect: 'pass' | { readonly violation: string };
 }

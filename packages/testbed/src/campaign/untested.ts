@@ -29,7 +29,7 @@ export interface Exercised {
 
 /** A part of a scenario or a machine about which a verdict says nothing. */
 export interface Untested {
-  readonly kind: 'fault' | HandlerCount['kind'];
+  readonly kind: 'fault' | 'step' | HandlerCount['kind'];
   readonly name: string;
   /** For example `the command redeem was never accepted (482 rejected)`. */
   readonly sentence: string;
@@ -147,10 +147,18 @@ function untestedHandler({ kind, name, rejected }: HandlerCount): Untested {
   return { kind, name, sentence: `the ${kind} ${name} ${isCall ? called : unrun}` };
 }
 
+/** Lists the steps of a client that a search for races could not test. */
+export function untestedSteps({ races }: Pick<RunResult, 'races'>): Untested[] {
+  return (races?.coverage ?? []).flatMap(({ name, untested }) =>
+    untested === null ? [] : { kind: 'step', name, sentence: `the step "${name}": ${untested}` },
+  );
+}
+
 /** A result with what its run did not test. A run that did not pass claims nothing, so has none. */
 export type JudgedResult = RunResult & { readonly untested: readonly Untested[] };
 
 export function withUntested(scenario: Scenario, plan: Plan, result: RunResult): JudgedResult {
   const isPass = result.verdict === 'pass';
-  return { ...result, untested: isPass ? untestedOf(exercisedBy(scenario, plan, result)) : [] };
+  const untested = [...untestedOf(exercisedBy(scenario, plan, result)), ...untestedSteps(result)];
+  return { ...result, untested: isPass ? untested : [] };
 }

@@ -41,7 +41,7 @@ export class ProgramsThread {
   }
 
   /** Blocks until the answer arrives. */
-  ask(request: Request, onProgress?: (progress: string) => void): Answer {
+  ask(request: Request, onProgress?: (progress: Progress['progress']) => void): Answer {
     const exchange = this.#exchange(request, onProgress);
     let step = exchange.next();
     while (!step.done) step = exchange.next(Atomics.wait(this.#signal, 0, 0, step.value));
@@ -65,7 +65,7 @@ export class ProgramsThread {
     await this.#guard.terminate();
   }
 
-  *#exchange(request: Request, onProgress?: (progress: string) => void): Exchange {
+  *#exchange(request: Request, onProgress?: (progress: Progress['progress']) => void): Exchange {
     this.#work.port1.postMessage(request);
     const limit = 'prepare' in request ? PREPARING_MS : STUCK_MS;
     let answer = yield* this.#receive(limit);

@@ -1,69 +1,64 @@
-/** Gives a finding of a search for races a short run of its own, in a run folder. */
-import { type Plan, type RaceFinding, run } from 'seedraft/sim';
+/**
+ * Saves a finding of a search for races in a run folder. Its run is the search up to the end of its
+ * race, so nothing has to run again.
+ */
+import type { Plan, RaceFinding, RunResult } from 'seedraft/sim';
 import { UsageError } from '#support/exit-codes';
 import { commandLine, shownPath } from '#support/shell';
-import { systemOf } from '../config/define.ts';
 import type { ActiveConfig } from '../config/load.ts';
-import { drawFailure } from '../report/write.ts';
+import { CHOICE_BYTES } from '../run-folder/record.ts';
 import { writeRunFolder } from '../run-folder/write.ts';
 
 export interface SavedRace {
-  /** As its run folder shows it, if it has one. */
   readonly finding: RaceFinding;
   readonly folder: string | null;
   readonly hash: string | null;
-  /** The command that shows it again. */
+  /** This command shows the finding again. */
   readonly replay: string;
-  /** The report page, or the command that creates it. */
-  readonly picture: string | null;
-  /** Why there is no run folder. */
+  /** Says why there is no run folder. */
   readonly note: string | null;
 }
 
-export function saveRace(
-  search: Plan,
-  found: RaceFinding,
-  out: string,
-  { config, bundle, words }: ActiveConfig,
-): SavedRace {
-  const own = systemOf(config);
-  const again = commandLine('races', '--seed', search.seed, ...words);
-  const unsaved = { finding: found, folder: null, hash: null, replay: again, picture: null };
-  const { kind, step } = found.race;
-  const scenario = `races ${found.name}${kind === 'twice' || kind === 'pair' ? '' : ` ${kind}`}`;
+function resultUpTo({ end, headline }: RaceFinding, whole: RunResult): RunResult {
+  const { operations, ...position } = end;
+  return {
+    ...whole,
+    ...position,
+    verdict: 'violation',
+    rule: 'RACE',
+    sentence: headline,
+    choices: whole.choices!.slice(0, (end.events * CHOICE_BYTES) / Int32Array.BYTES_PER_ELEMENT),
+    history: whole.history!.slice(0, operations),
+  };
+}
 
-  // Caches and pools are in another state without the races before it, which shifts statements.
-  for (const races of [found.race, { kind, step }, { kind, step, afterOthers: true }]) {
-    const plan = { ...search, scenario, races };
-    const result = run(plan, { own, record: { choices: true, history: true } });
-    const [finding] = result.races?.findings ?? [];
-    if (finding === undefined || result.rule === null) continue;
+/** `whole` is the result of the search, with its choices and its history. */
+export function saveRaces(
+  search: Plan,
+  whole: RunResult,
+  out: string,
+  { bundle, words }: ActiveConfig,
+): SavedRace[] {
+  const findings = whole.races?.findings ?? [];
+  if (findings.length === 0) return [];
+  // The files and the replies of the whole search include those of each of its beginnings.
+  const attached = bundle!.attachments!.of(search);
+  const shared = { ...bundle!, attachments: { of: () => attached } };
+
+  return findings.map((finding) => {
+    const { kind, step } = finding.race;
+    const scenario = `races ${finding.name}${kind === 'twice' || kind === 'pair' ? '' : ` ${kind}`}`;
+    const plan = { ...search, scenario, races: { kind, step, afterOthers: true } };
+    const result = resultUpTo(finding, whole);
     try {
-      const folder = shownPath(writeRunFolder(out, { source: 'races', plan, result, bundle }));
+      const kept = { source: 'races', plan, result, bundle: shared };
+      const folder = shownPath(writeRunFolder(out, kept));
       const replay = commandLine('replay', folder, ...words);
-      const picture = drawFailure(
-        folder,
-        [{ name: 'raw', plan, replay }],
-        result.events,
-        own,
-        words,
-      );
-      const note = result.unrepeatable ?? null;
-      return {
-        finding: { ...finding, alsoIn: found.alsoIn },
-        folder,
-        hash: result.hash,
-        replay,
-        picture,
-        note,
-      };
+      return { finding, folder, hash: result.hash, replay, note: null };
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      return { ...unsaved, note: error.message };
+      const replay = commandLine('races', '--seed', search.seed, ...words);
+      return { finding, folder: null, hash: null, replay, note: error.message };
     }
-  }
-  return {
-    ...unsaved,
-    note: 'the same search did not find it a second time, so something in the programs is not deterministic',
-  };
+  });
 }

@@ -91,7 +91,7 @@ let rules: ReturnType<typeof freshRules> | null = null;
 
 async function execute(request: RunRequest): Promise<RunAnswer> {
   const { plan, isRecorded, replies, wantsProgress } = request;
-  const onProgress = (progress: string): void => answer({ progress });
+  const onProgress = (progress: Progress['progress']): void => answer({ progress });
   const options = { ...request.options, ...(wantsProgress && { onProgress }) };
   const { loaded: first, servers } = await loading!;
   rules ??= freshRules(bundle.module, first.config);
@@ -116,9 +116,9 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   // Before the answer, since the process may end right after it.
   ownCode?.scripts.save();
   if ('project' in first) first.project?.code.scripts.save();
-  const isSampled =
-    plan.races === undefined && (runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0);
-  const isVerified = isSampled || (options.record?.choices && !isRecorded);
+  const isSampled = runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0;
+  // A search for races is long, and a replay of its finding shows an unsteady server as well.
+  const isVerified = plan.races === undefined && (isSampled || (options.record?.choices && !isRecorded));
   const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
   const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';

@@ -1,5 +1,5 @@
 /** Messages to and from the thread in which programs run. */
-import type { Observer, Plan, PlayOptions, Recording, RunResult } from 'seedraft/sim';
+import type { Observer, Plan, RaceFinding, PlayOptions, Recording, RunResult } from 'seedraft/sim';
 import type { Bundle } from '#support/bundle';
 
 export interface Work {
@@ -35,7 +35,7 @@ export type Request =
 
 /** May come before the answer. */
 export interface Progress {
-  readonly progress: string;
+  readonly progress: string | RaceFinding;
 }
 
 /** The start or end of a fault, to be passed to observers. */

@@ -3,21 +3,24 @@
  */
 import { stripVTControlCharacters } from 'node:util';
 import type { RunResult } from 'seedraft/sim';
+import type { Untested } from '../campaign/untested.ts';
 import type { SavedRace } from '../programs/saved-races.ts';
 import { testSuites } from './junit.ts';
 import { raceText } from './races.ts';
 
+/** `untested` holds the steps that fail the search under `--fail-on-untested`. */
 export function racesXml(
   { verdict, rule, sentence, reason, races }: RunResult,
   saved: readonly SavedRace[],
+  untested: readonly Untested[],
 ): string {
   const { notTried = [], orders = 0 } = races ?? {};
   const hasEndedEarly = verdict !== 'pass' && rule !== 'RACE';
   const root = testSuites();
   const suite = root.ele('testsuite', {
     name: 'races',
-    tests: 1 + saved.length + notTried.length,
-    failures: saved.length + Number(hasEndedEarly),
+    tests: 1 + saved.length + untested.length + notTried.length,
+    failures: saved.length + untested.length + Number(hasEndedEarly),
     errors: 0,
     skipped: notTried.length,
   });
@@ -34,6 +37,8 @@ export function racesXml(
       text,
     );
   }
+  for (const { name, sentence: message } of untested)
+    test(`${name}, untested`).ele('failure', { type: 'untested', message });
   for (const { name, kind, reason: message } of notTried)
     test(`${name}, ${kind}`).ele('skipped', { message });
   return `${root.end({ pretty: true })}\n`;

@@ -4,39 +4,47 @@ import type { RaceFinding, RaceKind, RaceReport, RaceStatement } from 'seedraft/
 import { sanitizeLine } from '#support/escape';
 import { plural, terminalWidth, widthOf, wrap } from './layout.ts';
 
-/** The width in files and pipes. */
+/** Files and pipes get this width. */
 const WIDTH = 120;
-/** In less, the requests are shown below each other. */
+/** In a narrower terminal, the requests are shown below each other. */
 const MIN_WIDTH = 70;
 
 const KINDS: Readonly<Record<RaceKind, string>> = {
   twice: 'sent twice',
-  pair: 'with the next step',
+  pair: 'with a neighbour',
   users: 'by two users',
   last: 'for the last item',
   retry: 'retried',
+  job: 'during a job',
 };
 
-/** The line for the config that allows a finding. A retry is tried only on request. */
-export function allowingLine({ name, alsoIn, race }: RaceFinding): string {
-  const quoted = (text: string): string =>
-    `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
-  const names = [name, ...alsoIn].map(quoted).join(', ');
-  return race.kind === 'retry'
-    ? `remove ${names} from races.retry`
-    : `races: { allow: [${names}] }`;
+const MAX_MASKED = 12;
+
+const quoted = (text: string): string =>
+  `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
+const optionLine = (key: string, entries: readonly string[]): string =>
+  `races: { ${key}: [${entries.map(quoted).join(', ')}] }`;
+
+/** Returns the narrowest line of the config that allows a finding. */
+export function allowingLine({ name, allowEntries, race }: RaceFinding): string {
+  if (race.kind === 'retry') return `remove ${quoted(name)} from races.retry`;
+  return optionLine('allow', allowEntries);
 }
 
+export const alsoInLines = ({ alsoIn }: RaceFinding): string[] =>
+  alsoIn.length === 0 ? [] : [`The same happens in ${alsoIn.map((one) => `"${one}"`).join(', ')}.`];
+
 export function raceText(finding: RaceFinding): string {
-  const { headline, differences, alsoIn } = finding;
-  const others = alsoIn.map((name) => `"${name}"`).join(', ');
-  const details = [...differences, ...(others === '' ? [] : [`The same happens in ${others}.`])];
+  const { headline, differences, ignoreEntries } = finding;
+  const details = [...differences, ...alsoInLines(finding)];
   const lines = [
     `${pc.red(pc.bold('FAIL'))} ${sanitizeLine(headline)}`,
     ...details.map((line) => `  ${sanitizeLine(line)}`),
   ];
   const allowing = `${pc.bold('Intended?')}   ${sanitizeLine(allowingLine(finding))}`;
-  return [wrap(lines.join('\n')), '', sideBySide(finding), '', allowing].join('\n');
+  const ignoring = `${pc.bold('Irrelevant?')} ${sanitizeLine(optionLine('ignore', ignoreEntries))}`;
+  const advice = ignoreEntries.length === 0 ? [allowing] : [allowing, ignoring];
+  return [wrap(lines.join('\n')), '', sideBySide(finding), '', ...advice].join('\n');
 }
 
 function cellOf(
@@ -71,20 +79,18 @@ function sideBySide({ requests, statements }: RaceFinding): string {
     .join('\n');
 }
 
-/** What was tried, and what was not. */
-export function searchLines({
-  steps,
-  tried,
-  orders,
-  ordersLeftOut,
-  notTried,
-  notes,
-}: RaceReport): string[] {
-  const counts = Object.entries(KINDS).flatMap(([kind, text]) =>
-    tried[kind as RaceKind] === 0 ? [] : `${tried[kind as RaceKind]} ${text}`,
-  );
+function coverageLine({ name, kinds, orders, rounds, refusal }: RaceReport['coverage'][number]): string {
+  const calls = rounds.length > 1 ? ` (calls ${rounds.join(', ')})` : '';
+  const refused = refusal === null ? '' : `. The flow only gets it refused: ${refusal}`;
+  const how = kinds.map((kind) => KINDS[kind]).join(', ');
+  return `  "${name}"${calls}: ${how}; ${plural(orders, 'order')}${refused}`;
+}
+
+/** Says what was tried, what was not, and what was masked. */
+export function searchLines({ coverage, orders, ordersLeftOut, notTried, masked, notes }: RaceReport): string[] {
   const lines = [
-    `Tried ${plural(orders, 'order')} of statements. Of ${plural(steps.length, 'step')}: ${counts.join(', ') || 'none'}.`,
+    ...(orders === 0 ? [] : [`Tried ${plural(orders, 'order')} of statements:`]),
+    ...coverage.filter((step) => step.orders > 0).map(coverageLine),
   ];
   if (ordersLeftOut > 0)
     lines.push(
@@ -93,12 +99,17 @@ export function searchLines({
 
   const byReason = new Map<string, string[]>();
   for (const { kind, name, reason } of notTried) {
+    // The verdict has a line of its own for an untested step.
+    if (coverage.some((step) => step.name === name && step.untested === reason)) continue;
     const key = `${kind === 'twice' || kind === 'pair' ? '' : `${KINDS[kind]}: `}${reason}`;
     byReason.set(key, [...new Set([...(byReason.get(key) ?? []), `"${name}"`])]);
   }
+  const more = masked.length > MAX_MASKED ? ` and ${masked.length - MAX_MASKED} more (--json)` : '';
+  const paths = `${masked.slice(0, MAX_MASKED).join(', ')}${more}`;
   return [
     ...lines,
     ...[...byReason].map(([reason, names]) => `Not tried (${reason}): ${names.join(', ')}`),
+    ...(paths === '' ? [] : [`Masked, since they also differ in turn: ${paths}`]),
     ...notes.map((note) => `Note: ${note}`),
   ].map(sanitizeLine);
 }

@@ -32,6 +32,10 @@ import {
   sha256,
 } from './record.ts';
 
+interface SavedBundle extends Pick<Bundle, 'text' | 'hash'> {
+  readonly attachments?: Pick<NonNullable<Bundle['attachments']>, 'of'>;
+}
+
 /**
  * A run to save. `source` is the scenario as given to `seedraft run`. The result must contain the
  * recorded choices.
@@ -41,7 +45,7 @@ export interface KeptRun {
   readonly plan: Plan;
   readonly result: RunResult;
   /** The bundled config, if there is one. */
-  readonly bundle?: Pick<Bundle, 'text' | 'hash' | 'attachments'> | null;
+  readonly bundle?: SavedBundle | null;
 }
 
 /** Returns a name like `scenario-seed-17`, with only characters that are safe in file names. */

@@ -16,6 +16,7 @@ import {
   ExercisedSums,
   exercisedBy,
   untestedOf,
+  untestedSteps,
   withSearch,
 } from '../campaign/untested.ts';
 import { type Config, configOf, planOptions, systemOf } from '../config/define.ts';
@@ -116,11 +117,11 @@ export function scenarioRuns(
         const { result, story } = isFound
           ? { result: searched, story: [] }
           : runWithStory(plan, own, { choices: false, history: false });
-        const { verdict } = result;
+        const { verdict, races } = result;
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(
           seed,
-          withSearch({ verdict, warnings, ...exercisedBy(parsed, plan, result) }, searched),
+          withSearch({ verdict, warnings, ...(races && { races }), ...exercisedBy(parsed, plan, result) }, searched),
         );
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 
@@ -140,14 +141,14 @@ export function scenarioRuns(
   });
 }
 
-type SeedResult = Exercised & Required<Pick<RunResult, 'verdict' | 'warnings'>>;
+type SeedResult = Exercised & Pick<RunResult, 'races'> & Required<Pick<RunResult, 'verdict' | 'warnings'>>;
 
 /** A seed that failed has a failing test of its own, and ended before it got to everything. */
 function untestedIn(results: readonly SeedResult[]): string[] {
   if (results.some(isFailure)) return [];
   const all = new ExercisedSums();
   for (const result of results) all.add(result);
-  return untestedOf(all.sums).map(untestedText);
+  return [...untestedOf(all.sums), ...untestedSteps(results[0]!)].map(untestedText);
 }
 
 function warnOf(file: string, results: readonly SeedResult[], namesUntested: boolean): void {

@@ -78,6 +78,8 @@ export class Report {
     // A step that is always refused has been tested if it has raced with another step.
     const gap = this.#notTried.filter(hasStep).find(({ race: { kind, steps: [step] }, isGap }) => {
       if (!isGap || (kind !== 'twice' && kind !== 'retry')) return false;
+      // A step that succeeds only before a job has run can race with nothing but that job.
+      if (tried.some(({ race }) => race.kind === 'job' && race.steps[1]?.name === name)) return kind === 'retry';
       return step!.error === null || (refusal !== null && tried.length === 0);
     });
     return {

@@ -10,7 +10,7 @@ import {
   Violation,
 } from 'seedraft/sim';
 import { inconclusive, PASS, type Phase, type RunOutcome, UserMistake } from '#simulator';
-import type { RacesOptions } from '../../define.ts';
+import type { RacesOptions, Seen } from '../../define.ts';
 import type { Machine } from '../machines.ts';
 import type { Startup } from '../startup.ts';
 import type { ProgramWorld } from '../world.ts';
@@ -35,6 +35,7 @@ const MAX_LOADING = 300_000_000;
 
 export interface SearchOptions {
   readonly world: ProgramWorld;
+  readonly seen: Seen;
   readonly machines: readonly Machine[];
   readonly startups: readonly Startup[];
   readonly options: RacesOptions;
@@ -194,7 +195,7 @@ export class RaceSearch {
 
   /** Returns true if the race has a new finding. */
   *#try(race: Race, plan: RacePlan, supplies: Supplies): Phase<boolean> {
-    const { world, onProgress } = this.#given;
+    const { world, seen, onProgress } = this.#given;
     const { kind, steps } = race;
     const step = steps[0]!;
     if (kind !== 'retry' && this.#exemptions.allow.includes(raceName(race))) {
@@ -210,7 +211,8 @@ export class RaceSearch {
       const tried = yield* this.#tryInEachWay(ready, plan, supplies);
       if (kind === 'users') this.#shared.add(stepKey(step));
       const { events, hash } = world.choices;
-      const finding = this.#report.add(race, plan, tried, { events, hash, simulatedMicros: world.now });
+      const end = { events, hash, simulatedMicros: world.now, operations: seen.operations.length };
+      const finding = this.#report.add(race, plan, tried, end);
       if (finding !== null) onProgress?.(finding);
       return finding !== null;
     } catch (thrown) {

@@ -1,25 +1,29 @@
 /** `seedraft races`: finds races between the requests of the user's client. */
 
 import pc from 'picocolors';
-import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
-import { UsageError } from '#support/exit-codes';
+import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { planOptions, systemOf } from '#testbed/config/define';
 import { type ActiveConfig, CONFIG_FILE, findConfig } from '#testbed/config/load';
-import { type SavedRace, saveRace } from '#testbed/programs/saved-races';
+import { type SavedRace, saveRaces } from '#testbed/programs/saved-races';
 import { annotation } from '#testbed/reporters/github';
 import { plural, wrap } from '#testbed/reporters/layout';
-import { allowingLine, raceText, searchLines } from '#testbed/reporters/races';
+import { allowingLine, alsoInLines, raceText, searchLines } from '#testbed/reporters/races';
 import { statusLine } from '#testbed/reporters/status-line';
+import { untestedLines } from '#testbed/reporters/untested';
+import { untestedSteps } from '#testbed/campaign/untested';
 import { assertWritable } from '#testbed/run-folder/write';
 import { loadScenario, RACES } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
 import { exitWith, note, out, outObject, warn } from '../output.ts';
 import { prepareJunit, writeJunit } from '../shared/publish.ts';
+import { addUntestedFlag, type UntestedFlag } from '../shared/scenario-flags.ts';
 import { assertNoMistake, verdictExit } from './run.ts';
 
-interface RacesFlags {
+interface RacesFlags extends UntestedFlag {
+  readonly step?: string;
   readonly seed: string;
   readonly out: string;
   readonly config?: string;
@@ -32,16 +36,19 @@ export function addRaces(program: CliCommand): void {
     .command('races')
     .description(
       'Sends each step of your client twice, with the next step, and for two users, in turn and at ' +
-        'once. Fails if PostgreSQL or Redis then holds what no sequence of these requests leaves.',
+        'once. Fails if the answers, rows, keys or calls to other programs match no sequence of these requests.',
     )
+    .option('--step <name>', 'try only the races of this step')
     .option('--seed <text>', 'decides random ids and delays', '1')
     .option('--out <dir>', 'directory for the run folders of findings', 'runs')
     .option('--junit <file>', 'also write the result as JUnit XML')
+    .use(addUntestedFlag)
     .option('--json', 'print one JSON object on stdout')
     .option('--config <file>', `your programs and their client (default: ./${CONFIG_FILE})`)
     .examples(
-      ['races', 'every race of the client, the gravest finding first'],
-      ['races --junit races.xml', 'in CI'],
+      ['races', 'every race of the client'],
+      ['races --step pay', 'one step, after a fix'],
+      ['races --fail-on-untested --junit races.xml', 'in CI'],
     )
     .runs((flags: RacesFlags) => findRaces(flags));
 }
@@ -58,13 +65,22 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   assertWritable(flags.out);
   prepareJunit(flags);
 
-  const plan = scenarioToPlan(loadScenario(RACES), flags.seed, planOptions(config));
-  const { result, saved } = search(plan, flags.out, activeConfig);
+  const whole = scenarioToPlan(loadScenario(RACES), flags.seed, planOptions(config));
+  const plan = flags.step === undefined ? whole : { ...whole, raceStep: flags.step };
+  const result = search(plan, flags, activeConfig);
   assertNoMistake(result);
+  const saved = saveRaces(plan, result, flags.out, activeConfig);
+  const untested = flags.failOnUntested ? untestedSteps(result) : [];
+  const isIncomplete = result.verdict === 'pass' && untested.length > 0;
+  const exit = isIncomplete ? EXIT.vacuity : verdictExit(result);
 
-  const again = commandLine('explain', 'races', '--seed', flags.seed, ...activeConfig.words);
-  if (flags.json) outObject(jsonOf(result, saved, flags.seed));
-  else out([...saved.map(savedText), wrap(verdictLines(result, again).join('\n'))].join('\n\n'));
+  const { words } = activeConfig;
+  if (flags.json) outObject(toJson(result, saved, flags.seed, exit));
+  else {
+    const explain = commandLine('explain', 'races', '--seed', flags.seed, ...words);
+    const verdict = wrap(verdictLines(result, explain, isIncomplete).join('\n'));
+    out([...saved.map((one) => savedText(one, result, words)), verdict].join('\n\n'));
+  }
   if (process.env.GITHUB_ACTIONS === 'true') {
     for (const { finding, replay } of saved)
       note(
@@ -74,50 +90,63 @@ async function findRaces(flags: RacesFlags): Promise<number> {
 
   const { racesXml } =
     flags.junit === undefined ? {} : await import('#testbed/reporters/races-junit');
-  const problem = racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved));
+  const problem = racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved, untested));
   if (problem !== null) warn(problem);
-  return exitWith(verdictExit(result), problem !== null);
+  return exitWith(exit, problem !== null);
 }
 
-function search(
-  plan: Plan,
-  folder: string,
-  activeConfig: ActiveConfig,
-): { result: RunResult; saved: SavedRace[] } {
+/** Prints each finding as soon as it is made, so that a timeout in CI does not lose it. */
+function search(plan: Plan, { json }: RacesFlags, { config }: ActiveConfig): RunResult {
   const status = statusLine(false);
-  const onProgress = (text: string): void => status.update(() => sanitizeLine(text));
+  const onProgress = (progress: string | RaceFinding): void => {
+    if (typeof progress === 'string') status.update(() => sanitizeLine(progress));
+    else {
+      status.stop();
+      (json ? note : out)(`${raceText(progress)}\n`);
+    }
+  };
   try {
-    const result = run(plan, { own: systemOf(activeConfig.config), onProgress });
-    const saved = (result.races?.findings ?? []).map((finding, at, { length }) => {
-      onProgress(`saving finding ${at + 1} of ${length}`);
-      return saveRace(plan, finding, folder, activeConfig);
-    });
-    return { result, saved };
+    const record = { choices: true, history: true };
+    return run(plan, { own: systemOf(config), onProgress, record });
   } finally {
     status.stop();
   }
 }
 
-function savedText({ finding, folder, replay, picture, note: why }: SavedRace): string {
-  const explain = replay.replace(' replay ', ' explain ');
+function savedText(
+  { finding, folder, replay, note: why }: SavedRace,
+  { races }: RunResult,
+  words: readonly string[],
+): string {
+  const step = races!.coverage.find(({ name }) => ` + ${finding.name} + `.includes(` + ${name} + `))!;
+  const ofFolder =
+    folder === null
+      ? [`${pc.bold('Note:')}       ${sanitizeBlock(why!)}`]
+      : [
+          `${pc.bold('Explain it:')} ${commandLine('explain', folder, ...words)}`,
+          `${pc.bold('See it:')}     ${commandLine('report', folder, ...words)}`,
+        ];
   return [
-    raceText(finding),
-    ...(why === null ? [] : [`${pc.bold('Note:')}       ${sanitizeBlock(why)}`]),
+    ...[finding.headline, ...alsoInLines(finding)].map((line) => wrap(sanitizeLine(line))),
     `${pc.bold('Replay it:')}  ${replay}`,
-    ...(folder === null ? [] : [`${pc.bold('Explain it:')} ${explain}`]),
-    ...(picture === null ? [] : [`${pc.bold('See it:')}     ${sanitizeLine(picture)}`]),
+    ...ofFolder,
+    `${pc.bold('Fixed it?')}   ${sanitizeLine(commandLine('races', '--step', step.name, ...words))}`,
   ].join('\n');
 }
 
-function verdictLines(
-  { verdict, rule, sentence, reason, races, limits = [], warnings = [] }: RunResult,
-  explain: string,
-): string[] {
+function verdictLines(result: RunResult, explain: string, isIncomplete: boolean): string[] {
+  const { verdict, rule, sentence, reason, races, limits = [], warnings = [] } = result;
   const { length } = races?.findings ?? [];
   const caveats = [...limits, ...warnings].map((line) => `Note: ${sanitizeBlock(line)}`);
-  const tried = races === undefined || races.steps.length === 0 ? [] : searchLines(races);
-  if (verdict === 'pass')
-    return [`${pc.green(pc.bold('PASS'))} no race was found`, ...tried, ...caveats];
+  const untested = untestedSteps(result);
+  const tried = [...(races ? searchLines(races) : []), ...untestedLines(untested, true)];
+  if (verdict === 'pass') {
+    const word = isIncomplete ? pc.red(pc.bold('FAIL')) : pc.green(pc.bold('PASS'));
+    const { coverage } = races!;
+    const covered = `${coverage.filter(({ orders }) => orders > 0).length} of ${plural(coverage.length, 'step')}`;
+    const gap = untested.length === 0 ? '' : `; ${untested.length} could not be tested`;
+    return [`${word} no race was found in ${covered}${gap}`, ...tried, ...caveats];
+  }
   if (rule === 'RACE')
     return [`${pc.red(pc.bold('FAIL'))} ${plural(length, 'race')} found`, ...tried, ...caveats];
 
@@ -131,16 +160,16 @@ function verdictLines(
   ];
 }
 
-function jsonOf(result: RunResult, saved: readonly SavedRace[], seed: string): object {
+function toJson(result: RunResult, saved: readonly SavedRace[], seed: string, exit: number): object {
   const { verdict, rule, sentence, reason, hash, races, limits = [], warnings = [] } = result;
-  const findings = saved.map(({ finding, picture: _, ...run }) => ({
+  const findings = saved.map(({ finding, ...run }) => ({
     ...finding,
     allow: allowingLine(finding),
     ...run,
   }));
   return {
     verdict,
-    exit: verdictExit(result),
+    exit,
     rule,
     sentence,
     reason,
@@ -148,6 +177,7 @@ function jsonOf(result: RunResult, saved: readonly SavedRace[], seed: string): o
     hash,
     ...races,
     findings,
+    untested: untestedSteps(result),
     limits,
     warnings,
   };
