@@ -1,6 +1,7 @@
 /** Proves how a finding words its differences, and which statements and lines of code it shows. */
 import { expect, test } from 'vitest';
-import { findingOf } from '../../packages/programs/src/run/races/findings.ts';
+import { describeFinding } from '../../packages/programs/src/run/races/findings.ts';
+import { pointAt } from '../../packages/programs/src/run/races/statements.ts';
 import { added, executed, trial, updated } from './trial.ts';
 
 const difference = (aspect, found = [], expected = [], path = 'items') => ({
@@ -13,11 +14,14 @@ const difference = (aspect, found = [], expected = [], path = 'items') => ({
 
 function finding(failed, differences = [difference('value')], schedule = {}, cause = 'state') {
   const race = { kind: 'twice', steps: [{ name: 'buy' }] };
-  return findingOf(race, {}, { overlap: 0, ...schedule }, failed, { cause, differences });
+  return describeFinding(race, {}, { ...failed, schedule }, { cause, differences });
 }
 
-const shown = (statements, schedule) =>
-  finding(trial('ok ok', [], executed(...statements).reverse()), undefined, schedule).statements;
+function shown(texts, held = 0) {
+  const statements = executed(...texts);
+  const interference = held && { at: pointAt(statements[held], statements) };
+  return finding(trial('ok ok', [], statements), undefined, { interference }).statements;
+}
 
 test.each([
   ['rows', ['+2'], ['+1'], '2 new rows instead of 1'],
@@ -65,10 +69,10 @@ const [READ, WRITE, UNRELATED] = [
   'SELECT 1 FROM users',
 ];
 
-test('up to 30 answered statements are all shown, without results that repeat them', () => {
+test('up to 30 statements are all shown, without results that repeat them', () => {
   const statements = shown([
     { text: 'begin', result: 'BEGIN' },
-    { text: READ, answer: null },
+    { text: 'BZPOPMIN jobs', sender: 'worker' },
     ...Array(29).fill(UNRELATED),
   ]);
   expect(statements.map(({ result }) => result)).toEqual(['', ...Array(29).fill('OK')]);
@@ -84,7 +88,7 @@ test('of more statements, unrelated reads are only counted, unless they matter t
       `${UNRELATED} FOR UPDATE`,
       READ,
     ],
-    { holdAfter: 3 },
+    27,
   );
   expect(statements.map(({ event }) => event)).toEqual([27, 29, 30, 31, 32]);
   expect(statements.map(({ leftOut }) => leftOut)).toEqual([2, 25, 1, 0, 0]);

@@ -12,14 +12,15 @@ const bulk = (text) => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 
 /**
  * Returns a function that joins the segments of one message after another, and passes their lines
- * on. A command of Redis announces its length, and all other messages here have two lines.
+ * on. A command of Redis announces its length, its reply has two lines, and HTTP has three.
  */
 function messageReader(onMessage) {
   let text = '';
   return (bytes) => {
     text += bytes;
     const lines = text.split('\r\n').slice(0, -1);
-    if (lines.length !== (text[0] === '*' ? 1 + 2 * Number(text[1]) : 2)) return;
+    if (lines.length !== (text[0] === '*' ? 1 + 2 * Number(text[1]) : text[0] === '$' ? 2 : 3))
+      return;
     text = '';
     onMessage(lines);
   };
@@ -63,12 +64,18 @@ class MemoryRedis {
     this.#replies.push(frame('data', id, Buffer.from(reply)));
   }
 
-  #execute(name, key, text) {
+  #execute(name, key, text, saved) {
     const keys = this.#keys;
     const old = keys.get(key);
-    // The only script is the one with which the search reads all keys.
-    if (name === 'EVAL')
-      return [0, [...keys].map(([one, value]) => ['0', one, 'string', -1, value])];
+    // The only scripts are those with which the search restores keys, and reads them all.
+    if (name === 'EVAL') {
+      for (const [, one, , value] of JSON.parse(saved ?? '[]')) {
+        if (value === undefined) keys.delete(one);
+        else keys.set(one, value);
+      }
+      return [0, [...keys].map(([one, value]) => ['0', one, 'string', -1, value, value])];
+    }
+    if (name === 'GETDEL') keys.delete(key);
     if (name === 'DEL') return keys.delete(key);
     if (name === 'INCRBY') return keys.set(key, (old ?? 0) + Number(text)).get(key);
     if (name === 'SET' || (name === 'SETNX' && old === undefined)) keys.set(key, JSON.parse(text));
@@ -96,7 +103,10 @@ function connectionPool(require, host, port) {
     });
 }
 
-function serve(require, routes) {
+const post = (route, user) => `POST /${route} HTTP/1.1\r\n\r\n${user}\r\n`;
+
+function serve(require, routes, worker) {
+  const provider = connectionPool(require, 'provider', 80);
   const send = connectionPool(require, 'db', 6379);
   const command =
     (name) =>
@@ -111,15 +121,21 @@ function serve(require, routes) {
     setIfNew: command('SETNX'),
     add: command('INCRBY'),
     delete: command('DEL'),
+    take: command('GETDEL'),
   };
   const tools = {
     sleep: require('node:timers/promises').setTimeout,
+    call: (body) => provider(post('pay', JSON.stringify(body))),
     exit: () => require('node:process').exit(0),
     crash: (message) => new Promise(() => void Promise.reject(new Error(message))),
   };
-  const answer = async (socket, [route, user]) => {
+  void worker?.(db, tools);
+  const answer = async (socket, [requestLine, , user]) => {
+    const [, route] = /\/(\w+)/.exec(requestLine);
     const result = await routes[route](db, user, tools).catch(() => FAILED);
-    socket.write(`HTTP/1.1 ${result?.status ?? 200} \r\n\r\n`);
+    socket.write(
+      `HTTP/1.1 ${result?.status ?? 200} \r\n\r\n${JSON.stringify(result?.body) ?? ''}\r\n`,
+    );
   };
   require('node:net')
     .createServer((socket) =>
@@ -137,7 +153,7 @@ function runClient(require, { began, operation }, client) {
   const send = connectionPool(require, 'shop', 80);
   const iterate = (iteration) => {
     const request = (route, user = `${iteration.client}-${iteration.iteration}`) =>
-      send(`${route}\r\n${user}\r\n`);
+      send(post(route, user));
     const step = (route, user) => operation(route, () => request(route, user));
     return client({ ...iteration, operation, request, step });
   };
@@ -155,9 +171,10 @@ export const REFUSED = { status: 409 };
 export const FAILED = { status: 500 };
 
 /**
- * A route gets the database, the name of the user and some tools, and may return a status. By
- * default, the client sends each route as a step. `races` are the options of the config, and `only`
- * selects one race, as the plan of a saved finding does.
+ * A route gets the database, the name of the user and some tools, and may return a status and a
+ * body. By default, the client sends each route as a step. `races` are the options of the config,
+ * and `only` selects one race, as the plan of a saved finding does. A `worker` runs in the service
+ * from its start.
  */
 export async function searchInMemory(routes, options = {}) {
   const sendAll = async ({ step }) => {
@@ -167,13 +184,14 @@ export async function searchInMemory(routes, options = {}) {
   const database = Object.assign(new MemoryRedis(data), { isLocked });
   const loaded = {
     config: {
-      programs: { db: redis(), shop: program('shop') },
+      programs: { db: redis(), shop: program('shop'), provider: program('provider') },
       client: 'client',
       races,
       ...options.config,
     },
     programs: new Map([
-      ['shop', new FunctionProgram(({ require }) => serve(require, routes))],
+      ['shop', new FunctionProgram(({ require }) => serve(require, routes, options.worker))],
+      ['provider', new FunctionProgram(({ require }) => serve(require, { pay: async () => {} }))],
       [
         'client',
         new FunctionProgram(
@@ -184,7 +202,7 @@ export async function searchInMemory(routes, options = {}) {
     servers: { get: () => database },
   };
   const scenario = defineScenario({ name: 'races', workload: { clients: 2, for: '1s' } });
-  const plan = { ...scenarioToPlan(scenario, '1'), races: only };
+  const plan = { ...scenarioToPlan(scenario, '1'), races: only, raceStep: options.step };
   const progress = [];
   const system = new ProgramsSystem(plan, loaded, { onProgress: (text) => progress.push(text) });
   const run = new Run(plan, {}, () => system);

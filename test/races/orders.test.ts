@@ -1,12 +1,7 @@
 /** Proves which statements may conflict, and after which of them a request is held first. */
 import { expect, test } from 'vitest';
-import {
-  commitsOf,
-  holdsOf,
-  isWrite,
-  mayConflict,
-  wordOfTable,
-} from '../../packages/programs/src/run/races/orders.ts';
+import { chooseDelays, mayConflict } from '../../packages/programs/src/run/races/orders.ts';
+import { isWrite, pointAt, wordOfTable } from '../../packages/programs/src/run/races/statements.ts';
 import { added, executed, trial, updated } from './trial.ts';
 
 const sending = (statements, changes = []) => trial('ok ok', changes, executed(...statements));
@@ -80,10 +75,21 @@ test.each([
     [7, 8, 5, 6],
   ],
 ])('a request is held %s', (_, statements, positions) => {
-  expect(holdsOf(sending(statements))).toEqual(positions);
+  const sent = sending(statements);
+  const points = sent.statements.map((one) => pointAt(one, sent.statements));
+  expect(chooseDelays(sent, 'request').map(({ at }) => points.indexOf(at) + 1)).toEqual(positions);
 });
 
-test('positions count the answers to the first request, in the order of their arrival', () => {
-  const statements = executed('2: COMMIT', { text: 'COMMIT', answer: null }, WRITE, 'COMMIT');
-  expect(commitsOf({ statements: statements.reverse() })).toEqual([2]);
+test('a request that waits for a timer is also paused there', () => {
+  const sent = sending([{ text: READ, precedesPause: true }, WRITE]);
+  expect(chooseDelays(sent, 'request').map(({ type }) => type)).toEqual(['hold', 'pause']);
+});
+
+test('a statement keeps its point if its values change, or other statements are left out', () => {
+  const last = (...texts) => {
+    const statements = executed(...texts);
+    return pointAt(statements.at(-1), statements);
+  };
+  expect(last(UNRELATED, `2: ${WRITE}`, WRITE)).toBe(last("UPDATE items SET n = 'a'"));
+  expect(last(WRITE, WRITE)).not.toBe(last(WRITE));
 });

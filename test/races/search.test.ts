@@ -21,7 +21,7 @@ const save = (db, user) => db.set(`note:${user}`, 'saved');
 
 const data = { balance: 10, visits: 0, items: 0 };
 const TWICE = { kind: 'twice', step: 1 };
-const NONE = { twice: 0, pair: 0, users: 0, last: 0, retry: 0 };
+const NONE = { twice: 0, pair: 0, users: 0, last: 0, retry: 0, job: 0 };
 
 const isOk = ([statusLine]) => statusLine.includes('200');
 const described = ({ races }) => races.findings.map((one) => [one.headline, ...one.differences]);
@@ -50,16 +50,18 @@ describe('the search finds', () => {
       tried: { ...NONE, twice: 1, users: 1 },
       orders: 4,
       notes: [],
-      notTried: [],
+      notTried: [{ kind: 'last', reason: expect.stringContaining('nothing ran out within') }],
     });
     expect(described(result)).toEqual([
       [headline, 'Against the same requests in turn:', 'balance: +1 instead of +2'],
     ]);
     expect(result.progress).toEqual([
       'learning the steps of the client',
-      'race 1 of 3: "deposit", twice',
-      'race 2 of 3: "deposit", users; 1 found',
-      'race 3 of 3: "deposit", last; 1 found',
+      'race 1 of 4: "deposit", twice',
+      result.races.findings[0],
+      'race 2 of 4: "deposit", users',
+      'race 3 of 4: "deposit", job',
+      'race 4 of 4: "deposit", last',
     ]);
     const [{ race, requests, statements, alsoIn }] = result.races.findings;
     expect([race, requests, alsoIn]).toEqual([
@@ -80,12 +82,13 @@ describe('the search finds', () => {
     expect(again.races).toMatchObject({ orders: 1, findings: [{ race, headline }] });
   });
 
-  test('the most severe race first, and each bug once', async () => {
+  test('the most severe race first, and no pair that a step alone explains', async () => {
     const routes = { deposit, refund: deposit, signUp, stock: increment('items') };
     const result = await search(routes, { data });
     expect(result.races.findings.map(({ name, alsoIn }) => [name, alsoIn])).toEqual([
       ['signUp', []],
-      ['deposit', ['refund', 'deposit + refund']],
+      ['deposit', ['deposit + refund']],
+      ['refund', []],
       ['stock', []],
     ]);
     expect(described(result)[0]).toEqual([
@@ -94,15 +97,10 @@ describe('the search finds', () => {
     ]);
   });
 
-  test('two bugs in the same data, if their steps send different statements', async () => {
-    const refund = (db) => db.get('rate').then(() => deposit(db));
-    const { races } = await search({ deposit, refund }, { data });
-    expect(races.findings.map(({ name }) => name)).toEqual(['deposit', 'refund']);
-  });
-
   test.each([
     [1, 'users', ''],
     [4, 'last', ' for the last item'],
+    [30, 'last', ' for the last item'],
   ])('that the last of %i items is sold to two users', async (stock, kind, suffix) => {
     const client = async ({ step }) => isOk(await step('buy')) && step('count');
     const result = await search({ buy, count }, { data: { ...data, stock }, client });
@@ -205,7 +203,7 @@ test('a stock that runs out late is refilled once, and not before each trial', a
   // The steps of a random client are learned from more than 20 iterations.
   const client = ({ step }) => step(Math.random() < 1 && 'take');
   const take = async (db) => ((await db.add('stock', -1)) < 0 ? REFUSED : look(db));
-  const result = await search({ take }, { data: { stock: 30 }, client, only: TWICE });
+  const result = await search({ take }, { data: { stock: 25 }, client, only: TWICE });
   expect(result).toMatchObject({ verdict: 'pass', restarts: 1, races: { notes: [] } });
 });
 
@@ -260,6 +258,8 @@ describe('the option', () => {
     ['other', 'violation'],
     ['items.so', 'violation'],
     ['items', 'pass'],
+    ['it*', 'pass'],
+    ['*.sold', 'pass'],
     ['items.sold', 'pass'],
     ['items.sold[]', 'pass'],
   ])('ignore takes %s as a whole name', async (name, verdict) => {
@@ -277,16 +277,24 @@ describe('the option', () => {
   });
 
   test('allow exempts steps and pairs, and notes an unknown name', async () => {
-    const races = { allow: ['deposit', 'deposit + count', 'count + look', 'depot'] };
+    const races = {
+      allow: ['deposit', 'deposit + count', 'count + look', 'depot'],
+      ignore: ['log:*'],
+    };
     const result = await search({ deposit, count, look }, { data, races });
     expect([result.verdict, result.races.notes]).toEqual([
       'pass',
-      ['races.allow names "depot", which is no step of the client'],
+      [
+        'races.allow names "depot", which is no step of the client',
+        'races.ignore names "log:*", which matches nothing that was compared',
+      ],
     ]);
     expect(notTried(result)).toEqual([
       'twice deposit: races.allow names it',
       'twice look: it changes nothing',
       'pair deposit + count: races.allow names it',
+      'pair count + look: races.allow names it',
+      expect.stringContaining('last count: nothing ran out'),
     ]);
   });
 
@@ -322,10 +330,7 @@ describe('the search passes, and notes', () => {
     return races.notes;
   };
 
-  test('a server error that only concurrent requests get', async () => {
-    expect(await notes(overlapping(() => FAILED))).toEqual([
-      '"pay": a request fails with a server error only at once: HTTP 500',
-    ]);
+  test('nothing about a refusal, or a server error that a sequence gets too', async () => {
     expect(await notes(overlapping(() => REFUSED))).toEqual([]);
     expect(
       await notes(async (db, user) => (await db.setIfNew(`user:${user}`, 1)) && FAILED),
@@ -334,9 +339,11 @@ describe('the search passes, and notes', () => {
 
   test('a number that changes by another amount each time', async () => {
     let amount = 0;
-    expect(await notes((db) => db.add('balance', ++amount))).toEqual([
-      '"pay": balance could not be compared, since the change is another one each time',
-    ]);
+    const result = await search(
+      { pay: (db) => db.add('balance', ++amount) },
+      { data, only: TWICE },
+    );
+    expect(result).toMatchObject({ verdict: 'pass', races: { masked: ['balance'] } });
   });
 
   test('a difference that does not repeat', async () => {
@@ -363,12 +370,15 @@ describe('the search says why it has not tried', () => {
       'twice deny: it is refused in every iteration: HTTP 400',
       'twice look: it changes nothing',
       'users save: they share no data',
-      'pair publish + deny: the second step needs the first',
+      expect.stringContaining('last publish: nothing ran out'),
+    ]);
+    expect(result.races.coverage.filter(({ untested }) => untested)).toMatchObject([
+      { name: 'deny' },
     ]);
   });
 
   test('a single request that crashes the service', async () => {
-    const pay = (db, user, { exit }) => (user === '1-4' ? exit() : count(db));
+    const pay = (db, user, { exit }) => (/1-[45]/.test(user) ? exit() : count(db));
     const options = { races: { retry: ['pay'] }, only: { kind: 'retry', step: 1 } };
     expect(notTried(await search({ pay }, options))).toEqual([
       'retry pay: even in turn, shop-1 exits',
@@ -413,7 +423,11 @@ describe('the search says why it has not tried', () => {
       ({ operation, request, client }) =>
         operation('count', () => request(client === 1 ? 'count' : 'deny')),
     ],
-    ['it has not ended after 180 s', TWICE, ({ step }) => step('hang')],
+    [
+      'even in turn, it gets no answer: it has not ended after 180 s',
+      TWICE,
+      ({ step }) => step('hang'),
+    ],
     [
       'even in turn, it gets no answer: timed out',
       TWICE,
@@ -440,14 +454,12 @@ describe('the search says why it has not tried', () => {
 describe('the steps of a client', () => {
   const found = ({ races }) => races.findings.map(({ name }) => name);
 
-  test('include only three rounds of a loop, and no operation within a request', async () => {
+  test('include the first and last rounds of a loop, and no operation within a request', async () => {
     const loop = async ({ step }) => {
-      for (let round = 0; round < 5; round += 1) await step('look');
+      for (let round = 0; round < 9; round += 1) await step('look');
     };
-    expect((await search({ look }, { client: loop })).races.steps).toEqual([
-      'look',
-      'look',
-      'look',
+    expect((await search({ look }, { client: loop })).races.coverage[0].rounds).toEqual([
+      1, 2, 3, 8, 9,
     ]);
     const client = ({ operation, step }) => operation('visit', { input: 1 }, () => step('deposit'));
     expect(found(await search({ deposit }, { data, client, only: TWICE }))).toEqual(['visit']);
@@ -519,6 +531,7 @@ test.each([
     'names "pay", which is no step of the client. Use one of: count, look',
     { races: { retry: ['count', 'pay'] } },
   ],
+  ['--step names "pay", which is no step', { step: 'pay' }],
   ['the client has no race "pair" at its step 2', { only: { kind: 'pair', step: 2 } }],
   ['a database could not be read for 60 s', { isLocked: true }],
 ])("a user's mistake ends the search: %s", async (text, options) => {

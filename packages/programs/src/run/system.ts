@@ -192,7 +192,13 @@ export class ProgramsSystem implements System {
       tune: (rate) => this.#iterations.tune(rate),
     });
 
-    const search = { world: this.world, seen: this.seen, machines, startups: this.#startups, onProgress };
+    const search = {
+      world: this.world,
+      seen: this.seen,
+      machines,
+      startups: this.#startups,
+      onProgress,
+    };
     this.races = plan.races ? new RaceSearch({ ...search, options: config.races ?? {} }) : null;
 
     const { seen } = this;

@@ -118,7 +118,8 @@ async function execute(request: RunRequest): Promise<RunAnswer> {
   if ('project' in first) first.project?.code.scripts.save();
   const isSampled = runs <= VERIFIED_FIRST || runs % VERIFIED_EVERY === 0;
   // A search for races is long, and a replay of its finding shows an unsteady server as well.
-  const isVerified = plan.races === undefined && (isSampled || (options.record?.choices && !isRecorded));
+  const isVerified =
+    plan.races === undefined && (isSampled || (options.record?.choices && !isRecorded));
   const unrepeatable = isVerified && replies === undefined ? servers?.verify(countStep) : null;
   const result = { ...ran, ...caveatsOf(world, ran), ...(unrepeatable && { unrepeatable }) };
   lastPlan = options.stopAt === undefined && replies === undefined ? JSON.stringify(plan) : '';

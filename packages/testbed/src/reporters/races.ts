@@ -79,7 +79,13 @@ function sideBySide({ requests, statements }: RaceFinding): string {
     .join('\n');
 }
 
-function coverageLine({ name, kinds, orders, rounds, refusal }: RaceReport['coverage'][number]): string {
+function coverageLine({
+  name,
+  kinds,
+  orders,
+  rounds,
+  refusal,
+}: RaceReport['coverage'][number]): string {
   const calls = rounds.length > 1 ? ` (calls ${rounds.join(', ')})` : '';
   const refused = refusal === null ? '' : `. The flow only gets it refused: ${refusal}`;
   const how = kinds.map((kind) => KINDS[kind]).join(', ');
@@ -87,7 +93,14 @@ function coverageLine({ name, kinds, orders, rounds, refusal }: RaceReport['cove
 }
 
 /** Says what was tried, what was not, and what was masked. */
-export function searchLines({ coverage, orders, ordersLeftOut, notTried, masked, notes }: RaceReport): string[] {
+export function searchLines({
+  coverage,
+  orders,
+  ordersLeftOut,
+  notTried,
+  masked,
+  notes,
+}: RaceReport): string[] {
   const lines = [
     ...(orders === 0 ? [] : [`Tried ${plural(orders, 'order')} of statements:`]),
     ...coverage.filter((step) => step.orders > 0).map(coverageLine),

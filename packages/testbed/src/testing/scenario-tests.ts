@@ -121,7 +121,10 @@ export function scenarioRuns(
         const warnings = [...warningsOf(config), ...(result.warnings ?? [])];
         results.set(
           seed,
-          withSearch({ verdict, warnings, ...(races && { races }), ...exercisedBy(parsed, plan, result) }, searched),
+          withSearch(
+            { verdict, warnings, ...(races && { races }), ...exercisedBy(parsed, plan, result) },
+            searched,
+          ),
         );
         if (results.size === runs.length) warnOf(file, [...results.values()], !failOnUntested);
 
@@ -141,7 +144,9 @@ export function scenarioRuns(
   });
 }
 
-type SeedResult = Exercised & Pick<RunResult, 'races'> & Required<Pick<RunResult, 'verdict' | 'warnings'>>;
+type SeedResult = Exercised &
+  Pick<RunResult, 'races'> &
+  Required<Pick<RunResult, 'verdict' | 'warnings'>>;
 
 /** A seed that failed has a failing test of its own, and ended before it got to everything. */
 function untestedIn(results: readonly SeedResult[]): string[] {

@@ -100,7 +100,10 @@ export class Call implements Statement {
     return {
       table: `${this.method} //${this.#program}${parts.join('/')}`,
       before: null,
-      after: { ...fields(query), ...(this.#body && { '': isForm ? fields(this.#body) : this.#body }) },
+      after: {
+        ...fields(query),
+        ...(this.#body && { '': isForm ? fields(this.#body) : this.#body }),
+      },
       ids: {},
     };
   }

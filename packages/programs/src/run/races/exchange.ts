@@ -35,7 +35,8 @@ export class Exchange {
   readonly #held = [new Map<Connection, Host>(), new Map<Connection, Host>()] as const;
   /** Holds for each request the connection of its last statement. */
   readonly #lastUsed: (number | null)[] = [null, null];
-  #lastAnswer: { readonly executed: Executed; readonly at: number } | null = null;
+  /** Holds the latest answer to the first request, until that sends its next statement. */
+  #lastAnswer: { executed: Executed; connection: number; readAt: number } | null = null;
   #isSecondWithheld = true;
   /** The statements of workers are counted with this request. */
   #latest: Origin['request'] = 0;
@@ -64,7 +65,13 @@ export class Exchange {
     this.#held[request].clear();
   }
 
+  /** Tells whether the first request has received its latest answer. */
+  get isDelivered(): boolean {
+    return this.#lastAnswer?.readAt !== Infinity;
+  }
+
   onRead({ id }: Connection): void {
+    if (this.#lastAnswer?.connection === id) this.#lastAnswer.readAt = this.#world.now;
     const origin = this.#senders.get(id - (id % 2)) ?? null;
     // The source lines of the caller do not apply to the program that it calls.
     this.origins.onInput(id % 2 === 0 ? origin : origin && { ...origin, lines: [] });
@@ -111,7 +118,8 @@ export class Exchange {
     if (statement instanceof Call) this.calls.add(statement);
     if (origin !== null) this.#lastUsed[origin.request] = id;
     if (origin?.request === 0 && this.#lastAnswer !== null) {
-      this.#lastAnswer.executed.precedesPause = this.#world.now - this.#lastAnswer.at >= MIN_PAUSE;
+      this.#lastAnswer.executed.precedesPause =
+        this.#world.now - this.#lastAnswer.readAt >= MIN_PAUSE;
       this.#lastAnswer = null;
     }
     return executed;
@@ -168,7 +176,7 @@ export class Exchange {
     executed.answer = { ...answer, event: this.#world.choices.events - 1 };
     this.statements.push(executed);
     if (executed.request === 0 && executed.sender !== 'worker')
-      this.#lastAnswer = { executed, at: this.#world.now };
+      this.#lastAnswer = { executed, connection: otherEnd(connection.id), readAt: Infinity };
 
     const type = this.#interference?.type;
     if (type === undefined || type === 'defer' || !this.#strikes(executed)) return;

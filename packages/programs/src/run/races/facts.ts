@@ -77,7 +77,9 @@ export function parsed(value: unknown): unknown {
   }
 }
 
-/** A leaf is a scalar. Its `place` has real keys, its `path` their patterns, and neither indexes. */
+/**
+ * A leaf is a scalar. Its `place` has real keys, its `path` their patterns, and neither indexes.
+ */
 interface Leaf {
   readonly column: string;
   readonly place: string;
@@ -140,7 +142,13 @@ export function toFacts(
   isIgnored: (path: string) => boolean,
 ): Facts {
   const facts = new Map<string, Fact>();
-  const add = (table: string, path: string, aspect: Aspect, value: string, overwrites = false): void => {
+  const add = (
+    table: string,
+    path: string,
+    aspect: Aspect,
+    value: string,
+    overwrites = false,
+  ): void => {
     if (isIgnored(path)) return;
     const key = `${aspect} ${path}`;
     if (!facts.has(key)) facts.set(key, { table, path, aspect, overwrites, values: [] });
@@ -173,7 +181,8 @@ export function toFacts(
       const text = name ?? (isNow ? NOW : JSON.stringify(value));
       add(table, path, 'value', text, overwrites);
       const amount = numberIn(value) - numberIn(old);
-      if (!Number.isNaN(amount) && id === null && Number.isNaN(time)) add(table, path, 'amount', signed(amount), overwrites);
+      if (!Number.isNaN(amount) && id === null && Number.isNaN(time))
+        add(table, path, 'amount', signed(amount), overwrites);
       if (before !== null || id !== null || time > 0 || !SEQUENCE_NUMBER.test(text)) continue;
       if (numbers.has(`${path} ${text}`)) add(table, path, 'repeats', '');
       numbers.add(`${path} ${text}`);
@@ -185,7 +194,8 @@ export function toFacts(
       add(table, path, 'removed', '', !expires);
   }
 
-  for (const [table, count] of rows) if (count !== 0) add(table, table, 'rows', signed(count), count < 0);
+  for (const [table, count] of rows)
+    if (count !== 0) add(table, table, 'rows', signed(count), count < 0);
   for (const { values } of facts.values()) values.sort();
   return facts;
 }

@@ -7,7 +7,15 @@ import { parsed } from './facts.ts';
 import type { Failure } from './judge.ts';
 import { type Difference, MASK, mainDifferences } from './masks.ts';
 import { isOfJob } from './orders.ts';
-import { isControl, isWrite, mentions, pointAt, statementShape, takesLock, wordOfTable } from './statements.ts';
+import {
+  isControl,
+  isWrite,
+  mentions,
+  pointAt,
+  statementShape,
+  takesLock,
+  wordOfTable,
+} from './statements.ts';
 import { type Executed, type Race, RESPONSE, raceName, type Trial } from './trial.ts';
 
 const MAX_DIFFERENCES = 8;
@@ -33,7 +41,10 @@ function valuesText(values: readonly string[], others: readonly string[], none: 
   return shown.length > MAX_ROWS ? `${shown.length} values` : shown.join(' and ');
 }
 
-function differenceLines({ path, aspect, found, expected }: Difference, { changes }: Trial): string[] {
+function differenceLines(
+  { path, aspect, found, expected }: Difference,
+  { changes }: Trial,
+): string[] {
   if (aspect === 'repeats') return [`${path}: new rows have the same value`];
   if (aspect === 'removed')
     return [`${path}: ${found.length} values are removed instead of ${expected.length}`];
@@ -54,10 +65,7 @@ function differenceLines({ path, aspect, found, expected }: Difference, { change
   }
   const isAlike = Number(found[0]) * Number(expected[0]) > 0;
   const instead = isAlike ? Math.abs(Number(expected[0])) : rowsText(expected, found);
-  return [
-    `${path}: ${rowsText(found, expected)} instead of ${instead}`,
-    ...rows,
-  ];
+  return [`${path}: ${rowsText(found, expected)} instead of ${instead}`, ...rows];
 }
 
 function headline(
@@ -90,7 +98,11 @@ function headline(
   return `${subject} ${verb('leave')} wrong data ${when}`;
 }
 
-function contextLines(race: Race, { cause, nearest, differences }: Failure, trial: Trial): string[] {
+function contextLines(
+  race: Race,
+  { cause, nearest, differences }: Failure,
+  trial: Trial,
+): string[] {
   if (cause === 'crash') return trial.crash!.split('\n').slice(0, 4);
   if (race.kind === 'retry') {
     const isOfCall = isCall(findTarget(trial)?.statement.text ?? '');
@@ -118,7 +130,10 @@ const refusals = ({ replies }: Trial): string[] =>
 const findTarget = ({ statements, schedule }: Trial): Executed | undefined =>
   statements.find((one) => pointAt(one, statements) === schedule.interference?.at);
 
-function columnTitles({ kind, steps }: Race, { schedule: { order } }: Trial): readonly [string, string] {
+function columnTitles(
+  { kind, steps }: Race,
+  { schedule: { order } }: Trial,
+): readonly [string, string] {
   const { name } = steps[0]!;
   if (kind === 'pair') return [steps[order[0]!]!.name, steps[order[1]!]!.name];
   if (kind === 'job') return [`${name} and its job`, steps[1]?.name ?? `second ${name}`];

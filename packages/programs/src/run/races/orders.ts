@@ -1,6 +1,17 @@
 /** Chooses the statements after which the first request waits for the second. */
 import { isCall } from './calls.ts';
-import { isControl, isOpaque, isSql, isWrite, mentions, pointAt, tablesWrittenBy, takesLock, wordOfTable, wordsIn } from './statements.ts';
+import {
+  isControl,
+  isOpaque,
+  isSql,
+  isWrite,
+  mentions,
+  pointAt,
+  tablesWrittenBy,
+  takesLock,
+  wordOfTable,
+  wordsIn,
+} from './statements.ts';
 import type { Executed, Interference, Point, Trial } from './trial.ts';
 
 /** A worker takes and finishes jobs with scripts and blocking reads, which are no part of a job. */
@@ -22,8 +33,8 @@ function selector({ statement }: Executed): string {
 }
 
 /**
- * Tells whether the requests of a sequential trial may affect each other. Two steps must share a table
- * that is written, and two users also rows of it.
+ * Tells whether the requests of a sequential trial may affect each other. Two steps must share a
+ * table that is written, and two users also rows of it.
  */
 export function mayConflict(trial: Trial, isOfTwoUsers: boolean): boolean {
   if (trial.replies.some(({ outcome }) => outcome !== 'ok')) return true;
@@ -32,8 +43,7 @@ export function mayConflict(trial: Trial, isOfTwoUsers: boolean): boolean {
     const own = trial.statements.filter((one) => one.request === request && !isControl(one));
     return own.flatMap((one) => {
       if (isCall(one.statement.text) || isOfQueue(one)) return [];
-      if (isOpaque(one))
-        return [isOfTwoUsers && !isSql(one.statement) ? selector(one) : ''];
+      if (isOpaque(one)) return [isOfTwoUsers && !isSql(one.statement) ? selector(one) : ''];
       const written = wordsIn(one.statement).filter((word) => tables.has(word));
       return isOfTwoUsers && written.length > 0 ? [selector(one)] : written;
     });

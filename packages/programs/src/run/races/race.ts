@@ -1,7 +1,14 @@
 /** Tries one race: sequentially, to learn what may happen, and then in each concurrent schedule. */
 import type { Phase } from '#simulator';
 import { allowedBy } from './exemptions.ts';
-import { type Failure, findBreakdown, judge, judgeRetry, severityRank, succeedsTwice } from './judge.ts';
+import {
+  type Failure,
+  findBreakdown,
+  judge,
+  judgeRetry,
+  severityRank,
+  succeedsTwice,
+} from './judge.ts';
 import { Masks, mainDifferences, repeatsFirstRun } from './masks.ts';
 import { isOfJob, mayConflict } from './orders.ts';
 import { concurrentSchedules, deferredJobs, singleRequests, wholeSequences } from './schedules.ts';

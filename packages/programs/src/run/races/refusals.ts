@@ -21,7 +21,9 @@ function isHalfDone(statements: readonly Executed[], at: number): boolean {
 const sum = (values: readonly string[]): number =>
   values.reduce((total, value) => total + Number(value), 0);
 
-/** `all` holds the differences of the trial, and `refused` the positions of its refused requests. */
+/**
+ * `all` holds the differences of the trial, and `refused` the positions of its refused requests.
+ */
 export function isBookkeeping(
   { table, path, overwrites }: Difference,
   all: readonly Difference[],

@@ -18,7 +18,8 @@ export class Report {
   readonly notes = new Set<string>();
   #found: Found[] = [];
   readonly #tried: { readonly race: Race; readonly orders: number }[] = [];
-  readonly #notTried: { readonly race: Race; readonly reason: string; readonly isGap: boolean }[] = [];
+  readonly #notTried: { readonly race: Race; readonly reason: string; readonly isGap: boolean }[] =
+    [];
   readonly #masked = new Set<string>();
   #ordersLeftOut = 0;
 
@@ -41,7 +42,9 @@ export class Report {
     this.#notTried.push({ race, reason, isGap });
   }
 
-  /** Returns the new finding, if there is one. A race that an earlier one explains is named there. */
+  /**
+   * Returns the new finding, if there is one. A race that an earlier one explains is named there.
+   */
   add(race: Race, plan: RacePlan, tried: Tried, end: RaceFinding['end']): RaceFinding | null {
     const { failed, subjects, orders } = tried;
     const name = raceName(race);
@@ -76,12 +79,21 @@ export class Report {
     const rounds = steps.filter((one) => one.name === name);
     const refusal = rounds.every(({ error }) => error !== null) ? rounds[0]!.error : null;
     // A step that is always refused has been tested if it has raced with another step.
-    const gap = this.#notTried.filter(hasStep).find(({ race: { kind, steps: [step] }, isGap }) => {
-      if (!isGap || (kind !== 'twice' && kind !== 'retry')) return false;
-      // A step that succeeds only before a job has run can race with nothing but that job.
-      if (tried.some(({ race }) => race.kind === 'job' && race.steps[1]?.name === name)) return kind === 'retry';
-      return step!.error === null || (refusal !== null && tried.length === 0);
-    });
+    const gap = this.#notTried.filter(hasStep).find(
+      ({
+        race: {
+          kind,
+          steps: [step],
+        },
+        isGap,
+      }) => {
+        if (!isGap || (kind !== 'twice' && kind !== 'retry')) return false;
+        // A step that succeeds only before a job has run can race with nothing but that job.
+        if (tried.some(({ race }) => race.kind === 'job' && race.steps[1]?.name === name))
+          return kind === 'retry';
+        return step!.error === null || (refusal !== null && tried.length === 0);
+      },
+    );
     return {
       name,
       kinds: [...new Set(tried.map(({ race }) => race.kind))],
@@ -94,7 +106,14 @@ export class Report {
 
   summary(steps: readonly Step[]): RaceReport {
     const names = steps.map(({ name }) => name);
-    const tried: Record<RaceKind, number> = { twice: 0, pair: 0, users: 0, last: 0, retry: 0, job: 0 };
+    const tried: Record<RaceKind, number> = {
+      twice: 0,
+      pair: 0,
+      users: 0,
+      last: 0,
+      retry: 0,
+      job: 0,
+    };
     for (const { race } of this.#tried) tried[race.kind] += 1;
     return {
       findings: this.findings,
@@ -103,7 +122,11 @@ export class Report {
       tried,
       orders: this.orders,
       ordersLeftOut: this.#ordersLeftOut,
-      notTried: this.#notTried.map(({ race, reason }) => ({ kind: race.kind, name: raceName(race), reason })),
+      notTried: this.#notTried.map(({ race, reason }) => ({
+        kind: race.kind,
+        name: raceName(race),
+        reason,
+      })),
       masked: [...this.#masked].sort(),
       notes: [...this.notes],
     };

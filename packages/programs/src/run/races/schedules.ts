@@ -54,7 +54,12 @@ export function concurrentSchedules(
   // Two users are alike, so it does not matter which of them waits.
   const all = (kind === 'pair' ? sequences : [first]).map((trial) =>
     chooseDelays(trial, kind === 'job' ? 'job' : 'request').map(
-      (interference): Schedule => ({ ...trial.schedule, isConcurrent: true, interference, patience }),
+      (interference): Schedule => ({
+        ...trial.schedule,
+        isConcurrent: true,
+        interference,
+        patience,
+      }),
     ),
   );
   const delayed = all.flatMap((list) => list.slice(0, Math.ceil(limit / all.length)));

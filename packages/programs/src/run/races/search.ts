@@ -107,7 +107,10 @@ export class RaceSearch {
 
     if (wanted !== 'all') report.keepOnly(wanted);
     else if (world.plan.raceStep === undefined) {
-      const names = this.#steps.flatMap(({ step, next }) => [step.name, `${step.name} + ${next?.name}`]);
+      const names = this.#steps.flatMap(({ step, next }) => [
+        step.name,
+        `${step.name} + ${next?.name}`,
+      ]);
       for (const note of this.#exemptions.unusedEntries(names)) report.notes.add(note);
     }
     const { findings, notTried } = this.report();
@@ -187,7 +190,9 @@ export class RaceSearch {
     if (kind !== 'job') return [race];
 
     // The client cannot go on from one step more than once, so each trial needs a new user.
-    const withNext = next ? [{ ...race, steps: [step, next], needsNewUsers: true, hasJob: true }] : [];
+    const withNext = next
+      ? [{ ...race, steps: [step, next], needsNewUsers: true, hasJob: true }]
+      : [];
     // A step that is not selected, or is allowed, has not shown whether it has a job.
     if (!this.#isSelected(step.name) || this.#exemptions.allow.includes(step.name)) return withNext;
     return hasJob ? [...withNext, race] : [];
@@ -199,7 +204,8 @@ export class RaceSearch {
     const { kind, steps } = race;
     const step = steps[0]!;
     if (kind !== 'retry' && this.#exemptions.allow.includes(raceName(race))) {
-      if (kind === 'twice' || kind === 'pair') this.#report.skip(race, 'races.allow names it', false);
+      if (kind === 'twice' || kind === 'pair')
+        this.#report.skip(race, 'races.allow names it', false);
       return false;
     }
     const isNextIdle = kind === 'pair' && this.#reads.has(stepKey(steps[1]!));

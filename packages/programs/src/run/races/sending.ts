@@ -9,7 +9,6 @@ import { NeedsChange, NotTried, type Race, type Reply, type Schedule } from './t
 
 /** These times are in µs. The gap separates sequential requests. */
 export const GAP = 20_000;
-const DELIVERY = 300;
 const MAX_REQUEST = 180_000_000;
 
 const HUNG: Reply = {
@@ -97,7 +96,7 @@ export class Sending {
     if (interference === undefined) return;
     yield* this.#wait(MAX_REQUEST, () => this.#exchange.hasStruck || this.#hasEnded(0));
     if (this.#race.hasJob) yield* this.#traffic.settle(() => this.#exchange.hasStruck);
-    if (interference.type === 'pause') yield* this.#wait(DELIVERY);
+    if (interference.type === 'pause') yield* this.#wait(GAP, () => this.#exchange.isDelivered);
   }
 
   *#awaitDelayedJob(): Phase<void> {

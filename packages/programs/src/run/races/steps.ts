@@ -1,6 +1,6 @@
 /** Learns the steps of the user's client from a few of its iterations. */
 import { type Phase, UserMistake } from '#simulator';
-import { type Flow, stepKey, type Performed } from './flows.ts';
+import { type Flow, type Performed, stepKey } from './flows.ts';
 import type { Step } from './trial.ts';
 import type { Trials } from './trials.ts';
 

@@ -169,7 +169,12 @@ export class PostgresChanges implements ChangeReader {
     for (const name of yield* this.#server.query(DATABASES)) {
       const connect = (): TouchedRows => new TouchedRows(new Session(this.#open(), name));
       if (!this.#databases.has(name))
-        this.#databases.set(name, { earlier: connect(), now: connect(), transaction: '', undo: [] });
+        this.#databases.set(name, {
+          earlier: connect(),
+          now: connect(),
+          transaction: '',
+          undo: [],
+        });
       const database = this.#databases.get(name)!;
       const sql = database.transaction === '' ? BEGIN : `COMMIT; ${BEGIN}`;
       database.transaction = (yield* database.earlier.session.query(sql))[0]!;

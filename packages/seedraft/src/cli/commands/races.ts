@@ -5,6 +5,7 @@ import { type Plan, type RaceFinding, type RunResult, run, scenarioToPlan } from
 import { sanitizeBlock, sanitizeLine } from '#support/escape';
 import { EXIT, UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
+import { untestedSteps } from '#testbed/campaign/untested';
 import { planOptions, systemOf } from '#testbed/config/define';
 import { type ActiveConfig, CONFIG_FILE, findConfig } from '#testbed/config/load';
 import { type SavedRace, saveRaces } from '#testbed/programs/saved-races';
@@ -13,7 +14,6 @@ import { plural, wrap } from '#testbed/reporters/layout';
 import { allowingLine, alsoInLines, raceText, searchLines } from '#testbed/reporters/races';
 import { statusLine } from '#testbed/reporters/status-line';
 import { untestedLines } from '#testbed/reporters/untested';
-import { untestedSteps } from '#testbed/campaign/untested';
 import { assertWritable } from '#testbed/run-folder/write';
 import { loadScenario, RACES } from '#testbed/scenarios';
 import type { CliCommand } from '../command.ts';
@@ -90,7 +90,8 @@ async function findRaces(flags: RacesFlags): Promise<number> {
 
   const { racesXml } =
     flags.junit === undefined ? {} : await import('#testbed/reporters/races-junit');
-  const problem = racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved, untested));
+  const problem =
+    racesXml === undefined ? null : writeJunit(flags.junit!, racesXml(result, saved, untested));
   if (problem !== null) warn(problem);
   return exitWith(exit, problem !== null);
 }
@@ -118,7 +119,9 @@ function savedText(
   { races }: RunResult,
   words: readonly string[],
 ): string {
-  const step = races!.coverage.find(({ name }) => ` + ${finding.name} + `.includes(` + ${name} + `))!;
+  const step = races!.coverage.find(({ name }) =>
+    ` + ${finding.name} + `.includes(` + ${name} + `),
+  )!;
   const ofFolder =
     folder === null
       ? [`${pc.bold('Note:')}       ${sanitizeBlock(why!)}`]
@@ -160,7 +163,12 @@ function verdictLines(result: RunResult, explain: string, isIncomplete: boolean)
   ];
 }
 
-function toJson(result: RunResult, saved: readonly SavedRace[], seed: string, exit: number): object {
+function toJson(
+  result: RunResult,
+  saved: readonly SavedRace[],
+  seed: string,
+  exit: number,
+): object {
   const { verdict, rule, sentence, reason, hash, races, limits = [], warnings = [] } = result;
   const findings = saved.map(({ finding, ...run }) => ({
     ...finding,

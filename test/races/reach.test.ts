@@ -1,0 +1,174 @@
+/**
+ * Proves that the search gets to each kind of race, that the corrected service passes, and that
+ * restoring the data between trials hides nothing.
+ */
+import { describe, expect, test } from 'vitest';
+import { FAILED, REFUSED, searchInMemory as search } from './memory-search.ts';
+
+const TWICE = { kind: 'twice', step: 1 };
+const entries = ({ races }) => races.findings.flatMap(({ allowEntries }) => allowEntries);
+
+/** Sets a key unless it exists, and resolves with whether it has done so. */
+async function claim(db, key, isAtomic, value = 'taken') {
+  if (isAtomic) return (await db.setIfNew(key, value)) === null;
+  return (await db.get(key)) === null && db.set(key, value).then(() => true);
+}
+
+async function increment(db, key, isAtomic) {
+  if (isAtomic) return db.add(key, 1);
+  const count = (await db.get(key)) + 1;
+  return db.set(key, count).then(() => count);
+}
+
+const ship = async (db, user, isFixed) =>
+  (await claim(db, `order:${user}`, isFixed, 'shipped')) && db.set(`parcel:${user}`, 'sent');
+const cancel = async (db, user) => (await claim(db, `order:${user}`, true, 'cancelled')) || REFUSED;
+const JOB = {
+  only: { kind: 'job', step: 1 },
+  // The second step needs the result of the first.
+  client: async ({ step }) => (await step('pay')) && step('cancel'),
+};
+const SHIPPED = ['pay + cancel: parcel:*', 'pay + cancel: order:*'];
+
+test.each([
+  [
+    'a step that is refused by design',
+    ['logIn: failures:*'],
+    (isFixed) => ({
+      logIn: (db, user) => increment(db, `failures:${user}`, isFixed).then(() => REFUSED),
+    }),
+  ],
+  [
+    'a call to a provider',
+    ['refund: POST //provider/pay'],
+    (isFixed) => ({
+      refund: async (db, user, { call }) => (await claim(db, user, isFixed)) && call({ user }),
+    }),
+  ],
+  [
+    'a server error',
+    ['create: server error'],
+    (isFixed) => ({
+      create: async (db, user) =>
+        (await db.get(user)) ?? ((await db.setIfNew(user, 1)) && !isFixed && FAILED),
+    }),
+  ],
+  [
+    'a hang',
+    ['create: no answer'],
+    (isFixed) => ({
+      create: async (db, user) =>
+        (await db.get(user)) ?? ((await db.setIfNew(user, 1)) && !isFixed && new Promise(() => {})),
+    }),
+  ],
+  [
+    'a winner that only the body names',
+    ['draw: both succeed'],
+    (isFixed) => ({
+      draw: async (db, user) => ({ body: { won: await claim(db, user, isFixed) } }),
+    }),
+  ],
+  [
+    'the last place of a quota, in the middle of a loop',
+    ['create: both succeed', 'create: used:*'],
+    (isFixed) => ({
+      create: async (db, user) => (await increment(db, `used:${user}`, isFixed)) > 7 && REFUSED,
+      options: {
+        only: { kind: 'twice', step: 4 },
+        async client({ step }) {
+          for (let round = 0; round < 12; round += 1) await step('create');
+        },
+      },
+    }),
+  ],
+  [
+    'a stale cache with values of the user',
+    ['read + change: cache:*'],
+    (isFixed) => ({
+      create: (db, user) => db.set(user, `old-${user}`),
+      read: async (db, user) =>
+        db[isFixed ? 'setIfNew' : 'set'](`cache:${user}`, await db.get(user)),
+      change: (db, user) =>
+        db.set(user, `new-${user}`).then(() => db.set(`cache:${user}`, `new-${user}`)),
+      options: { only: { kind: 'pair', step: 2 } },
+    }),
+  ],
+  [
+    'a job that a timer of the request starts',
+    SHIPPED,
+    (isFixed) => ({
+      pay: async (db, user, { sleep }) => void sleep(50).then(() => ship(db, user, isFixed)),
+      cancel,
+      options: JOB,
+    }),
+  ],
+  [
+    'a job of a worker that polls every two seconds',
+    SHIPPED,
+    (isFixed) => ({
+      pay: (db, user) => db.set('job', user),
+      cancel,
+      options: {
+        ...JOB,
+        async worker(db, { sleep }) {
+          for (;;) {
+            const user = await sleep(2000).then(() => db.take('job'));
+            if (user !== null) await ship(db, user, isFixed);
+          }
+        },
+      },
+    }),
+  ],
+])('%s is found, and passes once it is fixed or allowed', async (_, allow, service) => {
+  const run = (isFixed, races) => {
+    const { options, ...routes } = service(isFixed);
+    return search(routes, { only: TWICE, races, ...options });
+  };
+  expect(entries(await run(false))).toEqual(allow);
+  expect((await run(true)).verdict).toBe('pass');
+  expect((await run(false, { allow })).verdict).toBe('pass');
+});
+
+test('a lock passes beside a counter of requests and a log of their durations', async () => {
+  async function withdraw(db, user) {
+    const began = Date.now();
+    await db.add('requests', 1);
+    if (await db.setIfNew('lock', 1)) return REFUSED;
+    await increment(db, user, false);
+    await db.delete('lock');
+    await db.set('speed', Date.now() - began > 100 ? 'slow' : 'fast');
+  }
+  expect((await search({ withdraw }, { only: TWICE, data: { requests: 0 } })).verdict).toBe('pass');
+});
+
+describe('the flow', () => {
+  test('runs once for all trials of a race, and once more to confirm a finding', async () => {
+    const users = new Set();
+    const add = (db, user) => users.add(user) && increment(db, `n:${user}`, false);
+    expect(entries(await search({ add }, { only: TWICE }))).toEqual(['add: n:*']);
+    // The steps are learned from three users.
+    expect(users.size).toBe(3 + 2);
+  });
+
+  test.each([2, 4])(
+    'runs for each trial if a limit in memory allows %i requests',
+    async (limit) => {
+      const counts = {};
+      async function add(db, user) {
+        counts[user] = (counts[user] ?? 0) + 1;
+        return counts[user] > limit ? REFUSED : increment(db, `n:${user}`, false);
+      }
+      expect(entries(await search({ add }, { only: TWICE }))).toEqual(['add: n:*']);
+    },
+  );
+});
+
+test('one step can be tried alone, and its finding ends where its own plan ends', async () => {
+  const add = (key) => (db, user) => increment(db, `${key}:${user}`, false);
+  const routes = { one: add('a'), other: add('b') };
+  const result = await search(routes, { step: 'other' });
+  expect([entries(result), result.races.steps]).toEqual([['other: b:*'], ['other']]);
+  const only = { kind: 'twice', step: 2, afterOthers: true };
+  const { hash, events } = await search(routes, { step: 'other', only });
+  expect(result.races.findings[0].end).toMatchObject({ hash, events });
+});
