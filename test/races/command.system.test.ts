@@ -1,7 +1,6 @@
 /** Proves what `seedraft races` prints and saves, and how it treats real clients and services. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { inflateRawSync } from 'node:zlib';
 import { scenarioTests } from 'seedraft';
 import { describe, expect, test } from 'vitest';
 import { hasServer } from '../servers/installed.ts';
@@ -19,23 +18,22 @@ const DEPOSIT = clientOf(
 describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
   test('saves a finding that replays, is explained, and is allowed by the line that it prints', async () => {
     const shop = shopWith(DEPOSIT);
-    const { code, stdout } = await runSeedraft(
+    const { code, stdout, stderr } = await runSeedraft(
       { cwd: shop.path },
       'races',
+      '--step',
+      "Ann's <b>",
       '--json',
       '--junit',
       'races.xml',
     );
     const { findings, exit } = JSON.parse(stdout);
     expect([code, exit, findings.length]).toEqual([10, 10, 1]);
+    expect(stderr).toContain('accounts.balance: +5 instead of +10');
     const [{ folder, hash, allow }] = findings;
     const read = (file) => readFileSync(path.join(shop.path, file), 'utf8');
     expect(read('races.xml')).toMatch(
       /<failure type="RACE" message="&quot;Ann's &lt;b>?.*wrong data/,
-    );
-    const [, packed] = /id="seedraft-report">([^<]+)/.exec(read(`${folder}/report.html`));
-    expect(String(inflateRawSync(Buffer.from(packed, 'base64')))).toContain(
-      'accounts.balance: +5 instead of +10',
     );
 
     const replayed = await shop.seedraft(['replay', folder]);
@@ -53,8 +51,17 @@ describe.skipIf(!hasServer('postgres'))('seedraft races', () => {
     expect(run).toThrow(/accounts.balance: \+5 instead of \+10[\s\S]*\| second Ann's/);
 
     const { races } = new Function(`return { ${allow} }`)();
-    const allowed = await shopWith(DEPOSIT, { races }).seedraft(['races']);
-    expect(allowed).toEqual({ code: 13, text: expect.stringContaining('races.allow names it') });
+    const withGap = DEPOSIT.replace(
+      'await operation',
+      "await operation('lost', () => post('none', {})); $&",
+    );
+    const allowed = await shopWith(withGap, { races }).seedraft(['races', '--fail-on-untested']);
+    expect(allowed).toEqual({
+      code: 14,
+      text: expect.stringMatching(
+        /no race was found in 1 of 2 steps.*not tested: the step "lost"/s,
+      ),
+    });
   });
 
   test('sends the same request in turn, although the first answer changes the state of the client', async () => {

@@ -35,6 +35,11 @@ test.each([
     [{ ...updated('t', { a: 1 }, { a: 2 }), ids: { a: 'u' } }],
     { 'value t.a': '2' },
   ],
+  [
+    'a time that lost its microseconds',
+    [updated('t', { a: '2020-01-01T10:00:00.001900' }, { a: '2020-01-01T10:00:00.001' })],
+    {},
+  ],
   ['a touched row', [updated('t', { a: '2020-01-01 10:00' }, { a: NOW })], {}],
   ['a replaced row', [removed('t', { a: 1 }), added('t', { a: 2 })], { 'value t.a': '2' }],
   [

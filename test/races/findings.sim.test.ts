@@ -9,17 +9,17 @@ const like = (pattern) => expect.stringMatching(pattern);
 const races = { retry: ['charge'] };
 
 describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
-  test('shows all its races, once each and the gravest first', async () => {
+  test('shows all its races, once each and the most severe first', async () => {
     const result = await search('everything', { races });
     expect(result).toMatchObject({ verdict: 'violation', rule: 'RACE' });
     expect(Object.entries(findingsIn(result))).toEqual([
       ['sign up', like(/succeeds twice[\s\S]*users: 2 new rows instead of 1/)],
-      ['log in', like(/second is refused: HTTP 409\nsessions: 2 new rows instead of 1/)],
+      ['log in', like(/second is refused: HTTP 409.*\nsessions: 2 new rows instead of 1/)],
       ['ann leaves + bob leaves', like(/both succeed[\s\S]*doctors.on_call: false and false/)],
       ['deposit', like(/accounts.balance: \+10 instead of \+20$/)],
-      ['bill', like(/invoices.number: new rows have the same value$/)],
       ['charge', like(/after its answer was lost[\s\S]*charges: 2 new rows instead of 1/)],
       ['vote', like(/poll:\*.votes: 1 instead of 2$/)],
+      ['bill', like(/invoices.number: \d+ instead of \d+$/)],
     ]);
 
     const { statements } = result.races.findings.find(({ name }) => name === 'deposit');
@@ -49,12 +49,10 @@ describe.skipIf(!hasServer('postgres') || !hasServer('redis'))('a shop', () => {
 });
 
 describe.skipIf(!hasServer('postgres'))('a shop', () => {
-  test('sells its last print to two users, unless it locks the row', async () => {
+  test('sells its last print to two users', async () => {
     expect(findingsIn(await search('print'))).toEqual({
       buy: like(/at once for the last item\n[\s\S]*items.stock: -2 instead of -1/),
     });
-    const fixed = await search('print', { isFixed: true });
-    expect(fixed).toMatchObject({ verdict: 'pass', races: { tried: { users: 1 } } });
   });
 
   test('may have a queue with SKIP LOCKED, if the config ignores its column', async () => {

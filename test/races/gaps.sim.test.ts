@@ -25,6 +25,37 @@ describe.skipIf(!hasServer('postgres'))('the search tries', () => {
     });
   });
 
+  test('a pause at a timer, on rows that are restored exactly', async () => {
+    const files = {
+      'schema.sql': `CREATE TABLE hooks (url text);
+        CREATE TABLE "Odd" (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, r int,
+          twice int GENERATED ALWAYS AS (2 * r) STORED, j jsonb NOT NULL, b bytea, list text[]);
+        CREATE TABLE child (odd int REFERENCES "Odd" ON DELETE CASCADE);
+        INSERT INTO "Odd" (r, j, b, list) VALUES (0, 'null', '\\x00ff', ARRAY['it''s', NULL]);
+        INSERT INTO child VALUES (1);`,
+      // The lock belongs to a connection, which the pool hands to the other request.
+      'app.js': `import { createServer } from 'node:http';
+        import pg from 'pg';
+        const db = new pg.Pool({ host: 'db', user: 'postgres' });
+        createServer(async ({ url }, response) => {
+          await db.query('SELECT pg_advisory_lock(hashtext($1))', [url]);
+          const { rowCount } = await db.query('SELECT FROM hooks WHERE url = $1', [url]);
+          await new Promise((resolve) => setTimeout(resolve, 30));
+          if (rowCount === 0) await db.query('INSERT INTO hooks VALUES ($1)', [url]);
+          await db.query('SELECT pg_advisory_unlock(hashtext($1))', [url]);
+          await db.query('UPDATE "Odd" SET r = r + length(b) + length(list[1]) FROM child');
+          response.end('{}');
+        }).listen(80);`,
+    };
+    const client = clientOf(`const url = 'http://shop/' + crypto.randomUUID();
+      await operation('add', async () => (await fetch(url)).text());`);
+    // With a new user for each trial, the URL would be masked.
+    expect((await search(client, { files })).races).toMatchObject({
+      findings: [{ allowEntries: ['add: hooks'] }],
+      masked: [],
+    });
+  });
+
   test('no retry if it sees no commit, and says so', async () => {
     const files = {
       'schema.sql': `CREATE TABLE charges (id serial);

@@ -49,8 +49,16 @@ withRedis('commands that are written together are shown for their own requests',
   expect(sent.sort()).toEqual(['0GET', '0SET', '1GET', '1SET']);
 });
 
-withRedis('a step that changes nothing after its neighbour is still sent with it', async () => {
-  const settle = (as) => `if (!(await db.hLen(key))) await db.hSet(key, '${as}', 'yes');`;
-  const result = await searchRoutes({ ship: settle('shipped'), cancel: settle('cancelled') });
-  expect(Object.keys(findingsIn(result))).toEqual(['ship + cancel']);
+withRedis('binary and expiring keys are restored, and of a queue only the jobs count', async () => {
+  const { races } = await searchRoutes({
+    open: `await db.set(key + ':é', Buffer.from([0, 200, 255]), { EX: 3 });
+      await db.hSet('own:mail:meta', 'opts.maxLenEvents', 9);`,
+    send: `if ((await db.strLen(key + ':é')) !== 3) return;
+      await db.del(key + ':é');
+      await db.xAdd('own:mail:events', '*', { event: 'added' });
+      await db.hSet('own:mail:' + (await db.incr('own:mail:id')), { name: 'mail', data: key });`,
+  });
+  expect(races.findings).toMatchObject([{ allowEntries: ['send: own:mail:*'] }]);
+  // With a new user for each trial, the data of the jobs would be masked.
+  expect(races.masked).toEqual([]);
 });

@@ -347,7 +347,8 @@ describe('the search passes, and notes', () => {
   });
 
   test('a difference that does not repeat', async () => {
-    const amounts = [5];
+    // The difference occurs once on restored data, and once with new users.
+    const amounts = [5, 1, 1, 5];
     expect(await notes(overlapping((db) => db.add('visits', amounts.pop() ?? 1)))).toEqual([
       '"pay": visits differed once, and not when that order was repeated',
     ]);
@@ -391,7 +392,7 @@ describe('the search says why it has not tried', () => {
     ).toMatchObject({
       verdict: 'inconclusive',
       reason:
-        'no race could be tried. "look": it changes nothing; "lost": it is refused in every iteration: HTTP 500',
+        'no race could be tried. "look": it changes nothing; "lost": it is refused in every iteration: HTTP 500. If every iteration is the same user, build its names from client and iteration',
     });
   });
 

@@ -318,7 +318,7 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
 const RACES_LATENCY: LatencyKnobs = { distribution: 'uniform', minimum: 50, mean: 100 };
 
 function planRaces(scenario: Scenario, seed: string, options: PlanOptions): Plan {
-  const { races, network, workload } = scenario;
+  const { races, raceStep, network, workload } = scenario;
   const calm = {
     ...scenario,
     races: undefined,
@@ -328,7 +328,12 @@ function planRaces(scenario: Scenario, seed: string, options: PlanOptions): Plan
   };
   const plan = scenarioToPlan(calm, seed, options);
   const latency = network.latency ?? RACES_LATENCY;
-  return derived({ ...plan, network: { ...plan.network, latency }, races: races! });
+  return derived({
+    ...plan,
+    network: { ...plan.network, latency },
+    races: races!,
+    ...(raceStep !== undefined && { raceStep }),
+  });
 }
 
 /** Replaces the names of machines by n1, n2, ..., which plans use. */

@@ -62,6 +62,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     blackBox: plan.blackBox,
     ...(plan.checks !== undefined && { checks: plan.checks }),
     ...(plan.races !== undefined && { races: plan.races }),
+    ...(plan.raceStep !== undefined && { raceStep: plan.raceStep }),
     liveness: plan.liveness,
     ...(plan.liveness &&
       (plan.drill || hasMembershipFault(plan.faults)) && {

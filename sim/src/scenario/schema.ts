@@ -232,6 +232,8 @@ export const scenarioSchema = z.strictObject({
       }),
     ])
     .optional(),
+  /** Limits `races` to those in which the step with this name takes part. */
+  raceStep: z.string().optional(),
   /** `machine` draws only what can break a state machine (machine.ts). */
   swarm: z
     .union([z.enum(['all', 'none', 'machine']), z.array(z.enum(SWARM_GROUPS))])

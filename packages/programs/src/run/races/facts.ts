@@ -34,7 +34,7 @@ export interface Period {
 export const NEW_ID = 'a new ';
 const NOW = 'the current time';
 export const NULL = 'null';
-const ISO_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
+export const ISO_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 /** A time may be rounded to whole seconds. */
 export const ROUNDING_MS = 1000;
 const DAY_MS = 86_400_000;
@@ -175,6 +175,8 @@ export function toFacts(
       const isNow = time >= from - ROUNDING_MS && time <= to + ROUNDING_MS;
       // A column such as `updated_at` says only that its row was touched.
       if (isNow && timeIn(old, path) <= time) continue;
+      // An ORM may write a time back without its microseconds.
+      if (timeIn(old, path) === time) continue;
       const overwrites = old !== undefined && !expires;
       const id = Object.hasOwn(ids, column) ? `${ids[column]} ${JSON.stringify(value)}` : null;
       const name = names.get(id ?? '') ?? names.get(value as string);

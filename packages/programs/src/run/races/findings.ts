@@ -3,7 +3,7 @@ import type { RaceFinding, RacePlan, RaceStatement } from 'seedraft/sim';
 import { shortened } from '../../servers/sessions/session.ts';
 import { shortSql } from '../recording/sql-text.ts';
 import { isCall } from './calls.ts';
-import { parsed } from './facts.ts';
+import { ISO_TIME, parsed } from './facts.ts';
 import type { Failure } from './judge.ts';
 import { type Difference, MASK, mainDifferences } from './masks.ts';
 import { isOfJob } from './orders.ts';
@@ -41,6 +41,10 @@ function valuesText(values: readonly string[], others: readonly string[], none: 
   return shown.length > MAX_ROWS ? `${shown.length} values` : shown.join(' and ');
 }
 
+/** Times would fill the line of a row, and hide the values that identify it. */
+const withoutTimes = (key: string, value: unknown): unknown =>
+  key !== '' && typeof value === 'string' && ISO_TIME.test(value) ? undefined : value;
+
 function differenceLines(
   { path, aspect, found, expected }: Difference,
   { changes }: Trial,
@@ -57,7 +61,10 @@ function differenceLines(
   }
   const rows = changes
     .filter(({ table, before }) => table === path && before === null)
-    .map(({ after }) => `  ${shortened(JSON.stringify(parsed(after![''] ?? after)), MAX_ROW)}`)
+    .map(
+      ({ after }) =>
+        `  ${shortened(JSON.stringify(parsed(after![''] ?? after), withoutTimes), MAX_ROW)}`,
+    )
     .slice(0, MAX_ROWS);
   if (isCall(path)) {
     const [calls, wanted] = [Number(found[0] ?? 0), Number(expected[0] ?? 0)];

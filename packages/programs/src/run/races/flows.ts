@@ -37,6 +37,8 @@ export interface Iteration {
 
 export const stepKey = ({ name, occurrence }: Step): string => `${occurrence} ${name}`;
 
+const NOT_AWAITED = 'the client returned before it ended. Put await before operation(...)';
+
 export class Flow {
   readonly performed: Performed[] = [];
   readonly held: HeldStep[] = [];
@@ -69,7 +71,7 @@ export class Flow {
     if (next?.name === name && next.occurrence === occurrence)
       return this.#hold({ name, host: this.#host, action, perform });
 
-    const step: Performed = { name, occurrence, error: 'it has not ended', course: '' };
+    const step: Performed = { name, occurrence, error: NOT_AWAITED, course: '' };
     this.performed.push(step);
     const traffic = this.#traffic;
     const { statements } = traffic;

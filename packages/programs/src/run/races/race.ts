@@ -210,6 +210,8 @@ export class RaceAttempt {
 
     const unconfirmed = new Set(this.#suspects().flatMap(({ failure }) => subjectsIn(failure)));
     if (unconfirmed.size > 0) {
+      // What a service remembers of earlier trials may have caused these, and hidden others.
+      if (!race.needsNewUsers) throw new NeedsChange('needsNewUsers');
       this.#notes.push(
         `${[...unconfirmed].join(', ')} differed once, and not when that order was repeated`,
       );

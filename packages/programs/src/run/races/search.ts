@@ -118,7 +118,10 @@ export class RaceSearch {
       throw new Violation(RACE, findings.map(({ headline }) => headline).join('\n'));
     if (report.orders > 0) return PASS;
     const reasons = notTried.map(({ name, reason }) => `"${name}": ${reason}`);
-    return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}`);
+    const advice = notTried.some(({ reason }) => /^it (changes nothing|is refused:)/.test(reason))
+      ? '. If every iteration is the same user, build its names from client and iteration'
+      : '';
+    return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}${advice}`);
   }
 
   *#awaitClients(): Phase<void> {
