@@ -128,6 +128,25 @@ test.each([
   expect(search(machine, { size: 2000 }).check).toBe('MACHINE.invariant');
 });
 
+test('keys that are paths grow into a tree', () => {
+  const run = (state, path) => {
+    const parent = path.slice(0, path.lastIndexOf('/'));
+    if (state.rows.has(path) || (parent !== '' && !state.rows.has(parent))) return reject('NO');
+    if (path.split('/').length > 5) throw new Error('too deep');
+    state.rows.set(path, true);
+  };
+  const machine = rows({
+    make: {
+      input: z
+        .string()
+        .max(200)
+        .regex(/^(\/\w+)+$/),
+      run,
+    },
+  });
+  expect(search(machine).calls).toHaveLength(5);
+});
+
 test('a stored date is waited for, although no timer is set to it', () => {
   const machine = rows({
     hold: (state, _, { time }) => void state.rows.set(1, { until: time + 123_456_789 }),

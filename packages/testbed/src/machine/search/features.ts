@@ -64,7 +64,7 @@ export class Features {
       const source = (before ?? after)?.source;
       if (source === undefined) continue;
       changes.add(source.id + (after ? (before ? '=' : '+') : '-'));
-      this.#observeRow(handler, actor, before, after);
+      this.#observeRow(known, actor, before, after);
       if (outcome.writes.length <= 2 * MAX_COMPARED)
         this.#observePairs((after ?? before)!, after === undefined, known);
       if (before !== undefined) continue;
@@ -84,17 +84,17 @@ export class Features {
     if (changes.size > 0) this.#add(`${outline} reads ${bucket(outcome.rowsRead)}`, WEIGHT.size);
   }
 
-  #observeRow(handler: string, actor: unknown, before?: KnownRecord, after?: KnownRecord): void {
+  #observeRow(known: Known, actor: unknown, before?: KnownRecord, after?: KnownRecord): void {
     if (after !== undefined) {
       const { id } = after.source;
-      const shape = `${id} ${this.#shape(after.row, before?.row, `${id}`, 0)}`;
+      const shape = `${id} ${isNested(after, known)} ${this.#shape(after.row, before?.row, `${id}`, 0)}`;
       if (!this.#shapes.has(shape)) this.#shapes.set(shape, this.#shapes.size);
       after.shape = this.#shapes.get(shape)!;
       this.#add(`${after.shape}`, WEIGHT.state);
     }
     if (before === undefined) return;
     const isOwn = actor !== undefined && before.values.includes(idOfCaller(actor));
-    const subject = `${handler} ${before.source.id}`;
+    const subject = `${this.#handler} ${before.source.id}`;
     this.#add(`${subject} from ${before.shape}`, WEIGHT.transition);
     this.#add(
       `${subject} after ${before.handler} ${actor === before.creator} ${isOwn} ${after?.shape === before.shape}`,
@@ -196,3 +196,11 @@ function areRelated(one: KnownRecord, other: KnownRecord): boolean {
 const holdsKey = ({ values }: KnownRecord, other: KnownRecord): boolean =>
   values.includes(other.values[0]!) ||
   (other.fields[1] === '#1' && values.includes(other.values[1]!));
+
+/** Whether the key of a row is a path below that of another row, as `a/b` is below `a`. */
+function isNested({ values: [key], source }: KnownRecord, known: Known): boolean {
+  const end = typeof key === 'string' ? key.search(/[/:.][^/:.]+$/) : -1;
+  if (end <= 0) return false;
+  const parent = (key as string).slice(0, end);
+  return known.of(source).some(({ values }) => values[0] === parent);
+}

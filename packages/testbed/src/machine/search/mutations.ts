@@ -45,6 +45,9 @@ export function mutate(
 function mutateText(random: Random, text: string, { strings }: Literals): string {
   const literal = random.pick(strings) ?? '-';
   const [short, digit] = [random.pick(['a', 'b', '1', '2']), random.below(10)];
+  // The neighbours of a path are its children and its parent.
+  if (text.includes('/') && random.chance(0.6))
+    return random.chance(0.7) ? `${text}/${short}` : text.slice(0, text.lastIndexOf('/'));
   return random.pick([
     text.replace(/[a-z]+/g, (letters) => letters.toUpperCase()),
     text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()),
