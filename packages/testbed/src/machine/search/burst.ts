@@ -1,6 +1,6 @@
 /**
- * Repeats the last few calls many times, to pass a page size, a quota or a depth. Within a round,
- * later calls follow the ids that earlier ones have made: sign up, vote, sign up, vote.
+ * A burst repeats the last few calls many times, to exceed a page size, a quota or a depth. Within
+ * each round, later calls use the ids that earlier calls created: sign up, vote, sign up, vote.
  */
 import type { CallStep, Taken } from '../runner/steps.ts';
 import type { DrawnCall, FreeValue } from './guide.ts';
@@ -24,14 +24,16 @@ interface Part {
 const ANY_ID = { type: 'string', fits: (): boolean => true } as const;
 
 export class Burst {
-  /** Names its operations, and what it varies. */
+  /** Identifies similar bursts by their operations and by what they vary. */
   readonly kind: string;
-  /** Numbered texts begin here, so that they differ from those of other bursts. */
+  /**
+   * Generated strings are numbered from here, so that they differ from those of most other bursts.
+   */
   readonly #firstNumber: number;
   readonly #parts: readonly Part[];
   readonly #length: number;
   readonly #variesCaller: boolean;
-  /** In a chain, this value of the first call is what the previous round has made. */
+  /** In a chain, this input of the first call receives an id that the previous round created. */
   readonly #link: FreeValue | undefined;
   #linked: Leaf | undefined;
   readonly #renamed = new Map<Leaf, Leaf>();
@@ -86,7 +88,7 @@ export class Burst {
     const earlier = new Map(this.#renamed);
     return mapStep(call, (leaf, field) => {
       const isHere = (one?: FreeValue): boolean => one?.value === leaf && one.field.name === field;
-      // A value from an enum or from examples may equal an id by chance, and must stay.
+      // A value from an enum or from examples is never replaced, even if it happens to equal an id.
       if (!field.startsWith('caller.') && !free.some(isHere)) return leaf;
       if (at === 0 && isHere(this.#link)) return this.#linked ?? leaf;
       const domain =
@@ -100,7 +102,7 @@ export class Burst {
     });
   }
 
-  /** Takes what the call of `next` has done. */
+  /** Records the outcome of the call that `next` returned, and moves to the following call. */
   advance(taken: Taken): void {
     const at = this.#position++ % this.#parts.length;
     if (this.#parts.length === 1 && this.#link === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The clients of a user's workload in a search. Their variables cannot be copied, so a checkpoint
- * keeps what they were asked and told, and new clients are taken through that again.
+ * The clients of a user's workload in a search. Their internal state cannot be copied, so a
+ * checkpoint records all calls of `next` and `learn`, and replays them on new clients.
  */
 import { type Plan, Randomness } from 'seedraft/sim';
 import { type Answer, decodeAnswer, encodeRequest, inputOf, mayCall } from '#machine';
@@ -15,7 +15,7 @@ import { assertDrawable, completed, givenCaller, understands, validated } from '
 import type { DrawnCall, Situation } from './guide.ts';
 import type { Random } from './random.ts';
 
-/** One call of `next`, in a list that leads back to the first. */
+/** One call of a client's `next`. The exchanges form a linked list from newest to oldest. */
 interface Exchange {
   readonly previous: Exchange | undefined;
   readonly id: number;
@@ -28,14 +28,14 @@ interface Exchange {
 
 export interface SavedClients {
   readonly last: Exchange | undefined;
-  /** For each client: the caller of its calls that name none. */
+  /** The default caller of each client. */
   readonly callers: readonly unknown[];
 }
 
-/** Repeating so many exchanges costs about one operation. */
+/** Replaying this many exchanges costs about one operation. */
 const EXCHANGES_PER_OPERATION = 8;
 
-/** A client may change what it gets, and what it has returned. */
+/** Values are copied, since a client may mutate what it receives and what it has returned. */
 const copyOf = (value: unknown): unknown => inputOf(encodeRequest('', value));
 const copyOfCall = ({ f, input, caller }: CallStep): CallStep => ({
   f,

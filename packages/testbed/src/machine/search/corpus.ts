@@ -1,26 +1,29 @@
-/** The checkpoints of a search: for each feature, a state that has reached it in few steps. */
+/**
+ * The checkpoints of a search. For each coverage feature (see features.ts), the corpus keeps a
+ * state that reached it in few steps.
+ */
 import type { Random } from './random.ts';
 
 interface Entry<State> {
   readonly state: State;
   readonly depth: number;
-  /** The features for which it is kept. */
+  /** The number of features for which this state is kept. */
   features: number;
-  /** The operations that were spent on going on from it. */
+  /** The number of operations spent so far on exploring from this state. */
   spent: number;
-  /** That of its most telling feature. */
+  /** The highest weight among the state's features. */
   weight: number;
 }
 
 export type Picked<State> = Pick<Entry<State>, 'state' | 'spent'>;
 
-/** A state replaces that of a feature if it needs less than this share of its steps. */
+/** A feature's state is replaced by one that needs less than this fraction of its steps. */
 const SHORTCUT = 0.6;
-/** This bounds the memory of a search whose rows have endless shapes. */
+/** This bounds the memory of a search that keeps finding new row shapes. */
 const MAX_ENTRIES = 4000;
-/** After so many operations, a state has a quarter of its first weight. */
+/** Once this many operations were spent on a state, it has a quarter of its initial weight. */
 const AGEING = 30;
-/** After so many steps, a state has half the weight of an early one. */
+/** A state at this depth, in steps, has half the weight of one at depth 0. */
 const DEEP = 40;
 
 export class Corpus<State> {
@@ -37,7 +40,7 @@ export class Corpus<State> {
     return this.#reached.size > 0;
   }
 
-  /** The current state has a feature, after `depth` steps. */
+  /** Reports that the current state has reached a feature after `depth` steps. */
   reach(feature: string, weight: number, depth: number): void {
     const isNew = depth < SHORTCUT * (this.#byFeature.get(feature)?.depth ?? Infinity);
     if (isNew && this.#entries.length < MAX_ENTRIES) this.#reached.set(feature, weight);
@@ -66,12 +69,12 @@ export class Corpus<State> {
     this.#reached.clear();
   }
 
-  /** Returns each state with a telling new feature once, the newest first. */
+  /** Returns each state that found an important new feature exactly once, newest first. */
   takeUntried(): State | undefined {
     return this.#untried.first.pop() ?? this.#untried.second.pop();
   }
 
-  /** Prefers new states, and those with few steps, on whose rows invariants are quick. */
+  /** Prefers states that are little explored, and shallow ones, whose invariants are cheap. */
   pick(
     random: Random,
     isWanted: (state: State) => boolean = () => true,

@@ -1,6 +1,7 @@
 /**
- * Names what a transaction has reached, coarsely enough that the names run out. A state in which a
- * new name has occurred is worth going on from. No code is instrumented for this.
+ * The coverage signal of the search, which needs no instrumented code. A feature is a string that
+ * describes what a transaction did, coarsely enough that only a limited number exist. A state that
+ * produces a new feature is worth exploring further.
  */
 import { answerOf } from '#machine';
 import { FIRST_DATE, isRecord } from '#simulator';
@@ -9,32 +10,32 @@ import type { FreeValue } from './guide.ts';
 import { idOfCaller, type Known, type KnownRecord } from './known.ts';
 import { isFieldName, isIdField, isLeaf } from './leaves.ts';
 
-/** A column with more texts than this holds no states. */
+/** A column with more distinct strings than this is treated as free text, not as an enum. */
 const MAX_STATES = 16;
 const MAX_FIELDS = 24;
 const MAX_DEPTH = 3;
 const STATE_NAME = /^[A-Za-z_ -]{2,24}$/;
-/** A number from a year before the first date on is taken for a date. */
+/** A number above this, a year before the simulation starts, is treated as a date. */
 const EARLIEST_DATE = FIRST_DATE - 365 * 86_400_000;
 
-/** 0 to 4 stand for themselves, and larger counts for their power of two. */
+/** The counts 0 to 4 have their own buckets, and larger counts are grouped by powers of two. */
 const bucket = (count: number): number => (count < 5 ? count : 34 - Math.clz32(count));
 
 /**
- * A new state of a row tells most. Sizes and pairs of rows have so many features that each tells
- * little.
+ * New rejection codes and new row states are the most informative. Sizes and pairs of rows produce
+ * so many features that each has little weight.
  */
 const WEIGHT = { limit: 4, state: 1, transition: 0.5, pair: 0.3, size: 0.15 };
 const MAX_COMPARED = 12;
 
 interface ColumnKind {
-  /** It takes its values from inputs, so they say nothing about how far a search has got. */
+  /** The column holds inputs or free text, so its values do not indicate progress. */
   isFree: boolean;
   readonly states: Set<string>;
 }
 
 export class Features {
-  /** The most rows that a table has had. */
+  /** The largest number of rows that any table has had. */
   mostRows = 0;
   readonly #columns = new Map<string, ColumnKind>();
   readonly #add: (feature: string, weight: number) => void;
@@ -102,7 +103,9 @@ export class Features {
     );
   }
 
-  /** Most invariants relate two rows, such as an open card and its closed board. */
+  /**
+   * Reports pairs of related rows, since most invariants relate two, such as a card and its board.
+   */
   #observePairs(record: KnownRecord, isDeleted: boolean, known: Known): void {
     const own = isDeleted ? `no ${record.source.id}` : record.shape;
     const met = new Set<number>();
@@ -124,7 +127,7 @@ export class Features {
     if (family.length === 2) this.#add(`group ${[own, ...family].sort().join()}`, WEIGHT.pair);
   }
 
-  /** It also reports each count and length, which the shape gives only roughly. */
+  /** Abstracts a value to its shape. Counters and lengths are reported as separate features. */
   #shape(value: unknown, before: unknown, column: string, depth: number): string {
     if (typeof value === 'string') return this.#stateIn(column, value, before);
     if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Date) {

@@ -5,24 +5,22 @@ import { encodeKey, endOfKey } from '#machine';
 import { type Column, type Known, prefixOfName, type Source, type SourceList } from './known.ts';
 import { type Leaf, stemOf } from './leaves.ts';
 
-/** Old observations are dropped, so a coincidence such as the amount 1 and the id 1 fades. */
+/** Old observations are dropped, so that a coincidence (the amount 1 and the id 1) is forgotten. */
 const MAX_OBSERVATIONS = 16;
-/** It matches the last word of a name, so `times` and `startLevel` are no dates. */
+/** Only the last word of a name is matched, so `times` and `startLevel` are not taken for dates. */
 const TIME_NAME =
   /(^|_)(at|on|from|to|now|time|timestamp|date|until|since|start|end|expires|expiry|due|deadline|before|after)$/;
 
 export class Field {
   readonly name: string;
   readonly mayBeTime: boolean;
-  /** For each of its latest calls: the keys in which the handler has looked the value up. */
+  /** For each recent call, the key columns in which the handler looked up this field's value. */
   readonly lookups: (readonly Column[])[] = [];
   readonly #sources: SourceList;
   readonly #stem: string;
   readonly #alike: Column[] = [];
   #compared = 0;
-  /**
-   * Among the calls that have succeeded: how often the value was an existing key, and a new one.
-   */
+  /** Counts the successful calls in which the value was, or was not, an existing key. */
   readonly #successes = { found: 0, missing: 0 };
 
   constructor(name: string, sources: SourceList) {
@@ -32,7 +30,7 @@ export class Field {
     this.#stem = stemOf(name);
   }
 
-  /** The columns with a similar name. A key, an id or a bare result has the name of its source. */
+  /** The columns with a similar name. A key, id or bare result is matched by its source's name. */
   get alike(): readonly Column[] {
     const { columns } = this.#sources;
     for (; this.#compared < columns.length; this.#compared += 1) {
@@ -46,14 +44,14 @@ export class Field {
     return this.#alike;
   }
 
-  /** The share of its values that should not be existing keys. */
+  /** The fraction of this field's values that should not be existing keys. */
   get shareOfNewKeys(): number {
     const { found, missing } = this.#successes;
     if (missing === 0) return found === 0 ? 0.15 : 0.05;
     return found === 0 ? 0.5 : 0.25;
   }
 
-  /** Returns where the handler has first looked the value up, if it has. */
+  /** Returns the table or index in which the handler first looked the value up, if any. */
   observe(
     value: Leaf,
     names: readonly string[],
@@ -69,7 +67,7 @@ export class Field {
       if (source !== null) columns.add(this.#sources.column(source, `#${part}`));
     }
     const [first] = columns;
-    // A rejected call may have ended before its lookup.
+    // A rejected call without a lookup proves nothing, since it may have returned early.
     if ((first !== undefined || hasSucceeded) && this.lookups.push([...columns]) > MAX_OBSERVATIONS)
       this.lookups.shift();
     if (first === undefined) return undefined;
@@ -84,7 +82,9 @@ export class Field {
 
 const TUPLE = encodeKey([])[0];
 
-/** The position of an encoded value in the key that a name holds, or -1. The key may be cut off. */
+/**
+ * Returns which part of the key in `name` equals `encoded`, or -1. The key may be only a prefix.
+ */
 function partOfKey(name: string, encoded: string): number {
   const start = prefixOfName(name).length;
   if (name[start] !== TUPLE) return name.startsWith(encoded, start) ? 0 : -1;

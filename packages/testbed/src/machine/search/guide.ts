@@ -1,6 +1,7 @@
 /**
- * Draws calls that get somewhere. It fills the fields of an input with values that exist, takes
- * them from records that belong together, and chooses a caller who has to do with those records.
+ * Generates calls that are likely to be accepted. The guide fills an input with values that exist
+ * in the state, takes them from related records, and chooses a caller who is connected to those
+ * records.
  */
 import { mayCall, type Spec } from '#machine';
 import { drawCaller } from '../callers.ts';
@@ -22,16 +23,16 @@ export interface Situation {
   readonly spec: Spec;
   readonly known: Known;
   readonly time: number;
-  /** The only callers that exist, or null if any may. */
+  /** Returns the only callers that exist, or null if any caller is possible. */
   callers(): readonly unknown[] | null;
 }
 
-/** A value of an input that its schema leaves open, unlike that of an enum. */
+/** An input value that the schema does not restrict to a fixed list, as an enum would. */
 export interface FreeValue {
   readonly field: Field;
   readonly value: Leaf;
   readonly domain: Domain;
-  /** It was taken from the keys in which the handler looks it up. */
+  /** Whether the value is an existing key of a table or index in which the handler looks it up. */
   readonly isKey: boolean;
 }
 
@@ -46,22 +47,24 @@ interface Choice {
   readonly field: string;
 }
 
-/** A larger number from elsewhere, such as a date, could be the bound of a loop. */
+/**
+ * Larger numbers, such as dates, are not reused as amounts, since a handler may loop that often.
+ */
 const MAX_AMOUNT = 1_000_001;
-/** Related records are sought among so many of the newest. */
+/** Only this many of the newest records are searched for related ones. */
 const MAX_COMPARED = 40;
 
 export class Guide {
   readonly sources = new SourceList();
-  /** Scales the share of values that are new or mutated. Long workflows need a low one. */
+  /** Scales the probability of new or mutated values. Long workflows need little noise. */
   noise = 1;
-  /** Makes nearly all calls concern the rows that have changed last. */
+  /** If set, nearly all calls refer to the most recently changed rows. */
   isFocused = false;
   readonly #application: TableApplication;
   readonly #random: Random;
   readonly #profiles = new Map<string, OperationProfile>();
 
-  // The rest concerns the call that is being drawn.
+  // The remaining fields describe the call that is being generated.
   #situation!: Situation;
   #profile!: OperationProfile;
   #ownLiterals!: Literals;
@@ -91,7 +94,7 @@ export class Guide {
     return { call: { f, input, caller }, free };
   }
 
-  /** Begins to draw an input of this operation. */
+  /** Resets the per-call state, and returns the value sources for an input of this operation. */
   sourcesFor(f: string, situation: Situation): Sources {
     const { known, spec } = situation;
     const random = this.#random;
@@ -105,7 +108,9 @@ export class Guide {
     return this.#forInput;
   }
 
-  /** The record around which a call is built: a new one, or one that the operation needs. */
+  /**
+   * Picks the record around which a call is built: a recent one, or one that the operation needs.
+   */
   #drawFocus(known: Known): KnownRecord | undefined {
     const [random, { needs }, { recent }] = [this.#random, this.#profile, known];
     const needed = random.chance(this.isFocused ? 0.3 : 0.5) ? random.recent(needs) : undefined;
@@ -145,7 +150,7 @@ export class Guide {
   // --- inputs
 
   #chooseForInput(dice: Dice, domain: Domain, drawn: unknown): unknown {
-    // Each attempt at an input has its own Dice. The values of a refused attempt are forgotten.
+    // A new Dice means a new attempt at the input, so the failed attempt's values are discarded.
     if (dice !== this.#dice) [this.#dice, this.#free, this.#chosen] = [dice, [], []];
     const random = this.#random;
     const field = this.#profile.field('input', dice.field);
@@ -182,7 +187,9 @@ export class Guide {
     return undefined;
   }
 
-  /** Undefined leaves the value that was drawn from the schema. */
+  /**
+   * Picks a value other than a looked-up key. Returns undefined to keep the schema's random value.
+   */
   #otherValue(field: Field, domain: Domain): Leaf | undefined {
     const random = this.#random;
     const { type, format = '' } = domain;
@@ -192,13 +199,13 @@ export class Guide {
       value !== undefined && domain.fits(value) && isModest(value, field, domain)
         ? value
         : undefined;
-    // Calls that differ in only one field make ties, such as two entries with the same date.
+    // Reusing the previous call's value creates ties, such as two entries with the same date.
     if (this.noise < 1 && random.chance(0.5) && this.#previous !== undefined)
       return fitting(this.#previous.values[this.#previous.fields.indexOf(field.name)]);
     if (isTime && random.chance(0.4))
       return fitting(drawTime(random, this.#situation.time, domain));
 
-    // A code, a password or a version must mostly be that of the row which the call names.
+    // A code, a password or a version must usually match the row that the call refers to.
     const named = random.chance(0.35) ? this.#chosen.filter((one) => one.field !== field.name) : [];
     const row = named
       .map(({ record }) => this.#situation.known.rowOf(record))
@@ -206,7 +213,7 @@ export class Guide {
     if (row !== undefined)
       return this.#valueIn(row, (value, at) => row.fields[at] === field.name && domain.fits(value));
 
-    // A few steps can reach a limit or a capacity only if it is small.
+    // Small numbers are favoured, since a few steps can exhaust only a small limit or capacity.
     if (type === 'number' && !isTime && random.chance(0.2)) return fitting(random.pick([1, 1, 2]));
 
     const roll = random.below(100);
@@ -224,7 +231,7 @@ export class Guide {
       : literalsOfDefinition(this.#application.spec);
   }
 
-  /** It prefers a record that this call already uses, such as the lock whose id it has. */
+  /** Picks a similarly named column, preferably of a source that this call already uses. */
   #alikeColumn({ alike }: Field): Column | undefined {
     const chosen = this.#random.chance(0.6) ? this.#chosen : [];
     const used =
@@ -321,7 +328,7 @@ export class Guide {
     return drawn && (known.callers.get(idOfCaller(drawn)) ?? drawn);
   }
 
-  /** A token holds what the application has issued, so these values are never mutated. */
+  /** A caller's values are never mutated, since a token holds only what the application issued. */
   #chooseForCaller(dice: Dice, domain: Domain, drawn: unknown): unknown {
     const random = this.#random;
     const field = this.#profile.field('caller', dice.field);

@@ -7,23 +7,23 @@ import type { CallStep, WaitingEffect } from '../runner/steps.ts';
 import { decodeRow } from '../tables/changes.ts';
 import { type Leaf, visitLeaves } from './leaves.ts';
 
-/** Values that belong together. It is immutable once its step has ended. */
+/** The values of one row, index entry, call or effect. A record is immutable after its step. */
 export interface KnownRecord {
   readonly source: Source;
-  /** Of a row or an index entry. */
+  /** The stored name of a row or an index entry, and otherwise ''. */
   readonly name: string;
   readonly values: Leaf[];
   /** For each value: its field, or the part of the key as `#0`, `#1`. */
   readonly fields: string[];
-  /** Who has created it, and who has written it last. */
+  /** The callers that created the record and that last wrote it. */
   readonly creator: unknown;
   readonly writer: unknown;
-  /** The values of the call that has written it, such as a session and the id of a parent. */
+  /** The values of the call that wrote the record, such as a session or the id of a parent. */
   readonly context: readonly Leaf[];
-  /** Of a row: its value, and the handler that has written it. */
+  /** For a row: its value, and the handler that wrote it. */
   readonly row: unknown;
   readonly handler: string;
-  /** Of a row: a number for its table and its shape, which features.ts sets. */
+  /** For a row: a number that identifies its table and shape. features.ts sets it. */
   shape: number;
 }
 
@@ -40,7 +40,7 @@ export interface Column {
   readonly field: string;
 }
 
-/** Longer texts and larger numbers would grow with each use. */
+/** Longer strings and larger numbers are not recorded, since they could grow with each reuse. */
 const MAX_TEXT = 300;
 const MAX_NUMBER = 1e13;
 const MAX_VALUES = 48;
@@ -48,7 +48,7 @@ const MAX_COLUMNS = 64;
 const MAX_CALLS = 30;
 const MAX_RECENT = 16;
 
-/** What the names of one table's rows, or of one index's entries, begin with. */
+/** Returns the prefix that a name shares with all rows of its table, or entries of its index. */
 export function prefixOfName(name: string): string {
   if (name[0] === 'x') return name.slice(0, name.indexOf('\0', name.indexOf('\0') + 1) + 1);
   return name[0] === 't' ? name.slice(0, name.indexOf('\0') + 1) : name === FIELDS ? name : '';
@@ -60,7 +60,7 @@ export class SourceList {
   readonly columns: Column[] = [];
   readonly #byKey = new Map<string, Source | null>([['', null]]);
 
-  /** Returns null for what is not the user's. */
+  /** Returns null for built-in tables and other internal rows. */
   ofPrefix(prefix: string): Source | null {
     const known = this.#byKey.get(prefix);
     if (known !== undefined) return known;
@@ -98,10 +98,10 @@ export class Known {
   readonly sources: SourceList;
   /** The latest rows, calls and effects, oldest first. Some of the rows may be gone. */
   readonly recent: KnownRecord[];
-  /** By id. A caller keeps its other fields, such as its role, once it has changed something. */
+  /** The callers that have written rows, by id. Their other fields, such as a role, stay fixed. */
   readonly callers: Map<Leaf, unknown>;
   lastCall: KnownRecord | undefined;
-  /** By the id of their source, oldest first. */
+  /** The records of each source, indexed by the source's id, oldest first. */
   readonly #records: KnownRecord[][];
 
   constructor(from: SourceList | Known) {
@@ -118,7 +118,7 @@ export class Known {
     return this.#records[id]!;
   }
 
-  /** The row to which an index entry leads. Any other record stands for itself. */
+  /** Returns the row to which an index entry points. Any other record is returned unchanged. */
   rowOf(record: KnownRecord): KnownRecord {
     const { source, name } = record;
     if (source.kind !== 'index') return record;
@@ -127,7 +127,7 @@ export class Known {
     return this.of(this.sources.ofPrefix(prefix)!).findLast((row) => row.name === wanted) ?? record;
   }
 
-  /** Counts the tables that have a row, and once more those that have two. */
+  /** The total number of rows, counting at most two for each table. */
   get variety(): number {
     let variety = 0;
     for (const source of this.sources.all)
@@ -184,8 +184,8 @@ export class Known {
   }
 
   /**
-   * It comes before the call's writes. `actor` is the caller, unless the handler has had no use for
-   * one.
+   * Call this before recording the call's writes. `actor` is the caller, or undefined if the
+   * handler does not depend on one.
    */
   addCall(
     { f, input, caller }: CallStep,
@@ -236,7 +236,7 @@ export class Known {
     };
     visitLeaves(value, root, (leaf, field) => {
       add(leaf, field);
-      // A mail carries its code inside a sentence or a link.
+      // Words with digits are extracted, since an email embeds its code in a sentence or a link.
       if (source.kind === 'effect' && typeof leaf === 'string' && /[ /]/.test(leaf))
         for (const word of leaf.slice(0, 10 * MAX_TEXT).match(/[\w-]{4,}/g) ?? [])
           if (/\d/.test(word)) add(word, 'result');

@@ -5,7 +5,7 @@ export type Leaf = string | number | bigint | Date;
 type Visit = (leaf: Leaf, field: string) => void;
 
 const MAX_DEPTH = 6;
-/** Of a longer collection, only the last items are visited. */
+/** Only this many items at the end of a collection are visited. */
 const MAX_ITEMS = 8;
 const FIELD_NAME = /^[A-Za-z_$]{2,32}\d?$/;
 
@@ -15,7 +15,7 @@ export const isLeaf = (value: unknown): value is Leaf =>
   typeof value === 'bigint' ||
   value instanceof Date;
 
-/** Any other key is taken for data: the object is then used as a dictionary. */
+/** A key that does not look like a field name is treated as data, as in a dictionary. */
 export const isFieldName = (key: string): boolean => FIELD_NAME.test(key);
 
 /** Whether a field is a part of a key, which is named `#0`, or is named like an id. */

@@ -8,13 +8,13 @@ export interface Literals {
 }
 
 const MAX_LENGTH = 64;
-/** A string after one of these is a rejection's code or a module's name, and no input. */
+/** A string after one of these is a rejection code, an error or a module name, not an input. */
 const NO_INPUT = /(reject\d*\)?\(|Error\(|from|import)\s*$/;
 
 const sources = new WeakMap<Spec, () => readonly string[]>();
 const known = new WeakMap<object, Literals>();
 
-/** A function's own source lacks the constants of its module, which only a loader can give. */
+/** Lets the loader supply whole modules, since a function's source lacks its module's constants. */
 export function setSource(spec: Spec, read: () => readonly string[]): void {
   sources.set(spec, read);
 }
@@ -41,7 +41,7 @@ function cached(key: object, read: () => readonly string[]): Literals {
   return known.get(key)!;
 }
 
-/** They are sorted, so that moving code does not change a search. */
+/** The literals are sorted, so that moving code does not change a search. */
 function literalsIn(texts: readonly string[]): Literals {
   const [strings, numbers] = [new Set<string>(), new Set<number>()];
   for (const text of texts) {

@@ -1,6 +1,6 @@
 /**
- * How one stretch of a sequence behaves. Many bugs need some operations often and others never, so
- * each stretch leaves some out (swarm testing).
+ * A mix holds the probabilities for one stretch of steps. Many bugs need some operations to run
+ * often and others never, so each mix nearly disables a random subset (swarm testing).
  */
 import { publicNames, type Spec } from '#machine';
 import type { Progress } from '../progress.ts';
@@ -14,24 +14,28 @@ import type { Random } from './random.ts';
 export interface Mix {
   readonly operations: readonly string[];
   readonly weights: readonly number[];
-  /** The probabilities that a step ends an effect, that it waits, and that a call is repeated. */
+  /**
+   * The probabilities of completing an effect, of waiting, and of starting a burst after a call.
+   */
   readonly results: number;
   readonly waits: number;
   readonly bursts: number;
-  /** The ms after each change. Commands that share an entry have the same time. */
+  /**
+   * The ms to wait after each write. With 0, commands share a time, as they do within one entry.
+   */
   readonly pace: number;
   readonly noise: number;
-  /** It fills every table with a few rows, and prefers the commands that have seldom succeeded. */
+  /** A balanced mix gives every table a few rows, and prefers commands that seldom succeed. */
   readonly isBalanced: boolean;
-  /** The commands that write these tables take most of its steps. */
+  /** The commands that write these tables get a higher weight. */
   readonly tables: readonly Source[];
 }
 
-/** An operation that lacks its rows is still tried, this much more seldom. */
+/** The weight of an operation is multiplied by this while the rows that it needs are missing. */
 export const UNLIKELY = 0.05;
 const WEIGHT_OF_CHOSEN_TABLE = 6;
 
-/** A query that the `current` version has removed is never asked, as in a cluster. */
+/** As in a cluster, a query that the `current` version has removed is never called. */
 export function drawMix(random: Random, { spec, known }: Situation, current: Spec): Mix {
   const [commands, queries] = [
     publicNames(spec.commands),
@@ -81,7 +85,7 @@ export function drawOperation(
   return mix.operations[random.weighted(weights)];
 }
 
-/** It mostly waits for the next timer, or for a date that a row holds. */
+/** Picks a wait, which usually ends at the next timer's deadline or at a date found in a row. */
 export function drawWait(random: Random, { dueAt, time }: Runner, { recent }: Known): WaitStep {
   if (dueAt < Infinity && random.chance(0.75))
     return { wait: random.chance(0.85) ? 0 : drawDuration(random), afterTimer: true };

@@ -1,4 +1,4 @@
-/** Values that are near a known one, where handlers most often go wrong. */
+/** Generates values close to a known one, since that is where handlers most often go wrong. */
 import type { Domain } from '../inputs/dice.ts';
 import type { Leaf } from './leaves.ts';
 import type { Literals } from './literals.ts';
@@ -8,10 +8,10 @@ const DAY = 86_400_000;
 const UNITS = [1000, 60_000, 3_600_000, DAY, DAY, 7 * DAY, 30 * DAY] as const;
 const SMALL = [1, 1, 1, 2, 2, 3, 5, 12] as const;
 
-/** A length of time as people choose one, in ms. */
+/** Returns a round duration in ms, such as five minutes or two days. */
 export const drawDuration = (random: Random): number => random.pick(UNITS) * random.pick(SMALL);
 
-/** A date near `time`, mostly a later one, in the form that a field takes. */
+/** Returns a date near `time`, usually a later one, in the field's format. */
 export function drawTime(random: Random, time: number, { type, format }: Domain): Leaf {
   const unit = random.pick(UNITS);
   const exact = time + unit * random.integer(-2, 6);
@@ -21,7 +21,7 @@ export function drawTime(random: Random, time: number, { type, format }: Domain)
   return type === 'date' ? date : date.toISOString().slice(0, format === 'date' ? 10 : undefined);
 }
 
-/** `others` are the values beside it in its record. */
+/** `others` are the other values of the same record. */
 export function mutate(
   random: Random,
   value: Leaf,
@@ -61,7 +61,7 @@ function mutateText(random: Random, text: string, { strings }: Literals): string
   ]);
 }
 
-/** The nth of a series of distinct values that fit where `value` does, or undefined. */
+/** Returns the nth of a series of distinct variants of `value`, or undefined if none fits. */
 export function numbered(value: Leaf, n: number, { fits }: Domain): Leaf | undefined {
   if (value instanceof Date) return new Date(value.getTime() + n * DAY);
   if (typeof value !== 'string') return typeof value === 'bigint' ? value + BigInt(n) : value + n;

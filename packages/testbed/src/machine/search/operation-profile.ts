@@ -4,23 +4,26 @@ import { Field } from './fields.ts';
 import { type Known, prefixOfName, type Source, type SourceList } from './known.ts';
 import type { Leaf } from './leaves.ts';
 
-/** By the size of the table that it adds to. Operations meet on the same rows in a small world. */
+/**
+ * The weight of an inserting operation, by the current size of its table. Tables are kept small, so
+ * that operations collide on the same rows.
+ */
 const WEIGHT_OF_CREATING = [4, 2, 0.7, 0.4, 0.15];
 const WEIGHT_OF_DELETING = 0.25;
 
 export class OperationProfile {
-  /** It was accepted without a caller, as a sign-up is. */
+  /** Whether the operation was ever accepted without a caller, as a sign-up is. */
   isOpen = false;
-  /** It has called a blocking function, such as a password hash. */
+  /** Whether the operation has called a blocking function, such as a password hash. */
   isSlow = false;
-  /** The tables and indexes in which it must find a row. */
+  /** The tables and indexes in which the operation must find a row to succeed. */
   needs: readonly Source[] = [];
-  /** The tables that it has written. */
+  /** The tables that the operation has written. */
   readonly writes = new Set<Source>();
   readonly #sources: SourceList;
   readonly #fields = { input: new Map<string, Field>(), caller: new Map<string, Field>() };
   #successes = 0;
-  /** By source: the successes that have found a row in it. */
+  /** For each source, the number of successful calls that found a row in it. */
   readonly #found = new Map<Source, number>();
   #creates: Source | null = null;
   #deletes = false;
@@ -53,7 +56,7 @@ export class OperationProfile {
     this.#successes += 1;
     for (const source of new Set(lookups.filter(({ isFound }) => isFound).map((one) => one.source)))
       this.#found.set(source, (this.#found.get(source) ?? 0) + 1);
-    // A lookup is missed now and then, as when the schema changes the case of a key.
+    // The threshold allows for missed lookups, as when the schema changes the case of a key.
     this.needs = [...this.#found.keys()].filter(
       (source) => this.#found.get(source)! >= 0.8 * this.#successes,
     );
@@ -64,21 +67,23 @@ export class OperationProfile {
       name[0] === 't' ? this.#sources.ofPrefix(prefixOfName(name)) : null;
     const rows = written.filter((one) => tableOf(one) !== null);
     for (const row of rows) this.writes.add(tableOf(row)!);
-    // A command that also changes a row mostly adds to a log, which may grow.
+    // If a command also updates a row, its insert is usually a log record, whose table may grow.
     const isUpdate = rows.some(({ before, after }) => before !== undefined && after !== undefined);
     const added = rows.find(({ before }) => before === undefined);
     this.#creates = added === undefined || isUpdate ? null : tableOf(added);
     this.#deletes = added === undefined && rows.some(({ after }) => after === undefined);
   }
 
-  /** False if a table that it needs is empty, so that it would most likely be rejected. */
+  /**
+   * Returns false if the operation needs a table that is empty, so it would probably be rejected.
+   */
   isEnabled(known: Known): boolean {
-    // A slow sign-up is needed for the first users, whom the checkpoints then keep.
+    // A slow operation such as a sign-up creates only the first rows, which checkpoints then keep.
     if (this.isSlow && (this.#creates === null || known.of(this.#creates).length > 1)) return false;
     return this.needs.every((source) => known.of(source).length > 0);
   }
 
-  /** This weight leads to a few rows in every table. */
+  /** Returns a weight that steers the search towards a few rows in every table. */
   weightForBalance(known: Known): number {
     if (this.#creates === null) return this.#deletes ? WEIGHT_OF_DELETING : 1;
     return WEIGHT_OF_CREATING[known.of(this.#creates).length] ?? WEIGHT_OF_CREATING.at(-1)!;

@@ -1,6 +1,7 @@
 /**
- * The values that a step has made, such as ids. When the step runs again in another state, it makes
- * others under the same labels, and later steps can follow them.
+ * The products of a step are the values that it generates, such as ids. If the step is replayed in
+ * another state, it generates different values under the same labels, so later steps can be updated
+ * to use them.
  */
 import { decodeAnswer, decodeKey, isBuiltInName, tableOfRow } from '#machine';
 import type { Step, Taken } from '../runner/steps.ts';
@@ -10,9 +11,9 @@ import { type Leaf, mapLeaves, visitLeaves } from './leaves.ts';
 
 export interface Product {
   readonly value: Leaf;
-  /** The table or the field that holds it. */
+  /** The name of the table or field that holds the value. */
   readonly name: string;
-  /** Set for a part of the key of a new row. */
+  /** If the value is part of a new row's key, this is the name of that row. */
   readonly row?: string;
 }
 
@@ -38,7 +39,8 @@ export function productsOf({ step, answer, emitted, transactions }: Taken): Map<
   for (const { name: row, before, after } of rows.slice(0, MAX_ROWS)) {
     const name = tableOfRow(row)!;
     if (isBuiltInName(name)) continue;
-    // A counter's value may equal an input by chance, so the last part of a new key always counts.
+    // The last part of a new key counts even if it equals an input, as a counter may by
+    // coincidence.
     const value = [decodeKey(row, prefixOfName(row).length)].flat().at(-1);
     if (before === undefined && value !== undefined) add(`key ${name}`, { value, name, row });
     addMade(

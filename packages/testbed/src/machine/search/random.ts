@@ -1,4 +1,4 @@
-/** The random choices of a search. Only integers and exact operations decide them. */
+/** The random choices of a search. They use only arithmetic that is identical on every host. */
 import type { Stream } from 'seedraft/sim';
 import type { Draw } from '../inputs/dice.ts';
 
@@ -32,7 +32,7 @@ export class Random implements Draw {
     return this.#stream.uint32() < probability * WORDS;
   }
 
-  /** Each number of bits up to `bits`, which is at most 30, is equally likely. */
+  /** Returns a number whose bit length is uniform from 1 to `bits`. `bits` must be at most 30. */
   magnitude(bits: number): number {
     const lowest = 1 << this.below(bits);
     return lowest + this.below(lowest);
@@ -50,7 +50,7 @@ export class Random implements Draw {
     return list.at(-1 - this.below(1 + this.below(Math.min(3, list.length))));
   }
 
-  /** Returns a position. */
+  /** Returns an index into `weights`, with a probability proportional to its weight. */
   weighted(weights: readonly number[]): number {
     let left = (this.#stream.uint32() / WORDS) * weights.reduce((sum, one) => sum + one, 0);
     for (let at = 0; at < weights.length; at += 1) {

@@ -17,7 +17,7 @@ import { UNLIKELY } from './mix.ts';
 import { Random } from './random.ts';
 import { type Checkpoint, Walker } from './walker.ts';
 
-/** The shares of a search for bursts, and for trying each operation on one state. */
+/** The fractions of the budget for bursts, and for trying every operation on one state. */
 const BURST_SHARE = 0.15;
 const SYSTEMATIC_SHARE = 0.3;
 const MAX_ROUNDS = 1024;
@@ -34,7 +34,7 @@ export class Search {
     this.#corpus.reach(runner.version.isEarlier ? `earlier ${feature}` : feature, weight, length);
   });
   readonly #spent = { systematic: 0, bursts: 0 };
-  /** By kind: the most rounds so far. A shorter burst of the same kind seldom shows more. */
+  /** The longest burst of each kind so far, in rounds. A shorter one seldom finds anything new. */
   readonly #longestBursts = new Map<string, number>();
   #budget = 0;
 
@@ -47,7 +47,7 @@ export class Search {
     this.#walker = new Walker({ session, plan, log, random, guide, features: this.#features });
   }
 
-  /** `budget` is in operations. Throws MachineFailure at a finding, and `steps` then lead to it. */
+  /** `budget` is in operations. If this throws MachineFailure, `steps` reproduces the failure. */
   run(budget: number): void {
     this.#budget = budget;
     const random = this.#random;
@@ -89,7 +89,9 @@ export class Search {
     return this.#session.application.workload === undefined;
   }
 
-  /** A state whose timers are behind is left, since each step would run hundreds of them. */
+  /**
+   * A state with overdue timers is abandoned, since each further step would run hundreds of them.
+   */
   get #mayGoOn(): boolean {
     const { runner, length } = this.#walker;
     return this.#session.cost < this.#budget && (runner.dueAt > runner.time || length === 0);
@@ -169,12 +171,12 @@ export class Search {
         Math.max(rounds, this.#longestBursts.get(burst.kind) ?? 0),
       );
     this.#keepIfNew();
-    // Large states are seldom picked again, so each command meets this one now.
+    // Large states are seldom picked from the corpus, so every command is tried on this one now.
     if (this.#choosesCalls && burst.isOver && rounds > 8) this.#tryEach(walker.checkpoint());
     this.#spent.bursts += this.#session.cost - cost;
   }
 
-  /** A state is worth more if more operations find their rows in it, and more tables have some. */
+  /** A state's weight grows with the number of enabled operations and of non-empty tables. */
   #keepIfNew(): void {
     if (!this.#corpus.hasNews) return;
     const { known, mix, length } = this.#walker;

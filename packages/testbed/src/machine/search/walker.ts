@@ -1,6 +1,6 @@
 /**
- * The current state of a search. It draws and takes one step of the kind that the search asks for,
- * remembers the steps that have led here, and tells the guide what each has done.
+ * The walker holds the current state of a search. It generates and takes each step that the search
+ * asks for, remembers the path to this state, and reports each outcome to the guide.
  */
 import type { Plan } from 'seedraft/sim';
 import { parseInput } from '#machine';
@@ -25,11 +25,11 @@ import { idOfCaller, Known } from './known.ts';
 import { drawMix, drawOperation, drawWait, type Mix } from './mix.ts';
 import type { Random } from './random.ts';
 
-/** The steps that have changed something, from the last back to the first. */
+/** A linked list of the steps that changed the state, from newest to oldest. */
 interface Path {
   readonly step: Step;
   readonly previous: Path | undefined;
-  /** It does not count the waits in which no timer has run. */
+  /** The length excludes waits during which no timer ran. */
   readonly length: number;
 }
 
@@ -50,12 +50,14 @@ interface Parts {
   readonly features: Features;
 }
 
-/** Lookups and module state show in the first calls of an operation, so later ones are sampled. */
+/**
+ * An operation's first calls are all checked for lookups and module state; later ones are sampled.
+ */
 const WATCHED_CALLS = 20;
 const MAX_LOOKUPS = 24;
-/** Once timers have run too often in one wait, waits are cut to the length of the usual runs. */
+/** If a wait causes more than `most` timer runs, later waits are limited to about `usual` runs. */
 const RUNS_IN_WAIT = { usual: 30, most: 1500 };
-/** Copying so many rows costs about one operation. */
+/** Copying this many rows costs about one operation. */
 const COPIED_ROWS = 200;
 
 export class Walker implements Situation {
@@ -72,7 +74,7 @@ export class Walker implements Situation {
   #clients: Clients | undefined;
   #burst: Burst | undefined;
   #listed: readonly unknown[] | null | undefined;
-  /** By how many ms a wait may pass the next timer's deadline. */
+  /** A wait may end at most this many ms after the next timer's deadline. */
   #maxDelay = TIMER_HORIZON;
 
   constructor(parts: Parts) {
@@ -100,7 +102,7 @@ export class Walker implements Situation {
     const steps: Step[] = this.#running ? [this.#running] : [];
     for (let at = this.#path; at !== undefined; at = at.previous) steps.push(at.step);
     const isUpgrading = this.#running !== undefined && 'upgrade' in this.#running;
-    // Steps begin on the earlier version only if they have an upgrade.
+    // A final upgrade is added, since only a sequence with one replays on the earlier version.
     if (this.runner.version.isEarlier && !isUpgrading) steps.unshift({ upgrade: true });
     return steps.reverse();
   }
@@ -152,7 +154,7 @@ export class Walker implements Situation {
     return this.runner.waiting.some(this.#hasCommand);
   }
 
-  /** The end of any other effect runs none of the user's code. */
+  /** Effects with `onResult` are preferred, since completing any other effect runs no user code. */
   readonly #hasCommand = ({ name }: WaitingEffect): boolean =>
     this.spec.effects.get(name)?.onResult !== undefined;
 
@@ -218,7 +220,7 @@ export class Walker implements Situation {
     return f === undefined ? undefined : guide.draw(f, this);
   }
 
-  /** A workload is written for the current version, also while the earlier one runs. */
+  /** A workload gets calls of the current version, even while the earlier version is running. */
   readonly #drawForWorkload = (named?: string): DrawnCall => {
     const { session, random, guide } = this.#parts;
     const { spec } = session.application;
@@ -227,7 +229,9 @@ export class Walker implements Situation {
     return usual ?? guide.draw(named ?? random.pick(operationNames(spec))!, situation);
   };
 
-  /** A burst changes the values of its calls, and the ids of their callers. */
+  /**
+   * A burst's calls must be validated, since it alters their inputs and the ids of their callers.
+   */
   #isValid(call: CallStep): boolean {
     const [{ caller }, { spec }] = [call, this.#parts.session.application];
     if (!isValidInput(this.spec, call)) return false;
