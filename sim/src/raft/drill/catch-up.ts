@@ -3,6 +3,7 @@
  * send or load than the leader takes to make the next one.
  */
 
+import type { Raft } from 'seedraft/core';
 import type { Phase } from '../../engine/system.ts';
 import type { Micros } from '../../time/clock.ts';
 import { msg } from '../../violations/text.ts';
@@ -68,6 +69,7 @@ export function* catchUp(
       // If the leader keeps no log on disk, each compaction can restart the catch-up.
       if (!keepsLog) load.set(needsSnapshot ? 'none' : 'light');
       if (appliedIndex < target || raft.repairUntil > 0) return false;
+      if (!keepsLog && !keepsEntriesFor(peer, member)) return false;
       if (world.now - since < cluster.longestTimeout && (keepsLog || !needsSnapshot)) return true;
       target = committed();
       since = world.now;
@@ -80,6 +82,13 @@ export function* catchUp(
   isOver = true;
   cluster.heal();
   load.set('light');
+}
+
+/** A compaction spares the entries that a follower lacks only after its probe has succeeded. */
+function keepsEntriesFor(leader: Raft, member: SimMember): boolean {
+  return leader
+    .status()
+    .followers.every(({ id, state }) => id !== member.id || state === 'replicate');
 }
 
 /** Holds each window of chunks for less than an election timeout. Heartbeats pass. */
