@@ -100,6 +100,14 @@ test('rows stay, and those that do not fit the code get a choice', async () => {
   await dev.choose('reset');
   expect((await live.next()).value).toEqual([]);
   expect(readdirSync(`${dev.path}/rows`).filter((name) => name.startsWith('old-'))).toHaveLength(2);
+
+  // A request that arrives during a start waits for the code.
+  await dev.stop();
+  const first = until('the port', () =>
+    send(`${dev.api}/queries/greeting`, {}, 'GET').catch(() => null),
+  );
+  await dev.start(line);
+  expect((await first).statusCode).toBe(200);
 });
 
 test('a migration keeps one copy, also of rows that were put back by hand, and after a failure', async () => {

@@ -32,7 +32,7 @@ export const misfit = (detail: string, remedy: string): Problem => ({
 export const lowerVersion = (saved: number, stored: number, hasCopy: boolean): Problem => ({
   ...misfit(
     `The rows have version ${stored}, and the code has version ${saved}.`,
-    `To keep them, write version: ${stored} again.`,
+    `To keep the rows, write version: ${stored} again.`,
   ),
   choices: hasCopy ? ['restore', 'reset'] : ['reset'],
 });
@@ -42,7 +42,7 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
   if (spec.name !== null && spec.name !== saved.spec.name)
     return misfit(
       `The rows belong to the machine ${spec.name}.`,
-      `To keep them, write name: '${spec.name}' again.`,
+      `To keep the rows, write name: '${spec.name}' again.`,
     );
   const { version } = rows.head;
   if (saved.spec.version < version) return lowerVersion(saved.spec.version, version, false);
@@ -55,8 +55,8 @@ export function checkRows(saved: TableMachine, { rows, spec }: TableMachine): Pr
   );
   const isSwitch = saved.spec.version > version;
   const remedy = isSwitch
-    ? 'To keep them, correct migrate or the rows, and save again.'
-    : `To keep them, correct the code or the rows and save again, or write version: ${version + 1} with a migrate function.`;
+    ? 'To keep the rows, correct migrate or the rows, and save again.'
+    : `To keep the rows, correct the code or the rows and save again, or write version: ${version + 1} with a migrate function.`;
   if (failure !== null) return misfit(withoutOwnFrames(failure), remedy);
 
   const broken = invariants.flatMap((one) => {

@@ -34,7 +34,7 @@ interface Parts {
 
 /** How many ms to wait for the member. If it is not ready by then, its own log gives the reason. */
 const READY_TIMEOUT = 30_000;
-const NOT_RUNNING = 'No code is running. The terminal of the development server says why.';
+export const NOT_RUNNING = 'No code is running. The terminal of the development server says why.';
 
 /** The methods of a Reloader must not be called concurrently. */
 export class Reloader {
@@ -45,7 +45,6 @@ export class Reloader {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    parts.api.refuse(NOT_RUNNING);
   }
 
   /**
@@ -121,7 +120,7 @@ export class Reloader {
         throw new UsageError(`${member.code}: ${member.sentence}`);
       return misfit(
         member.sentence.replace(/ Start it with .*/, ''),
-        'To keep them, give the definition its earlier name.',
+        'To keep the rows, give the definition its earlier name.',
       );
     }
     const { node } = member;

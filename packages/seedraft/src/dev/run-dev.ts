@@ -21,7 +21,7 @@ import { DataFolder } from './data-folder.ts';
 import { DevLog } from './log.ts';
 import { pageRoutes } from './page-routes.ts';
 import { openPage } from './page-server.ts';
-import { Reloader } from './reloader.ts';
+import { NOT_RUNNING, Reloader } from './reloader.ts';
 import { Session } from './session.ts';
 import { Source } from './source.ts';
 import { Trials } from './trials.ts';
@@ -108,6 +108,8 @@ export async function runDev({ file, port, ...given }: DevOptions): Promise<void
   writeClusterFile({ version: 1, cluster: CLUSTER, pid, members: [member] });
   try {
     await session.loadSaved();
+    // Requests have waited for the first load. If it has failed, they are refused from now on.
+    if (reloader.running === null) api.refuse(NOT_RUNNING);
     given.onReady({ api: `http://${http}`, page, clients: client, data: given.data });
     log.captureOutput();
     trials.prepare();

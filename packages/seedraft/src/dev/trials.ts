@@ -116,6 +116,7 @@ export class Trials {
     const trial = this.#current;
     if (trial === null) return;
     this.report = { status: 'running', text: 'Searching for calls that break the saved code ...' };
+    this.#logger.info('fuzzing the saved code');
     void trial.ask('search', SEARCH_TIMEOUT).then((answer) => {
       trial.kill();
       if (trial !== this.#current) return;
