@@ -79,8 +79,9 @@ test('a finding shows its calls, their rows and the origin of its caller', () =>
       app.advance(86_400_000);
       app.effects('charge')[0]?.resolve(true);
     } catch (error) {
-      // A fix may reject one of these calls.
+      // A fix may reject one of these calls. If so, assert that rejection instead.
       if (!(error instanceof RejectedError)) throw error;
+      console.warn('The test ended early:', error.message);
     }"
   `);
 });
@@ -128,6 +129,31 @@ test.each([
   expect(search(machine, { size: 2000 }).check).toBe('MACHINE.invariant');
 });
 
+test('a command mostly gets a caller who has its role', () => {
+  const ids = [...'abcdefghijkl'];
+  const machine = defineMachine({
+    state: () => ({ roles: table(), steps: 0 }),
+    caller: { schema: z.object({ id: z.enum(ids) }), fromToken() {} },
+    commands: Object.fromEntries([
+      ['open', ({ roles }) => void ids.map((id) => roles.set(id, `role ${id}`))],
+      ...ids
+        .slice(0, 4)
+        .map((id) => [
+          id,
+          (state, _, { caller }) =>
+            state.roles.get(caller?.id ?? '') === `role ${id}`
+              ? ++state.steps
+              : reject('FORBIDDEN'),
+        ]),
+    ]),
+  });
+  const { rejected, accepted } = search(machine, { size: 200 }).handlers.find(
+    ({ name }) => name === 'a',
+  );
+  expect(accepted).toBeGreaterThan(0.8 * rejected);
+  expect(rejected).toBeGreaterThan(0);
+});
+
 test('keys that are paths grow into a tree', () => {
   const run = (state, path) => {
     const parent = path.slice(0, path.lastIndexOf('/'));
@@ -152,7 +178,7 @@ test('a stored date is waited for, although no timer is set to it', () => {
     hold: (state, _, { time }) => void state.rows.set(1, { until: time + 123_456_789 }),
     use: (state, _, { time }) => time === state.rows.get(1)?.until && state.none.none,
   });
-  expect(search(machine)).toMatchObject({
+  expect(search(machine, { size: 400 })).toMatchObject({
     check: 'MACHINE.exception',
     simulatedMicros: 123_456_789_000,
   });

@@ -53,6 +53,7 @@ interface Choice {
 const MAX_AMOUNT = 1_000_001;
 /** Only this many of the newest records are searched for related ones. */
 const MAX_COMPARED = 40;
+const MAX_CALLERS = 8;
 
 export class Guide {
   readonly sources = new SourceList();
@@ -89,7 +90,7 @@ export class Guide {
     const free = this.#free;
     const caller =
       situation.spec.caller && this.#application.spec.caller && mayCall(operation, 'caller')
-        ? this.#drawCaller()
+        ? this.#drawLikelyCaller()
         : undefined;
     return { call: { f, input, caller }, free };
   }
@@ -131,6 +132,7 @@ export class Guide {
       ofCaller.push({ field: profile.field('caller', name), value }),
     );
     profile.observeLookups([...ofCaller, ...free], names, known, hasSucceeded);
+    if (hasSucceeded) profile.observeCaller(known.traitsOf(call.caller));
   }
 
   /** Returns the caller of an accepted call, or undefined if anybody could have made it. */
@@ -301,6 +303,21 @@ export class Guide {
   }
 
   // --- callers
+
+  /** Most callers have the role that the operation needs. The others test that it is checked. */
+  #drawLikelyCaller(): unknown {
+    const [random, { known }, { callerNeeds }] = [this.#random, this.#situation, this.#profile];
+    const caller = this.#drawCaller();
+    if (callerNeeds.length === 0 || random.chance(0.25)) return caller;
+    const isLikely = (one: unknown): boolean => {
+      const traits = known.traitsOf(one);
+      return callerNeeds.every((trait) => traits.has(trait));
+    };
+    if (isLikely(caller)) return caller;
+    const earlier = this.#situation.callers() ?? [...known.callers.values()];
+    const others = [...earlier.slice(-MAX_CALLERS), this.#drawCaller(), this.#drawCaller()];
+    return random.pick(others.filter(isLikely)) ?? caller;
+  }
 
   #drawCaller(): unknown {
     // Callers outlive an upgrade, so they always have the form of the current version.

@@ -127,12 +127,30 @@ export class Known {
     return this.of(this.sources.ofPrefix(prefix)!).findLast((row) => row.name === wanted) ?? record;
   }
 
-  /** The total number of rows, counting at most two for each table. */
+  /** Counts the first rows of each table, and their first shapes, such as the roles of users. */
   get variety(): number {
     let variety = 0;
-    for (const source of this.sources.all)
-      if (source.kind === 'table') variety += Math.min(2, this.of(source).length);
+    for (const rows of this.#newestRows())
+      variety +=
+        Math.min(4, rows.length) + Math.min(4, new Set(rows.map(({ shape }) => shape)).size);
     return variety;
+  }
+
+  /** Names the kinds of row that have this caller in their key, such as a session or a role. */
+  traitsOf(caller: unknown): Set<string> {
+    const [id, traits] = [caller === undefined ? NaN : idOfCaller(caller), new Set<string>()];
+    for (const rows of this.#newestRows()) {
+      for (const { source, values, fields, shape } of rows) {
+        const field = fields[values.indexOf(id)];
+        if (field?.[0] === '#') traits.add(`${source.id} ${field} ${shape}`);
+      }
+    }
+    return traits;
+  }
+
+  #newestRows(): KnownRecord[][] {
+    const tables = this.sources.all.filter(({ kind }) => kind === 'table');
+    return tables.map((table) => this.of(table).slice(-MAX_RECENT));
   }
 
   /** The handlers that were the last to write one of the existing rows. */

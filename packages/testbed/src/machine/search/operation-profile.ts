@@ -18,6 +18,8 @@ export class OperationProfile {
   isSlow = false;
   /** The tables and indexes in which the operation must find a row to succeed. */
   needs: readonly Source[] = [];
+  /** The traits that nearly all of its successful callers have had. */
+  callerNeeds: readonly string[] = [];
   /** The tables that the operation has written. */
   readonly writes = new Set<Source>();
   readonly #sources: SourceList;
@@ -25,6 +27,8 @@ export class OperationProfile {
   #successes = 0;
   /** For each source, the number of successful calls that found a row in it. */
   readonly #found = new Map<Source, number>();
+  /** Counts the successful calls for each trait of their callers. */
+  readonly #traits = new Map<string, number>();
   #creates: Source | null = null;
   #deletes = false;
 
@@ -57,9 +61,17 @@ export class OperationProfile {
     for (const source of new Set(lookups.filter(({ isFound }) => isFound).map((one) => one.source)))
       this.#found.set(source, (this.#found.get(source) ?? 0) + 1);
     // The threshold allows for missed lookups, as when the schema changes the case of a key.
-    this.needs = [...this.#found.keys()].filter(
-      (source) => this.#found.get(source)! >= 0.8 * this.#successes,
-    );
+    this.needs = this.#usual(this.#found);
+  }
+
+  /** Takes the traits of the caller of a successful call. */
+  observeCaller(traits: ReadonlySet<string>): void {
+    for (const trait of traits) this.#traits.set(trait, (this.#traits.get(trait) ?? 0) + 1);
+    this.callerNeeds = this.#usual(this.#traits);
+  }
+
+  #usual<Key>(counts: ReadonlyMap<Key, number>): Key[] {
+    return [...counts.keys()].filter((key) => counts.get(key)! >= 0.8 * this.#successes);
   }
 
   observeWrites(written: readonly Written[]): void {
