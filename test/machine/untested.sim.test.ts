@@ -72,7 +72,7 @@ const unreachable = seatsWith(
 
 test('a result names the commands and timers that were not reached', () => {
   expect(sentences(simulate(unreachable, CALM, 1))).toEqual([
-    expect.stringMatching(/^the command redeem was never accepted \(\d+ rejected\)$/),
+    expect.stringMatching(/^the command redeem was never accepted \(\d+ rejected\): UNKNOWN_CODE$/),
     'the timer never never ran',
   ]);
   const workload = () => ({ next: () => ({ f: 'cancel', input: 1 }) });

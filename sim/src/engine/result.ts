@@ -111,6 +111,8 @@ export interface HandlerCount {
    */
   readonly accepted: number;
   readonly rejected: number;
+  /** The sorted codes of the rejections. Only a handler that was never accepted has them. */
+  readonly codes?: readonly string[];
 }
 
 /**

@@ -31,7 +31,7 @@ export interface Exercised {
 export interface Untested {
   readonly kind: 'fault' | 'step' | HandlerCount['kind'];
   readonly name: string;
-  /** For example `the command redeem was never accepted (482 rejected)`. */
+  /** For example `the command redeem was never accepted (482 rejected): UNKNOWN`. */
   readonly sentence: string;
 }
 
@@ -83,7 +83,9 @@ export class ExercisedSums {
     }
     for (const one of handlers) {
       const key = `${one.kind} ${one.name}`;
-      this.#handlers.set(key, sumOf(one, this.#handlers.get(key), ['accepted', 'rejected']));
+      const other = this.#handlers.get(key);
+      const codes = [...(one.codes ?? []), ...(other?.codes ?? [])];
+      this.#handlers.set(key, withCodes(sumOf(one, other, ['accepted', 'rejected']), codes));
     }
   }
 
@@ -100,6 +102,17 @@ export class ExercisedSums {
       ...(this.#search && { search: this.#search }),
     };
   }
+}
+
+const MAX_CODES = 8;
+
+/** The first codes in sorted order are kept, so that a sum does not depend on the order of runs. */
+export function withCodes(
+  { codes: _, ...count }: HandlerCount,
+  all: Iterable<string>,
+): HandlerCount {
+  const codes = count.accepted > 0 ? [] : [...new Set(all)].sort().slice(0, MAX_CODES);
+  return codes.length > 0 ? { ...count, codes } : count;
 }
 
 const deeper = (one: SearchDepth, other: SearchDepth): SearchDepth => ({
@@ -140,8 +153,10 @@ function untestedFault(count: FaultCount, namesScenario: boolean): Untested {
   return { kind: 'fault', name: fault, sentence };
 }
 
-function untestedHandler({ kind, name, rejected }: HandlerCount): Untested {
-  const called = rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)`;
+function untestedHandler({ kind, name, rejected, codes }: HandlerCount): Untested {
+  const why = codes ? `: ${codes.join(', ')}` : '';
+  const called =
+    rejected === 0 ? 'was never called' : `was never accepted (${rejected} rejected)${why}`;
   const isCall = kind === 'command' || kind === 'query';
   const unrun = kind === 'effect' ? 'was never emitted' : 'never ran';
   return { kind, name, sentence: `the ${kind} ${name} ${isCall ? called : unrun}` };

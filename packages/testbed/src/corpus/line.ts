@@ -114,6 +114,7 @@ const exercised = {
         kind: z.enum(['command', 'query', 'timer', 'migration', 'effect']),
         name: z.string(),
         ...each(['accepted', 'rejected'] as const, count),
+        codes: z.array(z.string()).exactOptional(),
       }),
     )
     .exactOptional(),

@@ -4,6 +4,7 @@
  */
 import type { Answer, Request, Spec } from '#machine';
 import type { HandlerCount } from '#simulator';
+import { withCodes } from '../campaign/untested.ts';
 import type { Step } from './step.ts';
 
 /** A state, with the version of the definition that it belongs to. */
@@ -29,6 +30,7 @@ export class Progress {
    * With tables: the runs by the earlier version, which are no coverage of the current handlers.
    */
   readonly #ofEarlier = new Map<Count, { accepted: number; rejected: number }>();
+  readonly #codes = new Map<Count, Set<string>>();
   #position = 0;
   /** This is false while a member takes a step that another member has already taken. */
   #isNew = true;
@@ -54,7 +56,12 @@ export class Progress {
       ...this.#effects.values(),
     ].map((one) => {
       const { accepted = 0, rejected = 0 } = this.#ofEarlier.get(one) ?? {};
-      return { ...one, accepted: one.accepted - accepted, rejected: one.rejected - rejected };
+      const count = {
+        ...one,
+        accepted: one.accepted - accepted,
+        rejected: one.rejected - rejected,
+      };
+      return withCodes(count, this.#codes.get(one) ?? []);
     });
   }
 
@@ -97,7 +104,10 @@ export class Progress {
 
   answered(step: Step, answer: Answer | null, isEarlier = false): void {
     const count = 'request' in step ? this.#operations.get(step.request[0]) : undefined;
-    this.#add(count, answer?.[1] === undefined ? 'accepted' : 'rejected', isEarlier);
+    const code = answer?.[1];
+    this.#add(count, code === undefined ? 'accepted' : 'rejected', isEarlier);
+    if (count !== undefined && code !== undefined && !isEarlier)
+      this.#codes.set(count, (this.#codes.get(count) ?? new Set<string>()).add(code));
   }
 
   #add(count: Count | undefined, outcome: 'accepted' | 'rejected', isEarlier: boolean): void {

@@ -90,8 +90,9 @@ export function testBody({ taken, startsEarlier, runner }: Replayed): string[] {
     'try {',
     ...withLoops(lines).map((line) => `  ${line}`),
     '} catch (error) {',
-    '  // A fix may reject one of these calls.',
+    '  // A fix may reject one of these calls. If so, assert that rejection instead.',
     '  if (!(error instanceof RejectedError)) throw error;',
+    "  console.warn('The test ended early:', error.message);",
     '}',
   ];
 }
