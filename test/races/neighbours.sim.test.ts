@@ -1,7 +1,8 @@
 /** Proves that races of two neighbouring steps are found and described, in a service with Redis. */
 import { expect, test } from 'vitest';
 import { hasServer } from '../servers/installed.ts';
-import { findingsIn, search } from './shop.ts';
+import { CASES, problemIn } from '../soak/races-reports.ts';
+import { search } from './shop.ts';
 
 /** Each route is a step of the client. The commands of one turn are written together. */
 const searchRoutes = (routes) =>
@@ -32,13 +33,8 @@ const searchRoutes = (routes) =>
   );
 const withRedis = test.skipIf(!hasServer('redis'));
 
-withRedis('a key that comes back is named as one that was not removed', async () => {
-  const result = await searchRoutes({
-    open: `await db.set(key, 'open', { EX: 3600 });`,
-    edit: `if (await db.get(key)) await db.set(key, 'edited');`,
-    close: 'await db.del(key);',
-  });
-  expect(findingsIn(result)['edit + close']).toMatch(/no removed row instead of 1 removed row/);
+withRedis('the rebuilt report of a session that comes back is found', async () => {
+  expect(await problemIn(CASES.find(({ name }) => name === 'bugs/logout'))).toBeNull();
 });
 
 withRedis('commands that are written together are shown for their own requests', async () => {

@@ -119,6 +119,63 @@ test.each([
       },
     }),
   ],
+  [
+    'a job that overtakes its own request',
+    ['post: mail:*'],
+    (isFixed) => ({
+      async post(db, user) {
+        const writes = [
+          ['job', user],
+          [`post:${user}`, 'hello'],
+        ];
+        for (const write of isFixed ? writes.reverse() : writes) await db.set(...write);
+      },
+      options: {
+        only: JOB.only,
+        async worker(db, { sleep }) {
+          for (;;) {
+            const user = await sleep(500).then(() => db.take('job'));
+            if (user && (await sleep(50).then(() => db.get(`post:${user}`))))
+              await db.set(`mail:${user}`, 'sent');
+          }
+        },
+      },
+    }),
+  ],
+  [
+    'a read that writes back what it has read',
+    ['view + logOut: session:*'],
+    (isFixed) => ({
+      logIn: (db, user) => db.set(`session:${user}`, 'in'),
+      view: async (db, user) =>
+        (await db.get(`session:${user}`)) &&
+        (isFixed ? db.delete('none') : db.set(`session:${user}`, 'in')),
+      logOut: (db, user) => db.delete(`session:${user}`),
+      options: { only: { kind: 'pair', step: 2, afterOthers: true } },
+    }),
+  ],
+  [
+    'a pair with a read between its steps',
+    ['add + addMore: n:*'],
+    (isFixed) => ({
+      add: (db, user) => increment(db, `n:${user}`, isFixed),
+      look: (db, user) => db.get(`n:${user}`),
+      addMore: (db, user) => increment(db, `n:${user}`, true),
+      options: { only: { kind: 'pair', step: 1 } },
+    }),
+  ],
+  [
+    'a stale cache in memory',
+    ['view + change: the next answer'],
+    (isFixed, cache = {}) => ({
+      async view(db, user) {
+        cache[user] ??= isFixed ? db.get(user) : [await db.get(user)];
+        return { body: String(await cache[user]) };
+      },
+      change: (db, user) => db.set(user, 'new').then(() => delete cache[user]),
+      options: { only: { kind: 'pair', step: 1, afterOthers: true } },
+    }),
+  ],
 ])('%s is found, and passes once it is fixed or allowed', async (_, allow, service) => {
   const run = (isFixed, races) => {
     const { options, ...routes } = service(isFixed);

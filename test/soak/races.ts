@@ -1,6 +1,7 @@
 /**
  * `npm run soak -- races [NAME]`: installs public applications, unmodified, and runs `seedraft
- * races` on each. It fails unless exactly the known races are found, and each replays to its hash.
+ * races` on each. It fails unless exactly the known races are found, and they replay.
+ * The name `reports` stands for the rebuilt reports and the correct services in `races/reports`.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ROOT } from '../mutants/root.ts';
 import { runSeedraft } from '../tools/command.ts';
+import { CASES, problemIn } from './races-reports.ts';
 
 interface Application {
   /** Its folder in `races`. */
@@ -23,6 +25,7 @@ interface Finding {
   readonly differences: readonly string[];
   readonly folder: string | null;
   readonly hash: string | null;
+  readonly end: { readonly events: number };
 }
 
 const TWICE = /succeeds twice/;
@@ -87,21 +90,30 @@ async function problemsOf({ name, packages, races }: Application, cwd: string): 
   const problems = Object.keys(races)
     .filter((race) => !findings.some((one) => one.name === race))
     .map((race) => `"${race}" was not found`);
-  for (const { name: race, headline, differences, folder, hash } of findings) {
+  for (const { name: race, headline, differences } of findings) {
     console.log(`  ${headline}`);
     const text = [headline, ...differences].join('\n');
     if (races[race]?.test(text) !== true) problems.push(`unexpected: ${text}`);
-    const replayed = await runSeedraft({ cwd }, 'replay', String(folder));
-    if (!replayed.stdout.includes(`hash ${hash} agrees`))
-      problems.push(`"${race}" does not replay`);
+  }
+  // A replay repeats the search up to its finding, so the last one covers all others.
+  const [last] = findings.toSorted((one, other) => other.end.events - one.end.events);
+  if (last !== undefined) {
+    const replayed = await runSeedraft({ cwd }, 'replay', String(last.folder), '--json');
+    if (!replayed.stdout.includes(`hash ${last.hash} agrees`))
+      problems.push(`"${last.name}" does not replay`);
   }
   return problems;
 }
 
 const [only] = process.argv.slice(2);
 const wanted = APPLICATIONS.filter(({ name }) => only === undefined || name === only);
-if (wanted.length === 0)
-  throw new Error(`use one of ${APPLICATIONS.map(({ name }) => name).join(', ')}`);
+if (wanted.length === 0 && only !== 'reports')
+  throw new Error(`use one of reports, ${APPLICATIONS.map(({ name }) => name).join(', ')}`);
+for (const one of (only ?? 'reports') === 'reports' ? CASES : []) {
+  const problem = await problemIn(one);
+  console.log(`${one.name}${one.isFixed ? ', fixed' : ''}: ${problem ?? 'as expected'}`);
+  if (problem !== null) process.exitCode = 1;
+}
 for (const application of wanted) {
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-races-'));
   const problems = await problemsOf(application, folder);

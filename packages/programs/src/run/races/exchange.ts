@@ -107,7 +107,7 @@ export class Exchange {
   #record(statement: Statement, origin: Origin | null, { id }: Connection): Executed {
     const ofRequest = origin !== null && this.#isAnswered(origin.request) ? 'aftermath' : 'request';
     const executed: Executed = {
-      ...(origin ?? { request: this.#latest, lines: [] }),
+      ...(origin ?? { request: this.#latest, lines: this.origins.source().lines }),
       sender: origin === null ? 'worker' : ofRequest,
       statement,
       answer: null,

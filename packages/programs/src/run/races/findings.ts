@@ -84,12 +84,16 @@ function headline(
   if (kind === 'retry')
     return `${one} takes effect again if it is repeated after its answer was lost`;
   const how = schedule.isConcurrent ? 'at once' : 'in turn';
+  const ofJob =
+    schedule.order.length === 1
+      ? 'if one of its jobs overtakes its other work'
+      : 'if it is sent again during its job';
   const when = {
     twice: `if it is sent twice ${how}`,
     pair: `if they are sent ${how}`,
     users: `if two users send it ${how}`,
     last: `if two users send it ${how} for the last item`,
-    job: other ? `if it is sent during the job of ${one}` : 'if it is sent again during its job',
+    job: other ? `if it is sent during the job of ${one}` : ofJob,
   }[kind];
   const subject = kind === 'pair' ? `${one} and ${other}` : (other ?? one);
   const verb = (plural: string, singular = `${plural}s`): string =>
@@ -143,6 +147,7 @@ function columnTitles(
 ): readonly [string, string] {
   const { name } = steps[0]!;
   if (kind === 'pair') return [steps[order[0]!]!.name, steps[order[1]!]!.name];
+  if (order.length === 1) return [name, 'its job'];
   if (kind === 'job') return [`${name} and its job`, steps[1]?.name ?? `second ${name}`];
   if (kind === 'twice') return [`first ${name}`, `second ${name}`];
   if (kind === 'retry') return [name, 'its retry'];

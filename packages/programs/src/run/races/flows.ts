@@ -18,6 +18,8 @@ export interface Performed extends Step {
   error: string | null;
   /** Sums up the answer and the number of statements, which change when a loop meets a limit. */
   course: string;
+  /** This is true if the step used GET, or if nothing was committed while it ran. */
+  seemsToRead: boolean;
 }
 
 export interface HeldStep {
@@ -71,12 +73,20 @@ export class Flow {
     if (next?.name === name && next.occurrence === occurrence)
       return this.#hold({ name, host: this.#host, action, perform });
 
-    const step: Performed = { name, occurrence, error: NOT_AWAITED, course: '' };
+    const step: Performed = {
+      name,
+      occurrence,
+      error: NOT_AWAITED,
+      course: '',
+      seemsToRead: false,
+    };
     this.performed.push(step);
     const traffic = this.#traffic;
-    const { statements } = traffic;
+    const { statements, commits } = traffic;
     const onEnd = (failure: { readonly error: unknown } | null): void => {
-      const { outcome, reason, gist } = readReply(name, failure, traffic.takeCall(this.#host));
+      const call = traffic.takeCall(this.#host);
+      const { outcome, reason, gist } = readReply(name, failure, call);
+      step.seemsToRead = call?.commits === false || traffic.commits === commits;
       step.error = outcome === 'ok' ? null : reason;
       step.course = `${gist} ${traffic.statements - statements}`;
     };

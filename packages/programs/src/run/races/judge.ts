@@ -68,7 +68,7 @@ export function findBreakdown({ crash, replies }: Trial): 'crash' | 'no answer' 
 
 /** A service may also tell the loser with a status of 200, as in `{ "claimed": false }`. */
 export function succeedsTwice({ replies }: Trial, sequences: readonly Trial[]): boolean {
-  if (!replies.every(isOk)) return false;
+  if (replies.filter(isOk).length < 2) return false;
   const isOnlyForFirst = ([first, second]: readonly Reply[]): boolean =>
     replies.every(({ gist }) => gist === first!.gist && gist !== second!.gist);
   return sequences
@@ -91,7 +91,7 @@ function compareState(trial: Trial, sequences: readonly Trial[], isAllowed: IsAl
   const own = sequences.filter(({ start }) => start === trial.start);
   /** Lists the requests with a refusal that their step never gets at these places of a sequence. */
   const refusedUnlike = (places: readonly number[]): number[] =>
-    [0, 1].filter((at) => {
+    [...replies.keys()].filter((at) => {
       const isSame = (one: Trial, place: number): boolean =>
         one.schedule.order[place] === schedule.order[at] &&
         one.replies[place]!.gist === replies[at]!.gist;

@@ -7,6 +7,7 @@ import {
   isWrite,
   mentions,
   pointAt,
+  statementShape,
   tablesWrittenBy,
   takesLock,
   wordOfTable,
@@ -76,11 +77,29 @@ export const commitPoints = (trial: Trial): Point[] =>
     .filter(({ statement }) => statement.commits)
     .map((one) => pointAt(one, trial.statements));
 
+/** Returns the delays during which a job may overtake its own request, or a sibling job. */
+export function delaysWithinStep(sequence: Trial): Interference[] {
+  const own = ofFirstRequest(sequence).filter(({ sender }) => sender === 'request');
+  // No job can begin before the request has published something.
+  const published = own.findIndex(({ statement }) => statement.commits);
+  const holds = own
+    .slice(published, -1)
+    .map((one): Interference => ({ type: 'hold', at: pointAt(one, sequence.statements) }));
+  const shapes = ofFirstJob(sequence)
+    .filter(isWrite)
+    .map(({ statement }) => statementShape(statement));
+  const hasSiblings = new Set(shapes).size < shapes.length;
+  return hasSiblings ? [...holds, ...chooseDelays(sequence, 'job')] : holds;
+}
+
 /**
  * Returns the delays of the first request or of its job, the most promising first. A delay after a
  * statement that the other request cannot affect equals one before it, and so is left out.
  */
-export function chooseDelays(sequence: Trial, party: 'request' | 'job'): Interference[] {
+export function chooseDelays(
+  sequence: Trial,
+  party: 'request' | 'job' | 'cached read',
+): Interference[] {
   const statements = party === 'job' ? ofFirstJob(sequence) : ofFirstRequest(sequence);
   const tables = writtenTables(sequence);
   const conflicts = (one: Executed): boolean =>
@@ -93,7 +112,8 @@ export function chooseDelays(sequence: Trial, party: 'request' | 'job'): Interfe
   const isShort = statements.length <= 8;
   const positions = statements
     .flatMap((one, at) => (conflicts(one) || (isShort && !isControl(one)) ? at : []))
-    .slice(0, -1);
+    // After its last statement, only a request that fills a cache in memory has an effect.
+    .slice(0, party === 'cached read' ? undefined : -1);
 
   const score = (at: number): number => {
     const one = statements[at]!;

@@ -6,18 +6,22 @@ import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { userLines } from '../../loader/stack-traces.ts';
 
 export interface Origin {
-  /** The first or the second of the two requests. */
+  /** Tells the first of the two requests from the second. */
   readonly request: 0 | 1;
-  /** The user's part of the stack, from the inside out. */
+  /** Holds the user's part of the stack, from the inside out. */
   readonly lines: readonly string[];
 }
+
+/** A worker belongs to neither request, but its statements have source lines too. */
+type Source = Origin | { readonly request: null; readonly lines: Origin['lines'] };
+const WORKER: Source = { request: null, lines: [] };
 
 /** These run for whoever created them. A socket's callback runs for whoever sent the bytes. */
 const CONTINUATIONS = /^(PROMISE|TickObject|Microtask|Timeout|Immediate)$/;
 
 const MAX_LINES = 4;
 
-function withCurrentLines(origin: Origin): Origin {
+function withCurrentLines(origin: Source): Source {
   const lines = userLines(MAX_LINES);
   // Within a library, the stack may have only the outer callers, which await the result.
   const isLessPrecise = lines.length === 0 || origin.lines.indexOf(lines[0]!) > 0;
@@ -28,16 +32,16 @@ export class Origins {
   /** Reading a stack for each promise is slow, so only the trial of a finding does. */
   readonly #wantsLines: boolean;
   readonly #event: () => number;
-  readonly #continuations = new WeakMap<object, Origin | null>();
-  readonly #others = new WeakMap<object, Origin | null>();
+  readonly #continuations = new WeakMap<object, Source>();
+  readonly #others = new WeakMap<object, Source>();
   #input: { readonly event: number; readonly origin: Origin | null } | null = null;
-  /** The other resources that were created since that input. Prisma runs each query in one. */
+  /** Holds the other resources created since that input. Prisma runs each query in one. */
   #recent = new WeakSet<object>();
   #forced: Origin | null = null;
   readonly #hook = createHook({
     init: (_id, type, _trigger, resource) => {
       const resources = CONTINUATIONS.test(type) ? this.#continuations : this.#others;
-      resources.set(resource, this.current());
+      resources.set(resource, this.source());
       if (resources === this.#others) this.#recent.add(resource);
     },
   }).enable();
@@ -52,13 +56,18 @@ export class Origins {
     this.#hook.disable();
   }
 
-  /** Null if the running code belongs to neither request. */
+  /** Returns null if the running code belongs to neither request. */
   current(): Origin | null {
-    const origin = this.#forced ?? this.#inherited();
-    return origin !== null && this.#wantsLines ? withCurrentLines(origin) : origin;
+    const source = this.source();
+    return source.request === null ? null : source;
   }
 
-  #inherited(): Origin | null {
+  source(): Source {
+    const source = this.#forced ?? this.#inherited() ?? WORKER;
+    return this.#wantsLines ? withCurrentLines(source) : source;
+  }
+
+  #inherited(): Source | null {
     const resource = executionAsyncResource();
     const origin = this.#continuations.get(resource);
     if (origin !== undefined) return origin;

@@ -5,13 +5,13 @@ import type { ProgramWorld } from '../world.ts';
 import { statementShape } from './statements.ts';
 
 /** These times are in µs. */
-const SHORTEST_PERIOD = 1_000_000;
+const JOB_DELAY = 1_000_000;
 const LONGEST_PERIOD = 5_000_000;
 const MARGIN = 100_000;
 
 export class Polls {
   /** Background work has ended when nothing has happened for this many µs. */
-  quiet = SHORTEST_PERIOD + MARGIN;
+  quiet = JOB_DELAY + MARGIN;
   readonly #world: ProgramWorld;
   /** Holds the answers that each shape of statement gets when there is nothing to do. */
   readonly #idle = new Map<string, Set<string>>();
@@ -35,7 +35,8 @@ export class Polls {
     // A worker of BullMQ runs a script after each blocking read, but a new job wakes it at once.
     if (last === undefined || statement.text.startsWith('EVAL')) return;
     const period = this.#world.now - last;
-    if (period < LONGEST_PERIOD + MARGIN) this.quiet = Math.max(this.quiet, period + MARGIN);
+    if (period < LONGEST_PERIOD + MARGIN)
+      this.quiet = Math.max(this.quiet, JOB_DELAY + period + MARGIN);
   }
 
   isIdle({ statement, text }: Answer): boolean {

@@ -62,7 +62,8 @@ class SequenceCrashes extends Error {
 
 const MAX_CONFIRMATIONS = 3;
 
-const hasRefusal = ({ replies }: Trial): boolean => replies.some(({ outcome }) => outcome !== 'ok');
+const bothSucceed = ({ replies }: Trial): boolean =>
+  replies.filter(({ outcome }) => outcome === 'ok').length === 2;
 const hasSuccess = ({ replies }: Trial): boolean => replies.some(({ outcome }) => outcome === 'ok');
 
 export class RaceAttempt {
@@ -104,8 +105,18 @@ export class RaceAttempt {
           throw new NeedsChange('needsNewUsers');
         assertUsable(race, trial);
       }
-      this.#sequences.push(trial);
+      if (!this.#wasOvertaken(trial)) this.#sequences.push(trial);
     }
+  }
+
+  /** A job may overtake the held part of a slow sequence, which is then no sequence any more. */
+  #wasOvertaken(trial: Trial): boolean {
+    const { interference, order } = trial.schedule;
+    if (!this.#race.hasJob || (interference?.type ?? 'defer') === 'defer') return false;
+    const size = ({ changes }: Trial): number => changes.filter(({ expires }) => !expires).length;
+    return !this.#sequences.some(
+      (one) => String(one.schedule.order) === String(order) && size(one) === size(trial),
+    );
   }
 
   /** Returns one trial of each whole sequence. */
@@ -182,7 +193,7 @@ export class RaceAttempt {
     const whole = wholeSequences(race);
     const deferred = deferredJobs(race, firstRuns);
     const singlesFor = (suspects: readonly Failed[]): Schedule[] =>
-      suspects.some(({ trial }) => hasRefusal(trial)) ? singleRequests(race) : [];
+      suspects.some(({ trial }) => !bothSucceed(trial)) ? singleRequests(race) : [];
     const isSuspect = (): boolean => this.#suspects([]).length > 0;
 
     // The last repetition also shows whether a limit in memory has refused the later trials.
@@ -199,7 +210,10 @@ export class RaceAttempt {
       const { schedule } = suspect.trial;
       const trial = yield* this.#trials.run(race, schedule, true);
       // A slow sequence shows which values depend only on how long a request takes.
-      const slow = schedule.patience === undefined ? [] : [{ ...schedule, isConcurrent: false }];
+      const slow =
+        schedule.patience === undefined || schedule.order.length === 1
+          ? []
+          : [{ ...schedule, isConcurrent: false }];
       const singles = singlesFor([{ ...suspect, trial }]);
       if (findBreakdown(trial) === null)
         yield* this.#runSequences([...whole, ...singles, ...deferred, ...slow]);

@@ -1,7 +1,14 @@
 /** Lists the sequential and the concurrent schedules of a race. */
-import { chooseDelays, commitPoints, ofFirstJob } from './orders.ts';
+import { chooseDelays, commitPoints, delaysWithinStep, ofFirstJob } from './orders.ts';
 import { isControl, isWrite, pointAt } from './statements.ts';
-import { type Order, type Race, RESPONSE, type Schedule, type Trial } from './trial.ts';
+import {
+  type Interference,
+  type Order,
+  type Race,
+  RESPONSE,
+  type Schedule,
+  type Trial,
+} from './trial.ts';
 
 /** A request counts as blocked once it takes this much longer than it does in a sequence. */
 const PATIENCE = { factor: 1.5, micros: 100_000 };
@@ -38,7 +45,7 @@ export function deferredJobs({ kind, steps }: Race, sequences: readonly Trial[])
 
 /** `sequences` holds one trial of each whole sequence. `leftOut` counts what exceeds the limit. */
 export function concurrentSchedules(
-  { kind }: Race,
+  { kind, steps, cachedRead }: Race,
   sequences: readonly Trial[],
   limit: number,
 ): { readonly schedules: readonly Schedule[]; readonly leftOut: number } {
@@ -51,17 +58,16 @@ export function concurrentSchedules(
   }
 
   const patience = patienceFor(sequences);
+  const concurrent = (order: Order, delays: readonly Interference[]): Schedule[] =>
+    delays.map((interference) => ({ order, isConcurrent: true, interference, patience }));
   // Two users are alike, so it does not matter which of them waits.
-  const all = (kind === 'pair' ? sequences : [first]).map((trial) =>
-    chooseDelays(trial, kind === 'job' ? 'job' : 'request').map(
-      (interference): Schedule => ({
-        ...trial.schedule,
-        isConcurrent: true,
-        interference,
-        patience,
-      }),
-    ),
-  );
+  const all = (kind === 'pair' ? sequences : [first]).map((trial) => {
+    const { order } = trial.schedule;
+    const request = order[0] === cachedRead ? 'cached read' : 'request';
+    return concurrent(order, chooseDelays(trial, kind === 'job' ? 'job' : request));
+  });
+  const withinStep = kind === 'job' && steps.length === 1 ? delaysWithinStep(first) : [];
+  if (withinStep.length > 0) all.unshift(concurrent([0], withinStep));
   const delayed = all.flatMap((list) => list.slice(0, Math.ceil(limit / all.length)));
   const simultaneous = kind === 'job' ? [] : [{ ...first.schedule, isConcurrent: true }];
   return { schedules: [...delayed, ...simultaneous], leftOut: all.flat().length - delayed.length };

@@ -23,7 +23,7 @@ import { isWrite } from './statements.ts';
 import { type KnownStep, learnSteps } from './steps.ts';
 import { Supplies } from './supplies.ts';
 import { Traffic } from './traffic.ts';
-import { NeedsChange, NotTried, type Race, raceName } from './trial.ts';
+import { type Executed, NeedsChange, NotTried, type Race, raceName, type Step } from './trial.ts';
 import { type Parts, Trials } from './trials.ts';
 
 export const RACE = 'RACE';
@@ -102,14 +102,15 @@ export class RaceSearch {
     for (const [at, plan] of plans.entries()) {
       const { name } = this.#steps[plan.step - 1]!.step;
       onProgress?.(`race ${at + 1} of ${plans.length}: "${name}", ${plan.kind}`);
+      // A run folder names a plan, so a plan ends with its first finding.
       for (const race of this.#races(plan)) if (yield* this.#try(race, plan, supplies)) break;
     }
 
     if (wanted !== 'all') report.keepOnly(wanted);
     else if (world.plan.raceStep === undefined) {
-      const names = this.#steps.flatMap(({ step, next }) => [
+      const names = this.#steps.flatMap(({ step, partners }) => [
         step.name,
-        `${step.name} + ${next?.name}`,
+        ...partners.map((next) => raceName({ steps: [step, next] })),
       ]);
       for (const note of this.#exemptions.unusedEntries(names)) report.notes.add(note);
     }
@@ -155,16 +156,16 @@ export class RaceSearch {
     assertKnown('--step', this.#given.world.plan.raceStep);
   }
 
-  #isSelected(name: string | undefined): boolean {
-    return name !== undefined && (this.#given.world.plan.raceStep ?? name) === name;
+  #isSelected({ name }: Step): boolean {
+    return (this.#given.world.plan.raceStep ?? name) === name;
   }
 
   #plans(wanted: 'all' | RacePlan): RacePlan[] {
     const { retry = [] } = this.#given.options;
     const of = (kind: RaceKind, isWanted: (known: KnownStep) => boolean = () => true): RacePlan[] =>
       this.#steps.flatMap((known, at) => {
-        const partner = kind === 'pair' || kind === 'job' ? known.next : null;
-        const isSelected = this.#isSelected(known.step.name) || this.#isSelected(partner?.name);
+        const partners = kind === 'pair' || kind === 'job' ? known.partners : [];
+        const isSelected = [known.step, ...partners].some((one) => this.#isSelected(one));
         return isSelected && isWanted(known) ? { kind, step: at + 1 } : [];
       });
     // What `twice` learns about a step saves trials of the other kinds.
@@ -172,7 +173,7 @@ export class RaceSearch {
       ...of('twice'),
       ...of('retry', ({ step }) => retry.includes(step.name)),
       ...of('users'),
-      ...of('pair', ({ next }) => next !== null),
+      ...of('pair', ({ partners }) => partners.length > 0),
       ...of('job'),
       ...of('last', ({ step }) => step.error === null),
     ];
@@ -183,22 +184,25 @@ export class RaceSearch {
     return [...(wanted.afterOthers ? all.slice(0, at) : []), wanted];
   }
 
-  /** A job races with the next step, and with its own step. Any other plan has one race. */
+  /** A pair has a race for each partner of its step, and a job also one with the step itself. */
   #races({ kind, step: position }: RacePlan): Race[] {
-    const { step, next, choices } = this.#steps[position - 1]!;
+    const { step, partners, choices } = this.#steps[position - 1]!;
+    const race = (...steps: Step[]): Race => {
+      const hasJob = steps.some((one) => this.#withJob.has(stepKey(one)));
+      return { kind, steps, choices, hasJob };
+    };
+    const pairs = partners
+      .filter((next) => this.#isSelected(step) || this.#isSelected(next))
+      .map((next) => race(step, next));
+    if (kind === 'pair') return pairs;
     if (kind !== 'retry' && this.#reads.has(stepKey(step))) return [];
-    const steps = kind === 'pair' ? [step, next!] : [step];
-    const hasJob = steps.some((one) => this.#withJob.has(stepKey(one)));
-    const race = { kind, steps, choices, hasJob };
-    if (kind !== 'job') return [race];
+    if (kind !== 'job') return [race(step)];
 
     // The client cannot go on from one step more than once, so each trial needs a new user.
-    const withNext = next
-      ? [{ ...race, steps: [step, next], needsNewUsers: true, hasJob: true }]
-      : [];
+    const withNext = pairs.map((pair) => ({ ...pair, needsNewUsers: true, hasJob: true }));
     // A step that is not selected, or is allowed, has not shown whether it has a job.
-    if (!this.#isSelected(step.name) || this.#exemptions.allow.includes(step.name)) return withNext;
-    return hasJob ? [...withNext, race] : [];
+    if (!this.#isSelected(step) || this.#exemptions.allow.includes(step.name)) return withNext;
+    return this.#withJob.has(stepKey(step)) ? [race(step), ...withNext] : [];
   }
 
   /** Returns true if the race has a new finding. */
@@ -211,11 +215,11 @@ export class RaceSearch {
         this.#report.skip(race, 'races.allow names it', false);
       return false;
     }
-    const isNextIdle = kind === 'pair' && this.#reads.has(stepKey(steps[1]!));
-    if (isNextIdle && !(yield* this.#writesIfFirst(race))) return false;
 
     try {
-      const ready = kind === 'last' ? yield* this.#forLastItem(race, supplies) : race;
+      let ready: Race | null = race;
+      if (kind === 'last') ready = yield* this.#forLastItem(race, supplies);
+      if (kind === 'pair') ready = yield* this.#withReads(race);
       if (ready === null) return false;
       const tried = yield* this.#tryInEachWay(ready, plan, supplies);
       if (kind === 'users') this.#shared.add(stepKey(step));
@@ -248,16 +252,40 @@ export class RaceSearch {
     return earlierUsers === 0 ? null : { ...race, earlierUsers };
   }
 
-  /** The second step of a pair may change nothing only because it comes late, as a cancellation. */
-  *#writesIfFirst(race: Race): Phase<boolean> {
+  /** A step that is not selected has not been sent twice, so the flow must tell what it does. */
+  #changesNothing(step: Step): boolean {
+    if (this.#isSelected(step)) return this.#reads.has(stepKey(step));
+    return this.#steps.some((one) => stepKey(one.step) === stepKey(step) && one.step.seemsToRead);
+  }
+
+  /**
+   * Returns null if a step of the pair only reads. A step that changes nothing can still race: it
+   * may write back what it has read, write only if it comes first, or fill a cache in memory.
+   */
+  *#withReads(race: Race): Phase<Race | null> {
+    const idle = ([0, 1] as const).filter((at) => this.#changesNothing(race.steps[at]!));
+    let ready = race;
+    for (const at of idle) {
+      const [first, second] = yield* this.#sendTwice(race, at);
+      if (first.some(isWrite)) continue;
+      if (second.length >= first.length || ready !== race) return null;
+      ready = { ...race, cachedRead: at, needsNewUsers: true };
+    }
+    return ready;
+  }
+
+  /** Returns the statements of each request, or none if the step cannot come first in its pair. */
+  *#sendTwice(race: Race, at: 0 | 1): Phase<[Executed[], Executed[]]> {
     try {
       const { statements } = yield* this.#trials.run(
-        { ...race, needsNewUsers: true },
-        { order: [1], isConcurrent: false },
+        { ...race, needsNewUsers: true, startsLate: true },
+        { order: [at, at], isConcurrent: false },
       );
-      return statements.some(isWrite);
+      const sentBy = (request: number): Executed[] =>
+        statements.filter((one) => one.request === request);
+      return [sentBy(0), sentBy(1)];
     } catch (thrown) {
-      if (thrown instanceof NotTried) return false;
+      if (thrown instanceof NotTried) return [[], []];
       throw thrown;
     }
   }
@@ -300,6 +328,6 @@ export class RaceSearch {
 
   report(): RaceReport {
     const steps = this.#steps.map(({ step }) => step);
-    return this.#report.summary(steps.filter(({ name }) => this.#isSelected(name)));
+    return this.#report.summary(steps.filter((one) => this.#isSelected(one)));
   }
 }

@@ -1,5 +1,6 @@
 /** Sends the requests of one trial as its schedule says. */
 import type { Phase } from '#simulator';
+import type { RowChange } from '../../servers/changes/changes.ts';
 import type { ProgramWorld } from '../world.ts';
 import type { Exchange } from './exchange.ts';
 import { type HeldStep, inProgram } from './flows.ts';
@@ -48,13 +49,37 @@ export class Sending {
     const { order } = this.#schedule;
     const [first, second] = order.map((at) => held[at] ?? held[0]!);
     try {
-      if (second === undefined) inProgram(first!.host, () => this.#start(0, first!));
+      if (second === undefined) yield* this.#sendOne(first!);
       else yield* this.#sendBoth(first!, second);
     } finally {
       this.#exchange.release(0);
     }
     yield* this.#wait(MAX_REQUEST, () => order.every((_, at) => this.#hasEnded(at)));
     return order.map((_, at) => this.#replies[at] ?? HUNG);
+  }
+
+  /**
+   * Sends a read once more, and returns its answer as a row. That shows a stale cache in memory.
+   */
+  *readAgain(step: HeldStep): Phase<RowChange> {
+    const { statements, clientCalls } = this.#exchange;
+    const { length } = statements;
+    this.#replies[0] = undefined;
+    yield* this.#wait(GAP);
+    inProgram(step.host, () => this.#start(0, step));
+    yield* this.#wait(MAX_REQUEST, () => this.#hasEnded(0));
+    statements.length = length;
+    const after = { '': clientCalls[0]?.response.body ?? '' };
+    return { table: 'the next answer', before: null, after, ids: {} };
+  }
+
+  /** A single request, or one of its jobs, may be held while its other jobs run. */
+  *#sendOne(step: HeldStep): Phase<void> {
+    inProgram(step.host, () => this.#start(0, step));
+    if (!this.#schedule.isConcurrent) return;
+    yield* this.#awaitInterference();
+    this.#exchange.release(1);
+    yield* this.#traffic.settle();
   }
 
   /**

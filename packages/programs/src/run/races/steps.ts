@@ -1,13 +1,12 @@
 /** Learns the steps of the user's client from a few of its iterations. */
 import { type Phase, UserMistake } from '#simulator';
 import { type Flow, type Performed, stepKey } from './flows.ts';
-import type { Step } from './trial.ts';
 import type { Trials } from './trials.ts';
 
 export interface KnownStep {
-  readonly step: Step;
-  /** This step followed in the iteration in which `step` first succeeded. */
-  readonly next: Step | null;
+  readonly step: Performed;
+  /** Holds the next step and, if that only reads, also the next one that writes. */
+  readonly partners: readonly Performed[];
   readonly choices: number | null;
 }
 
@@ -34,6 +33,12 @@ function isWorthTrying(step: Performed, performed: readonly Performed[]): boolea
   return [...chosen].slice(0, MAX_LATER_ROUNDS).includes(step);
 }
 
+function findPartners(step: Performed, later: readonly Performed[]): Performed[] {
+  // A refused step may write if it comes earlier.
+  const writer = later.find(({ seemsToRead, error }) => !seemsToRead || error !== null);
+  return later.filter((one, at) => at === 0 || (one === writer && !step.seemsToRead));
+}
+
 const courseOf = ({ performed }: Flow): string =>
   performed.map((one) => `${stepKey(one)} ${one.error === null}`).join();
 
@@ -57,8 +62,11 @@ export function* learnSteps(trials: Trials): Phase<KnownStep[]> {
   const learn = ({ performed }: Flow, choices: number | null): void => {
     performed.forEach((one: Performed, at) => {
       if (known.get(stepKey(one))?.step.error === null || !isWorthTrying(one, performed)) return;
-      const next = performed[at + 1] ?? null;
-      known.set(stepKey(one), { step: one, next, choices });
+      known.set(stepKey(one), {
+        step: one,
+        partners: findPartners(one, performed.slice(at + 1)),
+        choices,
+      });
     });
   };
   if (!repeatsChoices) learn(first, null);

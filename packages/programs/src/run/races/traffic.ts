@@ -19,6 +19,8 @@ export class Traffic {
   readonly polls: Polls;
   /** Counts the answered statements and calls, apart from idle polls. */
   statements = 0;
+  /** Counts those of them that commit. */
+  commits = 0;
   #lastActivity = 0;
   #exchange: Exchange | null = null;
   readonly #world: ProgramWorld;
@@ -128,6 +130,7 @@ export class Traffic {
     const isIdle = this.polls.isIdle(answer);
     if (!isIdle) {
       this.statements += 1;
+      if (answer.statement!.commits) this.commits += 1;
       this.#lastActivity = this.#world.now;
     }
     this.#exchange?.onAnswer(host, connection, answer, isIdle);

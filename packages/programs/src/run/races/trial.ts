@@ -16,7 +16,7 @@ export interface Step {
 
 export interface Race {
   readonly kind: RaceKind;
-  /** A race has one step, or two neighbouring ones. */
+  /** A race has one step, or two that have only reads between them. */
   readonly steps: readonly Step[];
   /** Seeds `Math.random` of the client, so that it makes the same choices. Null leaves it alone. */
   readonly choices: number | null;
@@ -30,6 +30,8 @@ export interface Race {
   readonly needsNewUsers?: boolean;
   /** A step sets off a job, for which the second request of a sequence waits. */
   readonly hasJob?: boolean;
+  /** The step at this position reads from a cache in memory, and is sent again after each trial. */
+  readonly cachedRead?: 0 | 1;
 }
 
 export const raceName = ({ steps }: Pick<Race, 'steps'>): string =>

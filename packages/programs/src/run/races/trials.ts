@@ -76,13 +76,16 @@ export class Trials {
     const clock = (): number => clients[0]!.wallMicros() / 1000;
     const from = clock();
     const exchange = traffic.begin(schedule.interference, confirms);
+    const sending = new Sending(this.#parts, exchange, race, schedule);
     let replies: Trial['replies'];
     try {
-      replies = yield* new Sending(this.#parts, exchange, race, schedule).run(held);
+      replies = yield* sending.run(held);
     } catch (thrown) {
       if (thrown instanceof NotTried) yield* services.end();
       throw thrown;
     }
+    const answers =
+      race.cachedRead === undefined ? [] : [yield* sending.readAgain(held[race.cachedRead]!)];
     const { changes: stored, crash } = yield* services.end();
     const period = { from, to: clock() };
     // A request that hangs may keep its locks and connections for ever.
@@ -90,7 +93,7 @@ export class Trials {
     if (hangs) yield* services.restart();
     if ((hangs || crash !== null) && !race.needsNewUsers) throw new NeedsChange('needsNewUsers');
 
-    const changes = [...stored, ...callsAsRows([...exchange.calls])];
+    const changes = [...stored, ...answers, ...callsAsRows([...exchange.calls])];
     return {
       schedule,
       start: race.needsNewUsers ? 0 : this.#iterations,
