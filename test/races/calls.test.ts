@@ -1,4 +1,5 @@
 /** Proves which calls to other programs count, and how the answer to a step is read. */
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { Call, callsAsRows } from '../../packages/programs/src/run/races/calls.ts';
 import { readReply } from '../../packages/programs/src/run/races/replies.ts';
@@ -16,6 +17,7 @@ test.each([
   [http('POST'), 2],
   [http('POST', 'Idempotency-Key: a'), 1],
   [http('POST', 'a: b', '{"idempotencyKey":"a"}'), 1],
+  [http('POST', 'Idempotency-Key:', '{"idempotencyKey":null}'), 2],
   [http('PUT'), 1],
   [http('GET'), 0],
   ['RCPT TO:<ann@example.test>\r\n', 2],
@@ -44,6 +46,23 @@ test.each([
   [503, {}, 'refused', false],
 ])('the answer %i %j is %s', (status, body, outcome, isServerError) => {
   expect(reply(status, body)).toMatchObject({ outcome, isServerError });
+});
+
+test('a compressed body in chunks is read', () => {
+  const head =
+    'HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n\r\n16\r\n';
+  const bytes = Buffer.concat([Buffer.from(head), gzipSync('hi'), Buffer.from('\r\n0\r\n\r\n')]);
+  expect(call(http('POST'), bytes).response.body).toBe('hi');
+});
+
+test.each([
+  ['removeItem', '/rpc', true],
+  ['end', '/auth/sign-out', true],
+  ['approve', '/leave-requests/7/approve?deleted=0', false],
+])('the step %s at %s is a deletion: %s', (step, path, isDeletion) => {
+  expect(readReply(step, null, call(`POST ${path} HTTP/1.1\r\n\r\n`))).toMatchObject({
+    isDeletion,
+  });
 });
 
 test('answers differ by their flags and words, except those of a read', () => {

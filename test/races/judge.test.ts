@@ -20,12 +20,26 @@ const ordering = [both(order, order), trial('ok', [order])];
 const inSeconds = (seconds) => new Date(PERIOD.from + 1000 * seconds).toISOString();
 
 describe('nothing breaks down', () => {
+  const timedOut = (micros) => {
+    const lost = trial('ok unknown', [order]);
+    lost.schedule.patience = 100;
+    lost.replies[1].micros = micros;
+    return lost;
+  };
   const failed = trial('ok refused:500', [order]);
   table([
     ['a crash', ordering, { ...both(), crash: 'shop exits' }, 'crash'],
     ['a hang', ordering, trial('ok hung', [order]), 'no answer'],
     ['a server error', ordering, failed, 'server error'],
     ['one that a sequence gets too', [failed], failed, 'pass'],
+    [
+      'one with another cause',
+      [failed],
+      { ...failed, statements: executed({ text: '2: UPDATE t', isError: true }) },
+      'server error',
+    ],
+    ['a timeout long after the delay', ordering, timedOut(1000), 'no answer'],
+    ['one that the delay explains', ordering, timedOut(150), 'pass'],
     ['one that is allowed', ordering, failed, 'pass', ['server error']],
     ['wrong data behind it', ordering, trial('ok refused:500'), 'state orders', ['server error']],
   ]);

@@ -125,7 +125,7 @@ function serve(require, routes, worker) {
   };
   const tools = {
     sleep: require('node:timers/promises').setTimeout,
-    call: (body) => provider(post('pay', JSON.stringify(body))),
+    call: (body, route = 'pay') => provider(post(route, JSON.stringify(body))),
     exit: () => require('node:process').exit(0),
     crash: (message) => new Promise(() => void Promise.reject(new Error(message))),
   };
@@ -191,7 +191,10 @@ export async function searchInMemory(routes, options = {}) {
     },
     programs: new Map([
       ['shop', new FunctionProgram(({ require }) => serve(require, routes, options.worker))],
-      ['provider', new FunctionProgram(({ require }) => serve(require, { pay: async () => {} }))],
+      [
+        'provider',
+        new FunctionProgram(({ require }) => serve(require, { async pay() {}, async beat() {} })),
+      ],
       [
         'client',
         new FunctionProgram(

@@ -1,6 +1,6 @@
 /**
  * Proves that the search gets to each kind of race, that the corrected service passes, and that
- * restoring the data between trials hides nothing.
+ * state in memory makes it give up restoring the data.
  */
 import { describe, expect, test } from 'vitest';
 import { FAILED, REFUSED, searchInMemory as search } from './memory-search.ts';
@@ -176,6 +176,34 @@ test.each([
       options: { only: { kind: 'pair', step: 1, afterOthers: true } },
     }),
   ],
+  [
+    'a call of a worker that also sends a heartbeat',
+    ['refund: both succeed', 'refund: POST //provider/pay'],
+    (isFixed) => ({
+      refund: async (db, user) => ((await claim(db, user, isFixed)) ? db.add('jobs', 1) : REFUSED),
+      options: {
+        async worker(db, { sleep, call }) {
+          for (;;) {
+            await sleep(1000).then(() => call({}, 'beat'));
+            for (let jobs = await db.take('jobs'); jobs > 0; jobs -= 1) await call({});
+          }
+        },
+      },
+    }),
+  ],
+  [
+    'a daily claim that only renews a time',
+    ['claim: both succeed'],
+    (isFixed) => ({
+      join: (db, user) => db.set(user, Date.now() - 86_400_000),
+      async claim(db, user) {
+        const isRecent = (time) => time > Date.now() - 60_000;
+        if (isRecent(await db.get(user))) return REFUSED;
+        return isRecent(await db.set(user, Date.now())) && isFixed && REFUSED;
+      },
+      options: { only: { kind: 'twice', step: 2 } },
+    }),
+  ],
 ])('%s is found, and passes once it is fixed or allowed', async (_, allow, service) => {
   const run = (isFixed, races) => {
     const { options, ...routes } = service(isFixed);
@@ -196,6 +224,15 @@ test('a lock passes beside a counter of requests and a log of their durations', 
     await db.set('speed', Date.now() - began > 100 ? 'slow' : 'fast');
   }
   expect((await search({ withdraw }, { only: TWICE, data: { requests: 0 } })).verdict).toBe('pass');
+});
+
+test('a counter of requests does not make refused steps count as tested', async () => {
+  const deny = (db) => db.add('requests', 1).then(() => REFUSED);
+  const { verdict, races } = await search({ deny, other: deny }, { data: { requests: 0 } });
+  expect([verdict, races.coverage[0].untested]).toEqual([
+    'inconclusive',
+    'it is refused in every iteration: HTTP 409',
+  ]);
 });
 
 describe('the flow', () => {

@@ -57,7 +57,8 @@ export function saveRaces(
       return { finding, folder, hash: result.hash, replay, note: null };
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      const replay = commandLine('races', '--seed', search.seed, ...words);
+      const only = search.raceStep === undefined ? [] : ['--step', search.raceStep];
+      const replay = commandLine('races', '--seed', search.seed, ...only, ...words);
       return { finding, folder: null, hash: null, replay, note: error.message };
     }
   });

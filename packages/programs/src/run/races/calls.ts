@@ -1,4 +1,5 @@
 /** Reads the requests that programs send over HTTP/1 or SMTP, and turns them into rows. */
+import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import { patternOf, type RowChange } from '../../servers/changes/changes.ts';
 import { type Statement, shortened } from '../../servers/sessions/session.ts';
 
@@ -7,7 +8,7 @@ const RECIPIENT = /^RCPT TO: ?<([^>]*)>/i;
 const STATUS_LINE = /^(?:HTTP\/1\.[01] )?([2-5]\d\d)\b/;
 const INTERIM_RESPONSE = /^HTTP\/1\.1 10[023].*?\r\n\r\n/s;
 const IDEMPOTENCY_KEY =
-  /(?:idempoten\w*?[-_]?(?:key|token)|paypal-request-id|deduplication_?id)"?\s*[:=]\s*"?([^\r"&]+)/i;
+  /(?:idempoten\w*?[-_]?(?:key|token)|paypal-request-id|deduplication_?id)"? *[:=] *"?(?!null\b)([^\s"&]+)/i;
 /** The rest of a longer message is not kept. */
 const MAX_MESSAGE = 65_536;
 const MAX_SHOWN = 200;
@@ -17,6 +18,17 @@ const latin1 = (bytes: Uint8Array): string =>
 
 /** Tells whether the name of a table, or the text of a statement, is that of a call. */
 export const isCall = (text: string): boolean => /^[A-Z]+ \/\//.test(text);
+
+/** A compressed body that is incomplete, or very large, is treated as empty. */
+function decompressed(bytes: Buffer, encoding: string): string {
+  if (encoding === '') return String(bytes);
+  try {
+    const inflate = encoding === 'br' ? brotliDecompressSync : unzipSync;
+    return String(inflate(bytes, { maxOutputLength: 16 * MAX_MESSAGE }));
+  } catch {
+    return '';
+  }
+}
 
 class Message {
   text = '';
@@ -31,14 +43,13 @@ class Message {
     return new RegExp(`^${name}: *(.*)`, 'im').exec(head!)?.[1] ?? '';
   }
 
-  /** A compressed body is treated as empty. */
   get body(): string {
     const start = this.text.indexOf('\r\n\r\n');
-    if (start < 0 || this.header('content-encoding') !== '') return '';
+    if (start < 0) return '';
     const body = this.text.slice(start + 4);
     const isChunked = this.header('transfer-encoding') !== '';
-    const joined = isChunked ? body.replaceAll(/(^|\r\n)[\da-f]+\r\n/gi, '') : body;
-    return String(Buffer.from(joined, 'latin1')).trim();
+    const joined = isChunked ? body.replaceAll(/(^|\r\n)(0\r\n\r\n$|[\da-f]+\r\n)/gi, '') : body;
+    return decompressed(Buffer.from(joined, 'latin1'), this.header('content-encoding')).trim();
   }
 }
 
@@ -101,6 +112,7 @@ export class Call implements Statement {
       table: `${this.method} //${this.#program}${parts.join('/')}`,
       before: null,
       after: {
+        ...(parts.includes('*') && { path }),
         ...fields(query),
         ...(this.#body && { '': isForm ? fields(this.#body) : this.#body }),
       },

@@ -5,15 +5,15 @@ import { type Race, raceName } from './trial.ts';
 
 export const CAUSES = ['crash', 'no answer', 'server error', 'both succeed'];
 
-/** A pattern also matches the columns and fields of what it names. `*` stands for any text. */
-function matches(pattern: string, path: string): boolean {
+/** A pattern also matches the columns and fields of what it names. `star` is what `*` matches. */
+function matches(pattern: string, path: string, star = '.*'): boolean {
   const parts = pattern.split('*').map((part) => part.replaceAll(/\W/g, '\\$&'));
-  return new RegExp(`^${parts.join('.*')}($|[.[])`, 's').test(path);
+  return new RegExp(`^${parts.join(star)}($|[.[])`, 's').test(path);
 }
 
 /**
  * Applies the entries of the form `NAME: SUBJECT` to a race. Data that may differ for a step may
- * also differ in the pairs with that step.
+ * also differ in the pairs with that step. A `*` is literal here, as in the pattern of a key.
  */
 export function allowedBy(entries: readonly string[], race: Pick<Race, 'steps'>): IsAllowed {
   const names = [raceName(race), ...race.steps.map(({ name }) => name)];
@@ -21,7 +21,8 @@ export function allowedBy(entries: readonly string[], race: Pick<Race, 'steps'>)
   return (subject) =>
     (CAUSES.includes(subject) ? ofCauses : names).some((name) =>
       entries.some(
-        (entry) => entry.startsWith(`${name}: `) && matches(entry.slice(name!.length + 2), subject),
+        (entry) =>
+          entry.startsWith(`${name}: `) && matches(entry.slice(name!.length + 2), subject, '\\*'),
       ),
     );
 }

@@ -33,7 +33,23 @@ export type Judge = (
 
 const isOk = ({ outcome }: Reply): boolean => outcome === 'ok';
 const isWhole = ({ replies }: Trial): boolean => replies.length === 2;
-const hasServerError = ({ replies }: Trial): boolean => replies.some((one) => one.isServerError);
+const hasGivenUp = ({ outcome }: Reply): boolean => outcome === 'unknown';
+
+/** Describes each server error by its step, its answer and the error codes of its statements. */
+const serverErrors = ({ replies, schedule, statements }: Trial): string[] =>
+  replies.flatMap(({ isServerError, gist }, at) => {
+    const failed = statements.filter(({ request, answer }) => request === at && answer!.isError);
+    const codes = failed.map(({ answer }) => answer!.text.split(':')[0]);
+    return isServerError ? `${schedule.order[at]} ${gist} ${codes}` : [];
+  });
+
+/** Tells whether the client gave up long after the trial's own delay, as it does in a deadlock. */
+function timesOut(trial: Trial): boolean {
+  const { patience = Infinity } = trial.schedule;
+  return (
+    isWhole(trial) && trial.replies.some((one) => hasGivenUp(one) && one.micros > 2 * patience)
+  );
+}
 
 export const judge: Judge = (trial, sequences, isAllowed) => {
   const whole = sequences.filter(isWhole);
@@ -43,7 +59,14 @@ export const judge: Judge = (trial, sequences, isAllowed) => {
 
   const state = compareState(trial, sequences, isAllowed);
   const isEqual = state.differences.length === 0;
-  if (hasServerError(trial) && !whole.some(hasServerError) && !isAllowed('server error'))
+  if (
+    timesOut(trial) &&
+    !whole.some((one) => one.replies.some(hasGivenUp)) &&
+    !isAllowed('no answer')
+  )
+    return { ...state, cause: 'no answer' };
+  const known = whole.flatMap(serverErrors);
+  if (serverErrors(trial).some((error) => !known.includes(error)) && !isAllowed('server error'))
     return { ...state, cause: 'server error' };
 
   const onlyDeletes = isEqual && trial.replies.every(({ isDeletion }) => isDeletion);
@@ -69,15 +92,15 @@ export function findBreakdown({ crash, replies }: Trial): 'crash' | 'no answer' 
 /** A service may also tell the loser with a status of 200, as in `{ "claimed": false }`. */
 export function succeedsTwice({ replies }: Trial, sequences: readonly Trial[]): boolean {
   if (replies.filter(isOk).length < 2) return false;
-  const isOnlyForFirst = ([first, second]: readonly Reply[]): boolean =>
+  const isOnlyForFirst = ({ replies: [first, second], statements }: Trial): boolean =>
+    // After a job, the second answer may only report the job's progress.
+    statements.every(({ sender }) => sender === 'request') &&
     replies.every(({ gist }) => gist === first!.gist && gist !== second!.gist);
-  return sequences
-    .filter(isWhole)
-    .every((one) => !one.replies.every(isOk) || isOnlyForFirst(one.replies));
+  return sequences.filter(isWhole).every((one) => !one.replies.every(isOk) || isOnlyForFirst(one));
 }
 
 /** Lists each step with its outcome, in a form that does not depend on their order. */
-const outcomes = ({ schedule, replies }: Trial, except: readonly number[] = []): string =>
+const stepOutcomes = ({ schedule, replies }: Trial, except: readonly number[] = []): string =>
   String(
     replies
       .flatMap((reply, at) => (except.includes(at) ? [] : `${schedule.order[at]} ${isOk(reply)}`))
@@ -97,15 +120,15 @@ function compareState(trial: Trial, sequences: readonly Trial[], isAllowed: IsAl
         one.replies[place]!.gist === replies[at]!.gist;
       return !isOk(replies[at]!) && !own.some((one) => places.some((place) => isSame(one, place)));
     });
-  // A step that is refused even when it comes first, like a wrong password, must take effect.
+  // These requests were refused because of the other one, and so need not have taken effect.
   const turnedAway = refusedUnlike([0]);
   // No sequence shows what these refusals write.
   const unfamiliar = refusedUnlike([0, 1]);
 
-  const isOpen = replies.some(({ outcome }) => outcome === 'unknown');
-  const wanted = [outcomes(trial), outcomes(trial, turnedAway)];
+  const isOpen = replies.some(hasGivenUp);
+  const wanted = [stepOutcomes(trial), stepOutcomes(trial, turnedAway)];
   const alike = [...own, withoutRequests(trial)].filter(
-    (one) => (isOpen && one.replies.length > 0) || wanted.includes(outcomes(one)),
+    (one) => (isOpen && one.replies.length > 0) || wanted.includes(stepOutcomes(one)),
   );
   const masks = new Masks(sequences);
   return findNearest(alike.length > 0 ? alike : own.filter(isWhole), (sequence) => {

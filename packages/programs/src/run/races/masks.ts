@@ -16,7 +16,7 @@ const LEVELS = ['exact', 'time', 'digits', 'presence', 'nothing'] as const;
 type Level = (typeof LEVELS)[number];
 
 export const MASK = '*';
-const VARIABLE_PART = /[\da-f]{8}-[\da-f-]{27}|[a-z\d]{16,}|-?\d+(\.\d+)?/gi;
+const VARIABLE_PART = /[\da-f]{8}-[\da-f-]{27}|[a-z\d]{16,}|(?:^-)?\d+(\.\d+)?/gi;
 
 function maskedValues({ facts }: Trial, key: string, level: Level): readonly string[] {
   const values = facts.get(key)?.values ?? [];
@@ -45,7 +45,7 @@ const allFacts = (one: Trial, other: Trial): [string, Fact][] => [
   ...new Map([...one.facts, ...other.facts]),
 ];
 
-/** A sequence whose job is deferred is a sequence of its own, but a slow one is a repetition. */
+/** Two trials are runs of the same sequence if their requests and jobs have the same order. */
 const sequenceKey = ({ schedule }: Trial): string =>
   `${schedule.order} ${schedule.interference?.type === 'defer'}`;
 const outcomes = ({ replies }: Trial): string => String(replies.map(({ outcome }) => outcome));

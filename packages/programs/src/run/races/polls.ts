@@ -1,13 +1,20 @@
 /** Learns what the services send while no client is active, to tell their polls from their jobs. */
 import type { Phase } from '#simulator';
+import { patternOf } from '../../servers/changes/changes.ts';
 import type { Answer, Statement } from '../../servers/sessions/session.ts';
 import type { ProgramWorld } from '../world.ts';
-import { statementShape } from './statements.ts';
+import { isSql, statementShape } from './statements.ts';
 
 /** These times are in µs. */
 const JOB_DELAY = 1_000_000;
 const LONGEST_PERIOD = 5_000_000;
 const MARGIN = 100_000;
+
+/** The key or the address tells a heartbeat from other commands and calls with the same name. */
+function pollShape(statement: Statement): string {
+  if (isSql(statement) || statement.text.startsWith('EVAL')) return statementShape(statement);
+  return patternOf(statement.text.split(/[ ?]/, 2).join(':'));
+}
 
 export class Polls {
   /** Background work has ended when nothing has happened for this many µs. */
@@ -31,7 +38,7 @@ export class Polls {
   }
 
   onSent(statement: Statement): void {
-    const last = this.#answeredAt?.get(statementShape(statement));
+    const last = this.#answeredAt?.get(pollShape(statement));
     // A worker of BullMQ runs a script after each blocking read, but a new job wakes it at once.
     if (last === undefined || statement.text.startsWith('EVAL')) return;
     const period = this.#world.now - last;
@@ -42,7 +49,7 @@ export class Polls {
   isIdle({ statement, text }: Answer): boolean {
     if (statement === null) return true;
     if (this.#answeredAt === null && this.#idle.size === 0) return false;
-    const shape = statementShape(statement);
+    const shape = pollShape(statement);
     if (this.#answeredAt !== null) {
       this.#answeredAt.set(shape, this.#world.now);
       this.#idle.set(shape, (this.#idle.get(shape) ?? new Set<string>()).add(text));

@@ -1,5 +1,6 @@
 /** Tries one race: sequentially, to learn what may happen, and then in each concurrent schedule. */
 import type { Phase } from '#simulator';
+import { isCall } from './calls.ts';
 import { allowedBy } from './exemptions.ts';
 import {
   type Failure,
@@ -30,6 +31,8 @@ export interface Tried {
   readonly subjects: readonly string[];
   readonly orders: number;
   readonly ordersLeftOut: number;
+  /** Describes which rows the first sequence has added, and which numbers it has changed. */
+  readonly counts: readonly string[];
   readonly masked: readonly string[];
   readonly notes: readonly string[];
   /** This is true if refusals suggest that the trials have used something up. */
@@ -105,8 +108,17 @@ export class RaceAttempt {
           throw new NeedsChange('needsNewUsers');
         assertUsable(race, trial);
       }
-      if (!this.#wasOvertaken(trial)) this.#sequences.push(trial);
+      if (!this.#wasOvertaken(trial) && !this.#repeatsCall(trial)) this.#sequences.push(trial);
     }
+  }
+
+  /** A step that works once must not make its call again just because its job is late. */
+  #repeatsCall(trial: Trial): boolean {
+    if (trial.schedule.interference?.type !== 'defer' || this.#race.steps.length > 1) return false;
+    const calls = ({ changes }: Trial): number =>
+      changes.filter(({ table }) => isCall(table)).length;
+    const plain = this.#sequences[0]!;
+    return !bothSucceed(plain) && calls(trial) > calls(plain);
   }
 
   /** A job may overtake the held part of a slow sequence, which is then no sequence any more. */
@@ -126,7 +138,10 @@ export class RaceAttempt {
     yield* this.#runSequences([forward!]);
     const first = sequences[0]!;
     if (!race.hasJob && first.statements.some(isOfJob)) throw new NeedsChange('hasJob');
-    if (backward.length === 0 && first.facts.size === 0) {
+    // A step that works only once may do no more than renew a time, which is no fact.
+    const worksOnce =
+      first.changes.length > 0 && hasSuccess(first) && first.replies[1]?.outcome === 'refused';
+    if (backward.length === 0 && first.facts.size === 0 && !worksOnce) {
       // The second request may have undone the first, as with a toggle.
       if (first.statements.some(isWrite)) yield* this.#runSequences(singleRequests(race));
       if (sequences.every(({ facts }) => facts.size === 0))
@@ -137,13 +152,13 @@ export class RaceAttempt {
 
     yield* this.#runSequences(backward);
     const firstRuns = sequences.slice(0, 1 + backward.length);
+    yield* this.#runSequences([forward!]);
     // A step that is refused only after the first one may be half of a write skew.
     const secondActs = ({ schedule, replies, statements }: Trial): boolean => {
       const at = schedule.order.indexOf(1);
       const writes = statements.some((one) => one.request === at && isWrite(one));
       return replies[at]!.outcome === 'ok' || (race.steps[1]!.error !== null && writes);
     };
-    yield* this.#runSequences([forward!]);
     if (race.kind === 'pair' && !firstRuns.some(secondActs))
       throw new Independent('the second step needs the first');
     return firstRuns;
@@ -157,10 +172,15 @@ export class RaceAttempt {
       if (order !== undefined && order !== at + 1) continue;
       const trial = yield* this.#trials.run(this.#race, schedule);
       if (trial.isAsPlanned) this.#concurrent.push({ order: at + 1, trial });
-      // A cache in memory may have saved the statement, since it has seen this user before.
+      // The service may have skipped the statement, because it has cached this user's data.
       else if (this.#concurrent.length === 0 && !this.#race.needsNewUsers)
         throw new NeedsChange('needsNewUsers');
     }
+    const missed = order === undefined ? schedules.length - this.#concurrent.length : 0;
+    if (missed > 0)
+      this.#notes.push(
+        `${missed} of ${schedules.length} orders did not come about, since its statements vary`,
+      );
     if (this.#concurrent.length > 0) return;
     throw new Independent(
       this.#race.kind === 'retry'
@@ -262,6 +282,9 @@ export class RaceAttempt {
       subjects,
       orders: trials.length,
       ordersLeftOut: this.#ordersLeftOut,
+      counts: [...sequences[0]!.facts].flatMap(([key, { aspect, values }]) =>
+        aspect === 'rows' || aspect === 'amount' ? `${key} ${values}` : [],
+      ),
       masked: new Masks(sequences).paths(sequences),
       notes: [...this.#notes, ...(subjects.length > 0 ? [] : this.#remarks(trials))],
       wasRefused: isUnsteady || (hasSuccess(sequences[0]!) && !trials.every(hasSuccess)),
@@ -275,7 +298,17 @@ export class RaceAttempt {
     }
     const deletesTwice = (trial: Trial): boolean =>
       trial.replies[0]!.isDeletion && succeedsTwice(trial, this.#sequences);
-    return trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : [];
+    // Without its statements, a trial has nothing that excuses the writes of a refused request.
+    const excused = trials.flatMap(
+      (trial) => this.#judge({ ...trial, statements: [] }, [])?.differences ?? [],
+    );
+    const tables = [...new Set(excused.map(({ table }) => table))].join(', ');
+    return [
+      ...(trials.some(deletesTwice) ? ['two deletions of the same thing both succeed'] : []),
+      ...(tables === ''
+        ? []
+        : [`a refused request wrote to ${tables}, which was taken for a counter or a log`]),
+    ];
   }
 }
 

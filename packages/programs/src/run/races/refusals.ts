@@ -13,6 +13,9 @@ const hasFailed = ({ answer }: Executed): boolean =>
  */
 function isHalfDone(statements: readonly Executed[], at: number): boolean {
   return statements.slice(at + 1).some((later) => {
+    // A transaction that was rolled back has left nothing, so it excuses nothing.
+    if (statements[at]!.statement.block > 0 && /^rollback$/i.test(later.statement.text))
+      return true;
     const tables = new Set(tablesWrittenBy(later));
     return hasFailed(later) && statements.slice(0, at).some((one) => mentions(one, tables));
   });

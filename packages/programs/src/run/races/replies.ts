@@ -8,7 +8,8 @@ import type { Reply } from './trial.ts';
 
 const MAX_REASON = 160;
 const GAVE_UP = /time[d ]*out|abort|fetch failed|terminated|socket hang up|ECONN|EPIPE/i;
-const DELETES = /(log|sign)s?.?(out|off)|delete|remove|revoke|leave|un(subscribe|follow|like)/i;
+const DELETES =
+  /^(delete|remove|revoke|leave|decline|(log|sign).?out|un(subscribe|follow|like))\b/i;
 const WORDS = /^[^\d@]{1,80}$/;
 /** A service sends this status on purpose, to ask for another attempt. */
 const UNAVAILABLE = 503;
@@ -35,7 +36,7 @@ function flagsAndWords(value: unknown, key = ''): string[] {
     return [`${key}=${value}`];
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return [];
   return Object.entries(value).flatMap(([name, one]) =>
-    /(id|token)$/i.test(name) ? [] : flagsAndWords(one, name),
+    /(id|token|source)$|cache/i.test(name) ? [] : flagsAndWords(one, name),
   );
 }
 
@@ -65,6 +66,10 @@ export function readReply(
       error?.extensions?.code === 'INTERNAL_SERVER_ERROR',
     gist: [isOk, status, ...words].join(' '),
     reason: thrown || errorText(`HTTP ${status}${detail && `: ${detail}`}`),
-    isDeletion: DELETES.test(`${step} ${call?.method} ${call?.target}`),
+    isDeletion: [
+      step.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' '),
+      call?.method,
+      call?.target.split('?')[0]!.split('/').at(-1),
+    ].some((text) => DELETES.test(text ?? '')),
   };
 }

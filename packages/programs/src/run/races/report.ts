@@ -17,7 +17,7 @@ export class Report {
   orders = 0;
   readonly notes = new Set<string>();
   #found: Found[] = [];
-  readonly #tried: { readonly race: Race; readonly orders: number }[] = [];
+  readonly #tried: (Pick<Tried, 'orders' | 'counts'> & { readonly race: Race })[] = [];
   readonly #notTried: { readonly race: Race; readonly reason: string; readonly isGap: boolean }[] =
     [];
   readonly #masked = new Set<string>();
@@ -48,7 +48,7 @@ export class Report {
   add(race: Race, plan: RacePlan, tried: Tried, end: RaceFinding['end']): RaceFinding | null {
     const { failed, subjects, orders } = tried;
     const name = raceName(race);
-    this.#tried.push({ race, orders });
+    this.#tried.push({ race, orders, counts: tried.counts });
     this.orders += orders;
     this.#ordersLeftOut += tried.ordersLeftOut;
     for (const path of tried.masked) this.#masked.add(path);
@@ -65,11 +65,24 @@ export class Report {
     const finding = {
       ...describeFinding(race, { ...plan, order }, trial, failure),
       allowEntries: race.kind === 'retry' ? [] : subjects.map((one) => `${name}: ${one}`),
-      ignoreEntries: subjects.some((one) => CAUSES.includes(one)) ? [] : subjects,
+      // A key without a prefix has the pattern `*`, which would ignore everything.
+      ignoreEntries: subjects.some((one) => CAUSES.includes(one) || one === '*') ? [] : subjects,
       end,
     };
     this.#found.push({ finding, rank: severityRank(failure), alsoIn: new Set() });
     return finding;
+  }
+
+  /** Tells whether a step changes only what another step changes too, such as an access log. */
+  #isOnlyCounted(name: string): boolean {
+    const alone = this.#tried.filter(({ race }) => race.kind === 'twice');
+    const own = alone.find(({ race }) => raceName(race) === name)?.counts ?? [];
+    return (
+      own.length > 0 &&
+      alone.some(
+        ({ race, counts }) => raceName(race) !== name && own.every((one) => counts.includes(one)),
+      )
+    );
   }
 
   #coverage(name: string, steps: readonly Step[]): RaceReport['coverage'][number] {
@@ -100,7 +113,11 @@ export class Report {
       orders: tried.reduce((sum, { orders }) => sum + orders, 0),
       rounds: rounds.map(({ occurrence }) => occurrence),
       refusal,
-      untested: gap?.reason ?? null,
+      untested:
+        gap?.reason ??
+        (refusal !== null && this.#isOnlyCounted(name)
+          ? `it is refused in every iteration: ${refusal}`
+          : null),
     };
   }
 

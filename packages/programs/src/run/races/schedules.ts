@@ -37,7 +37,8 @@ export function deferredJobs({ kind, steps }: Race, sequences: readonly Trial[])
     if (first === undefined || kind === 'retry') return [];
     // A late write may rest on what its request has read, so deferring it would be a race itself.
     const isLateWrite = first.sender === 'aftermath' && isWrite(first);
-    if (isLateWrite && kind !== 'job' && steps.length === 1) return [];
+    const isConditional = /\bwhere\b|NX\b/i.test(first.statement.text);
+    if (isLateWrite && kind !== 'job' && (steps.length === 1 || !isConditional)) return [];
     const interference = { type: 'defer', at: pointAt(first, trial.statements) } as const;
     return { ...trial.schedule, interference, patience: patienceFor(sequences) };
   });

@@ -50,7 +50,7 @@ export class RaceSearch {
   readonly #exemptions: Exemptions;
   readonly #report = new Report();
   #steps: readonly KnownStep[] = [];
-  /** These sets hold the keys of the steps that only read, set off a job, or share data. */
+  /** These sets hold the keys of the steps that change nothing, set off a job, or share data. */
   readonly #reads = new Set<string>();
   readonly #withJob = new Set<string>();
   readonly #shared = new Set<string>();
@@ -114,12 +114,16 @@ export class RaceSearch {
       ]);
       for (const note of this.#exemptions.unusedEntries(names)) report.notes.add(note);
     }
-    const { findings, notTried } = this.report();
+    const { findings, notTried, coverage } = this.report();
     if (findings.length > 0)
       throw new Violation(RACE, findings.map(({ headline }) => headline).join('\n'));
-    if (report.orders > 0) return PASS;
+    if (report.orders > 0) {
+      // A client with one step may be meant to be refused, like one that guesses passwords.
+      if (coverage.length === 1 || coverage.some(({ refusal }) => refusal === null)) return PASS;
+      return inconclusive(`every step is refused. "${coverage[0]!.name}": ${coverage[0]!.refusal}`);
+    }
     const reasons = notTried.map(({ name, reason }) => `"${name}": ${reason}`);
-    const advice = notTried.some(({ reason }) => /^it (changes nothing|is refused:)/.test(reason))
+    const advice = notTried.some(({ name }) => !this.#exemptions.allow.includes(name))
       ? '. If every iteration is the same user, build its names from client and iteration'
       : '';
     return inconclusive(`no race could be tried. ${[...new Set(reasons)].join('; ')}${advice}`);
@@ -200,8 +204,8 @@ export class RaceSearch {
 
     // The client cannot go on from one step more than once, so each trial needs a new user.
     const withNext = pairs.map((pair) => ({ ...pair, needsNewUsers: true, hasJob: true }));
-    // A step that is not selected, or is allowed, has not shown whether it has a job.
-    if (!this.#isSelected(step) || this.#exemptions.allow.includes(step.name)) return withNext;
+    // A step that is not selected has not shown whether it has a job.
+    if (!this.#isSelected(step)) return withNext;
     return this.#withJob.has(stepKey(step)) ? [race(step), ...withNext] : [];
   }
 

@@ -8,8 +8,9 @@ import { readReply } from './replies.ts';
 import type { Traffic } from './traffic.ts';
 import { NeedsChange, NotTried, type Race, type Reply, type Schedule } from './trial.ts';
 
-/** These times are in µs. The gap separates sequential requests. */
+/** This many µs separate two sequential requests. */
 export const GAP = 20_000;
+/** A request hangs if it has not ended after this many µs. */
 const MAX_REQUEST = 180_000_000;
 
 const HUNG: Reply = {

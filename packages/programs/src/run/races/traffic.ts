@@ -24,6 +24,7 @@ export class Traffic {
   #lastActivity = 0;
   #exchange: Exchange | null = null;
   readonly #world: ProgramWorld;
+  readonly #machines: readonly Machine[];
   readonly #clients: readonly Host[];
   /** These two maps use the id of a connection's dialing end. */
   readonly #sessions = new Map<number, Session | null>();
@@ -34,6 +35,7 @@ export class Traffic {
 
   constructor(world: ProgramWorld, machines: readonly Machine[]) {
     this.#world = world;
+    this.#machines = machines;
     this.polls = new Polls(world);
     this.#clients = world.members.slice(machines.length);
     this.#inner = new Set(world.members.filter((_, at) => !machines[at]?.service));
@@ -69,7 +71,8 @@ export class Traffic {
     const limit = world.now + MAX_QUIET_PERIODS * quiet;
     for (let until = world.now + quiet; world.now < Math.min(until, limit); ) {
       if (yield { until: Math.min(until, limit), isMet }) return;
-      until = this.#lastActivity + quiet;
+      const awaitsCall = [...(this.#exchange?.calls ?? [])].some(({ status }) => status === null);
+      until = (awaitsCall ? world.now : this.#lastActivity) + quiet;
     }
   }
 
@@ -94,7 +97,7 @@ export class Traffic {
   }
 
   #onCall(host: Host, peer: Host, connection: Connection, bytes: Uint8Array): void {
-    const call = Call.begin(bytes, peer.name.replace(/-\d+$/, ''));
+    const call = Call.begin(bytes, peer.programName);
     if (call !== null) this.#calls.set(connection.id, call);
     this.#calls.get(connection.id)?.request.add(bytes);
     const isOfClient = this.#clients.includes(host);
@@ -107,8 +110,9 @@ export class Traffic {
   }
 
   #isOutside(caller: Host, callee: Host): boolean {
-    // Of all hosts, only the user's services have a startup.
-    return caller.options.startup !== undefined && !this.#inner.has(callee);
+    const [instance] = this.#machines[callee.id - 1]?.balancing?.instances ?? [];
+    const receiver = instance === undefined ? callee : this.#world.hostNamed(instance)!;
+    return this.#machines[caller.id - 1]?.service !== undefined && !this.#inner.has(receiver);
   }
 
   #onReply(host: Host, peer: Host, connection: Connection, bytes: Uint8Array): void {

@@ -120,7 +120,7 @@ export class NeedsChange extends NotTried {
   readonly setting: 'startsLate' | 'needsNewUsers' | 'hasJob';
 
   constructor(setting: NeedsChange['setting']) {
-    super('its two requests cannot be sent in turn');
+    super(setting === 'startsLate' ? 'its two requests cannot be sent in turn' : setting);
     this.setting = setting;
   }
 }

@@ -27,6 +27,7 @@ const nameOf = (oid: string): string =>
   `coalesce(pg_partition_root(${oid}), ${oid})::regclass::text`;
 const TABLES = `SELECT json_build_object(
   'source', c.oid::regclass::text,
+  'type', reltype::regtype::text,
   'name', ${nameOf('c.oid')},
   'key', (SELECT json_agg(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid
     AND attnum = ANY (indkey) WHERE indrelid = c.oid AND indisprimary),
@@ -42,6 +43,7 @@ const TABLES = `SELECT json_build_object(
 
 interface Table {
   readonly source: string;
+  readonly type: string;
   readonly name: string;
   readonly key: readonly string[] | null;
   /** Lists the columns that an INSERT can set, as SQL. */
@@ -224,9 +226,9 @@ function without(rows: Rows, others: Rows): Rows {
   );
 }
 
-function undoStatements({ source, columns }: Table, removed: Rows, added: Rows): string[] {
+function undoStatements({ source, type, columns }: Table, removed: Rows, added: Rows): string[] {
   const places = added.map(({ ctid }) => `'${ctid}'`).join();
-  const rows = removed.map(({ literal }) => `${literal}::${source}`).join();
+  const rows = removed.map(({ literal }) => `${literal}::${type}`).join();
   return [
     places && `DELETE FROM ONLY ${source} WHERE ctid IN (${places})`,
     rows &&

@@ -31,6 +31,8 @@ interface RacesFlags extends UntestedFlag {
   readonly junit?: string;
 }
 
+const DEFAULT_SEED = '1';
+
 export function addRaces(program: CliCommand): void {
   program
     .command('races')
@@ -39,7 +41,7 @@ export function addRaces(program: CliCommand): void {
         'once. Fails if the answers, rows, keys or calls to other programs match no sequence of these requests.',
     )
     .option('--step <name>', 'try only the races of this step')
-    .option('--seed <text>', 'decides random ids and delays', '1')
+    .option('--seed <text>', 'decides random ids and delays', DEFAULT_SEED)
     .option('--out <dir>', 'directory for the run folders of findings', 'runs')
     .option('--junit <file>', 'also write the result as JUnit XML')
     .use(addUntestedFlag)
@@ -79,7 +81,7 @@ async function findRaces(flags: RacesFlags): Promise<number> {
   else {
     const explain = commandLine('explain', 'races', '--seed', flags.seed, ...words);
     const verdict = wrap(verdictLines(result, explain, isIncomplete).join('\n'));
-    out([...saved.map((one) => savedText(one, result, words)), verdict].join('\n\n'));
+    out([...saved.map((one) => savedText(one, result, flags.seed, words)), verdict].join('\n\n'));
   }
   if (process.env.GITHUB_ACTIONS === 'true') {
     for (const { finding, replay } of saved)
@@ -117,11 +119,13 @@ function search(plan: Plan, { json }: RacesFlags, { config }: ActiveConfig): Run
 function savedText(
   { finding, folder, replay, note: why }: SavedRace,
   { races }: RunResult,
+  seed: string,
   words: readonly string[],
 ): string {
   const step = races!.coverage.find(({ name }) =>
     ` + ${finding.name} + `.includes(` + ${name} + `),
   )!;
+  const seeded = seed === DEFAULT_SEED ? [] : ['--seed', seed];
   const ofFolder =
     folder === null
       ? [`${pc.bold('Note:')}       ${sanitizeBlock(why!)}`]
@@ -133,7 +137,7 @@ function savedText(
     ...[finding.headline, ...alsoInLines(finding)].map((line) => wrap(sanitizeLine(line))),
     `${pc.bold('Replay it:')}  ${replay}`,
     ...ofFolder,
-    `${pc.bold('Fixed it?')}   ${sanitizeLine(commandLine('races', '--step', step.name, ...words))}`,
+    `${pc.bold('Fixed it?')}   ${sanitizeLine(commandLine('races', '--step', step.name, ...seeded, ...words))}`,
   ].join('\n');
 }
 
