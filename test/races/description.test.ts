@@ -14,7 +14,12 @@ const difference = (aspect, found = [], expected = [], path = 'items') => ({
 
 function finding(failed, differences = [difference('value')], schedule = {}, cause = 'state') {
   const race = { kind: 'twice', steps: [{ name: 'buy' }] };
-  return describeFinding(race, {}, { ...failed, schedule }, { cause, differences });
+  return describeFinding(
+    race,
+    {},
+    { ...failed, schedule: { ...failed.schedule, ...schedule } },
+    { cause, differences },
+  );
 }
 
 function shown(texts, held = 0) {

@@ -69,7 +69,7 @@ export function readReply(
     isDeletion: [
       step.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' '),
       call?.method,
-      call?.target.split('?')[0]!.split('/').at(-1),
+      call?.target.replace(/\?.*/, '').split('/').at(-1),
     ].some((text) => DELETES.test(text ?? '')),
   };
 }
