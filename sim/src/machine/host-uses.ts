@@ -7,7 +7,7 @@ import { current, type HostUse } from '../time/host.ts';
 
 export const HOST_ADVICE = {
   'time zone':
-    'which depends on the time zone of the host. Use getUTCDay() and its kin, Date.UTC, and dates with a zone',
+    'which depends on the time zone of the host. Use the UTC methods such as getUTCDay(), Date.UTC, and dates with a zone',
   locale: "which depends on the locale of the host. Compare with <, or name a locale: 'en'",
   engine:
     'whose result may differ between versions of Node. Run one version on all members, or let the caller send the result',

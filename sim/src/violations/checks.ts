@@ -209,7 +209,7 @@ const DEFINITIONS = {
   ),
   'S32.work': efficiency('A commit runs only the live queries whose rows or ranges it wrote.'),
   'S33.budget': safety('Handlers never keep a member from its timers for an election timeout.'),
-  'S33.blame': safety('A handler that was only delayed does not fail for its time.'),
+  'S33.blame': safety('A handler that was only delayed does not fail with a timeout.'),
 } as const;
 
 export type CheckId = keyof typeof DEFINITIONS;

@@ -77,7 +77,7 @@ export class Leaf {
     return end === 0 ? undefined : this.#nameAt(at);
   }
 
-  /** Counts at most `wanted` names of a range. `before` must be greater than `low`. */
+  /** Counts the rows in a range, up to `wanted`. `before` must be greater than `this.low`. */
   count(from: string, before: string, wanted: number): Counted {
     let at = from <= this.low ? 0 : this.#find(from, this.#sharedBy(from));
     const end = this.#find(before, this.#sharedBy(before));

@@ -21,7 +21,7 @@ interface Exchange {
   readonly id: number;
   readonly client: number;
   readonly seed: number;
-  /** What `drawn()` has returned. */
+  /** The calls that `drawn()` has returned during this one call of `next`, kept for a replay. */
   readonly drawn: DrawnCall[];
   ended?: { readonly call: CallStep; readonly answer: Answer };
 }

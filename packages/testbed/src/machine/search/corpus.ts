@@ -11,7 +11,7 @@ interface Entry<State> {
   features: number;
   /** The number of operations spent so far on exploring from this state. */
   spent: number;
-  /** The highest weight among the state's features. */
+  /** The base weight for picking the state: its worth times the weight of its best feature. */
   weight: number;
 }
 
