@@ -176,7 +176,8 @@ describe('commands', () => {
   test.each([3_000, 9_000])(
     'a command of %i bytes gets into a log of 4,000 that no snapshot empties',
     (bytes) => {
-      const cluster = new TestCluster({ raft: { maxLogBytes: 4_000 } });
+      const snapshot = { everyEntries: 1e9, everyBytes: 1e9, keep: 10 };
+      const cluster = new TestCluster({ snapshot, raft: { maxLogBytes: 4_000 } });
       const leader = cluster.leader();
       for (const length of [1_000, bytes, bytes]) {
         const add = () => cluster.add(leader, 'x'.repeat(length), 1);

@@ -5,7 +5,7 @@ import { expectViolation } from './violates.ts';
 
 const STEP = {
   term: 1,
-  shadow: 'n1',
+  shadow: { name: 'n1' },
   message: { at: 0 },
   member: { diskFaults: 'none' },
   raft: { commitIndex: 9 },
