@@ -30,6 +30,7 @@ interface Finding {
 
 const TWICE = /succeeds twice/;
 const OF_BOTH_VERSIONS = {
+  'create a team': /causes a server error/,
   invite: /invitation: 2 new rows instead of 1/,
   'accept + leave': /session\.activeOrganizationId/,
 };
@@ -68,7 +69,11 @@ const APPLICATIONS: readonly Application[] = [
   {
     name: 'express-session',
     packages: ['express-session@1.19.0', 'connect-redis@9.0.0', 'express@5.3.0', 'redis@6.4.0'],
-    races: { 'add a pen + log out': /no removed row/, 'add a book': /cart\[\]: "book" instead of/ },
+    races: {
+      'add a pen + log out': /no removed row/,
+      'add a book': /cart\[\]: "book" instead of/,
+      'add a pen': /cart\[\]: "pen" instead of/,
+    },
   },
   { name: 'pg-boss', packages: ['pg-boss@10.4.2', 'express@5.3.0'], races: {} },
 ];
