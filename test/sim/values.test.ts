@@ -65,7 +65,8 @@ test('a value that JSON lacks is shown in the same way after a recording was sto
   };
   const stored = JSON.parse(JSON.stringify(showableJson(value)));
   expect(stored.key).toBe('k');
-  expect(shown(stored, Infinity)).toBe(shown(value, Infinity));
+  expect(shown(stored, 1000)).toBe(shown(value, 1000));
+  expect(shown({ $shown: 1 }, Infinity)).not.toBe(shown(1, Infinity));
   value.parts.push(value);
   expect(() => JSON.stringify(showableJson(value))).not.toThrow();
 });

@@ -100,7 +100,10 @@ export class ReasonsHold extends Rule implements Hooks {
           checksum: 0,
           configuration: null,
         });
-        if (code === 'LOG_LIMIT') return bytesAfter(raft, 0) + size > maxLogBytes;
+        if (code === 'LOG_LIMIT') {
+          const used = bytesAfter(raft, 0);
+          return used + size > maxLogBytes && 2 * used > maxLogBytes;
+        }
         const waiting = bytesAfter(raft, shadow.commit);
         return waiting > 0 && waiting + size > maxUncommittedBytes;
       }

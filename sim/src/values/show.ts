@@ -87,7 +87,7 @@ function literalOf(root: unknown, isWhole: boolean): string {
       if (leftOut(items.length) > 1) return `${items.byteLength} bytes`;
       return `${value.constructor.name} ${show([...items])}`;
     }
-    if ('$shown' in value) return String(value.$shown);
+    if (!isWhole && '$shown' in value) return String(value.$shown);
     if ('toJSON' in value && typeof value.toJSON === 'function') return show(value.toJSON());
     const fields = Object.entries(value).filter(([, field]) => typeof field !== 'function');
     return `{${fields.map(([key, field]) => `${show(key)}:${show(field)}`).join()}}`;

@@ -21,15 +21,19 @@ export function placedOperations(model: RunModel): readonly PlacedOperation[] {
   });
 }
 
+/** A recording holds bytes, and other values that JSON lacks, as `{ $shown: text }`. */
+const valueText = (value: unknown): string =>
+  JSON.stringify(value, (_, part: { readonly $shown?: string } | null) => part?.$shown ?? part);
+
 /** Formats an invocation like `put {"key":"a"}`, shortened to `limit` characters. */
 export function invocationText({ f, input }: RecordedOperation, limit = 60): string {
-  const text = `${f} ${input === null ? '' : JSON.stringify(input)}`.trimEnd();
+  const text = `${f} ${input === null ? '' : valueText(input)}`.trimEnd();
   return text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;
 }
 
 export function resultText({ outcome, output }: RecordedOperation, limit = 60): string {
   if (outcome === 'info') return 'outcome unknown';
   if (outcome !== 'ok') return outcome;
-  const text = output === null ? 'ok' : `ok ${JSON.stringify(output)}`;
+  const text = output === null ? 'ok' : `ok ${valueText(output)}`;
   return text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;
 }

@@ -185,7 +185,7 @@ export class Drill {
     yield* this.#requests.demand('a write', EMPTY_WRITE);
   }
 
-  /** Demands a real command, since empty writes never reach the machine and drawn ones may fail. */
+  /** Demands a real command of the built-in store. A user's machine gets an empty batch. */
   *#command(member: SimMember): Phase<void> {
     const cluster = this.#cluster;
     const operation = this.#clients.submitFresh(cluster.ids, member.id);
