@@ -190,6 +190,18 @@ function fail(error: unknown): void {
   else answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
 }
 
+/**
+ * `seedraft races` asks for the attachments of its findings next. A new thread would have to repeat
+ * the whole search for them.
+ */
+function awaitsSaving(request: Request, value: unknown): boolean {
+  if (!('plan' in request && request.wantsProgress)) return false;
+  return Boolean((value as RunAnswer).result.races?.findings.length);
+}
+
 port.on('message', (request: Request) => {
-  valueFor(request).then((value) => answer({ value, isLast }), fail);
+  valueFor(request).then(
+    (value) => answer({ value, isLast: isLast && !awaitsSaving(request, value) }),
+    fail,
+  );
 });
