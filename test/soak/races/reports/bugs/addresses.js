@@ -11,13 +11,18 @@ const ADDRESS_LOCK = 1;
 
 function app({ http, db, fixed }) {
   http.post('/networks', async ({ body: { name } }, res) => {
-    res.status(201).json(one(await db.query('INSERT INTO networks (name) VALUES ($1) RETURNING id', [name])));
+    res
+      .status(201)
+      .json(one(await db.query('INSERT INTO networks (name) VALUES ($1) RETURNING id', [name])));
   });
   http.post('/networks/:id/addresses', async ({ params: { id }, body: { address } }, res) => {
     await transaction(db, async (tx) => {
       if (fixed) await tx.query('SELECT pg_advisory_xact_lock($1)', [ADDRESS_LOCK]);
       const network = one(await tx.query('SELECT * FROM networks WHERE id = $1', [id]));
-      const same = await tx.query('SELECT id FROM addresses WHERE network = $1 AND address = $2', [id, address]);
+      const same = await tx.query('SELECT id FROM addresses WHERE network = $1 AND address = $2', [
+        id,
+        address,
+      ]);
       if (network.no_duplicates && same.rowCount > 0) refuse(400, 'address in use');
       await tx.query('INSERT INTO addresses (network, address) VALUES ($1, $2)', [id, address]);
     });

@@ -12,7 +12,9 @@ function app({ http, db, fixed }) {
   async function accessToken(name) {
     const stored = one(await db.query('SELECT * FROM connections WHERE name = $1', [name]));
     if (stored.expires.getTime() > Date.now()) return stored.access_token;
-    const { access, refresh } = await call('POST http://provider/token', { refresh: stored.refresh_token });
+    const { access, refresh } = await call('POST http://provider/token', {
+      refresh: stored.refresh_token,
+    });
     const save = `UPDATE connections SET access_token = $2, refresh_token = $3,
       expires = now() + interval '1 hour' WHERE name = $1`;
     await db.query(save, [name, access, refresh]);
@@ -20,16 +22,25 @@ function app({ http, db, fixed }) {
   }
   const pending = new Map();
   function sharedToken(name) {
-    if (!pending.has(name)) pending.set(name, accessToken(name).finally(() => pending.delete(name)));
+    if (!pending.has(name))
+      pending.set(
+        name,
+        accessToken(name).finally(() => pending.delete(name)),
+      );
     return pending.get(name);
   }
   http.post('/connections', async ({ body: { name, refresh } }, res) => {
-    await db.query('INSERT INTO connections VALUES ($1, $2) ON CONFLICT DO NOTHING', [name, refresh]);
+    await db.query('INSERT INTO connections VALUES ($1, $2) ON CONFLICT DO NOTHING', [
+      name,
+      refresh,
+    ]);
     res.end();
   });
   http.get('/connections/:name/events', async ({ params: { name } }, res) => {
     const token = await (fixed ? sharedToken(name) : accessToken(name));
-    res.json(await call('GET http://provider/events', undefined, { authorization: `Bearer ${token}` }));
+    res.json(
+      await call('GET http://provider/events', undefined, { authorization: `Bearer ${token}` }),
+    );
   });
 }
 

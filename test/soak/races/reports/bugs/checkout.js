@@ -11,7 +11,9 @@ export const schema = `
 function app({ http, db, fixed }) {
   http.post('/checkouts', async ({ body: { customer, cents } }, res) => {
     const checkout = await transaction(db, async (tx) => {
-      const { id } = one(await tx.query('INSERT INTO checkouts (customer) VALUES ($1) RETURNING id', [customer]));
+      const { id } = one(
+        await tx.query('INSERT INTO checkouts (customer) VALUES ($1) RETURNING id', [customer]),
+      );
       await tx.query('INSERT INTO payments VALUES ($1, $2)', [id, cents]);
       return { id };
     });
@@ -20,15 +22,20 @@ function app({ http, db, fixed }) {
   http.post('/checkouts/:id/complete', async ({ params: { id } }, res) => {
     await transaction(db, async (tx) => {
       if (fixed) await tx.query('SELECT id FROM checkouts WHERE id = $1 FOR UPDATE', [id]);
-      const { state } = one(await tx.query('SELECT * FROM payments WHERE checkout = $1 FOR UPDATE', [id]));
-      if (state === 'new') await tx.query("UPDATE payments SET state = 'pending' WHERE checkout = $1", [id]);
+      const { state } = one(
+        await tx.query('SELECT * FROM payments WHERE checkout = $1 FOR UPDATE', [id]),
+      );
+      if (state === 'new')
+        await tx.query("UPDATE payments SET state = 'pending' WHERE checkout = $1", [id]);
       await tx.query('UPDATE checkouts SET completed = true WHERE id = $1', [id]);
     });
     res.end();
   });
   http.post('/webhooks/captured', async ({ body: { id } }, res) => {
     await transaction(db, async (tx) => {
-      const { completed } = one(await tx.query('SELECT * FROM checkouts WHERE id = $1 FOR UPDATE', [id]));
+      const { completed } = one(
+        await tx.query('SELECT * FROM checkouts WHERE id = $1 FOR UPDATE', [id]),
+      );
       await tx.query("UPDATE payments SET state = 'captured' WHERE checkout = $1", [id]);
       if (!completed) await tx.query('UPDATE checkouts SET completed = true WHERE id = $1', [id]);
     });

@@ -20,7 +20,8 @@ function app({ http, db, cache, fixed }) {
     await locked(uri, async () => {
       if (fixed && (await cache.exists(`gone:${uri}`))) return;
       const known = await db.query('SELECT uri FROM posts WHERE uri = $1', [uri]);
-      if (known.rowCount === 0) await db.query('INSERT INTO posts VALUES ($1, $2, $3)', [uri, author, content]);
+      if (known.rowCount === 0)
+        await db.query('INSERT INTO posts VALUES ($1, $2, $3)', [uri, author, content]);
     });
   }
   async function remove({ uri }) {

@@ -9,14 +9,25 @@ export const schema = `
 
 function app({ http, db, fixed }) {
   http.post('/repos', async ({ body: { name } }, res) => {
-    res.status(201).json(one(await db.query('INSERT INTO repos (name) VALUES ($1) RETURNING id', [name])));
+    res
+      .status(201)
+      .json(one(await db.query('INSERT INTO repos (name) VALUES ($1) RETURNING id', [name])));
   });
   http.post('/repos/:id/issues', async ({ params: { id }, body: { title } }, res) => {
     async function open(tx) {
       const { max } = one(await tx.query('SELECT max(number) FROM issues WHERE repo = $1', [id]));
       const number = (max ?? 0) + 1;
-      await tx.query('INSERT INTO issues (repo, number, title) VALUES ($1, $2, $3)', [id, number, title]);
-      one(await tx.query('UPDATE repos SET issue_count = issue_count + 1 WHERE id = $1 RETURNING id', [id]));
+      await tx.query('INSERT INTO issues (repo, number, title) VALUES ($1, $2, $3)', [
+        id,
+        number,
+        title,
+      ]);
+      one(
+        await tx.query(
+          'UPDATE repos SET issue_count = issue_count + 1 WHERE id = $1 RETURNING id',
+          [id],
+        ),
+      );
       return { number };
     }
     for (let attempt = 1; ; attempt += 1) {
@@ -28,7 +39,10 @@ function app({ http, db, fixed }) {
     }
   });
   http.get('/repos/:id/issues', async ({ params: { id } }, res) => {
-    res.json((await db.query('SELECT number, title FROM issues WHERE repo = $1 ORDER BY number', [id])).rows);
+    res.json(
+      (await db.query('SELECT number, title FROM issues WHERE repo = $1 ORDER BY number', [id]))
+        .rows,
+    );
   });
 }
 

@@ -12,7 +12,9 @@ export const schema = `
 function app({ http, db, cache, fixed }) {
   http.post('/comments', async ({ body: { content, mention } }, res) => {
     const event = await transaction(db, async (tx) => {
-      const comment = one(await tx.query('INSERT INTO comments (content) VALUES ($1) RETURNING id', [content]));
+      const comment = one(
+        await tx.query('INSERT INTO comments (content) VALUES ($1) RETURNING id', [content]),
+      );
       const insert = 'INSERT INTO events (comment_id, mentioned) VALUES ($1, $2) RETURNING id';
       const { id } = one(await tx.query(insert, [comment.id, mention]));
       if (!fixed) await cache.lpush('jobs', id);
@@ -22,7 +24,9 @@ function app({ http, db, cache, fixed }) {
     res.status(201).end();
   });
   http.get('/notifications/:name', async ({ params: { name } }, res) => {
-    res.json((await db.query('SELECT * FROM notifications WHERE recipient = $1 ORDER BY 1', [name])).rows);
+    res.json(
+      (await db.query('SELECT * FROM notifications WHERE recipient = $1 ORDER BY 1', [name])).rows,
+    );
   });
 }
 

@@ -22,7 +22,11 @@ function app({ http, db, cache, fixed }) {
     }
   }
   http.post('/orders', async ({ body: { customer } }, res) => {
-    res.status(201).json(one(await db.query('INSERT INTO orders (customer) VALUES ($1) RETURNING id', [customer])));
+    res
+      .status(201)
+      .json(
+        one(await db.query('INSERT INTO orders (customer) VALUES ($1) RETURNING id', [customer])),
+      );
   });
   http.post('/orders/:id/pay', async ({ params: { id } }, res) => {
     await call(`PUT http://provider/payments/${id}`);
@@ -39,7 +43,8 @@ function app({ http, db, cache, fixed }) {
 function provider({ http }) {
   const charged = new Set();
   http.put('/payments/:id', ({ params: { id } }, res) => {
-    if (!charged.has(id)) setTimeout(() => call('POST /webhooks/paid', { id }).catch(console.error), 200);
+    if (!charged.has(id))
+      setTimeout(() => call('POST /webhooks/paid', { id }).catch(console.error), 200);
     charged.add(id);
     res.end();
   });

@@ -9,11 +9,14 @@ export const schema = `
 
 function app({ http, db }) {
   http.post('/tasks', async ({ body: { title, inSeconds } }, res) => {
-    const insert = 'INSERT INTO tasks (title, due) VALUES ($1, now() + make_interval(secs => $2)) RETURNING id';
+    const insert =
+      'INSERT INTO tasks (title, due) VALUES ($1, now() + make_interval(secs => $2)) RETURNING id';
     res.status(201).json(one(await db.query(insert, [title, inSeconds])));
   });
   http.patch('/tasks/:id', async ({ params: { id }, body: { title } }, res) => {
-    res.json(one(await db.query('UPDATE tasks SET title = $2 WHERE id = $1 RETURNING title', [id, title])));
+    res.json(
+      one(await db.query('UPDATE tasks SET title = $2 WHERE id = $1 RETURNING title', [id, title])),
+    );
   });
   http.get('/tasks/:id', async ({ params: { id } }, res) => {
     res.json(one(await db.query('SELECT * FROM tasks WHERE id = $1', [id])));
@@ -22,11 +25,18 @@ function app({ http, db }) {
 
 function scheduler({ db, fixed }) {
   void loop(async () => {
-    const { rows } = await db.query('SELECT * FROM tasks WHERE enabled AND due <= now() ORDER BY id');
+    const { rows } = await db.query(
+      'SELECT * FROM tasks WHERE enabled AND due <= now() ORDER BY id',
+    );
     for (const { id, title, due } of rows) {
       await db.query('INSERT INTO runs (task) VALUES ($1)', [id]);
       if (fixed) await db.query('UPDATE tasks SET enabled = false WHERE id = $1', [id]);
-      else await db.query('UPDATE tasks SET title = $2, due = $3, enabled = false WHERE id = $1', [id, title, due]);
+      else
+        await db.query('UPDATE tasks SET title = $2, due = $3, enabled = false WHERE id = $1', [
+          id,
+          title,
+          due,
+        ]);
     }
   });
 }

@@ -11,7 +11,9 @@ function app({ http, db, fixed }) {
   async function statistics(book) {
     if (cached.get(book)?.expires > Date.now()) return cached.get(book).value;
     if (loads.has(book)) return loads.get(book);
-    const load = db.query('SELECT count(*)::int AS notes FROM notes WHERE book = $1', [book]).then(one);
+    const load = db
+      .query('SELECT count(*)::int AS notes FROM notes WHERE book = $1', [book])
+      .then(one);
     loads.set(book, load);
     try {
       const value = await load;
@@ -21,7 +23,9 @@ function app({ http, db, fixed }) {
       if (loads.get(book) === load) loads.delete(book);
     }
   }
-  http.get('/books/:book/statistics', async ({ params: { book } }, res) => res.json(await statistics(book)));
+  http.get('/books/:book/statistics', async ({ params: { book } }, res) =>
+    res.json(await statistics(book)),
+  );
   http.post('/books/:book/notes', async ({ params: { book }, body: { content } }, res) => {
     await db.query('INSERT INTO notes (book, content) VALUES ($1, $2)', [book, content]);
     cached.delete(book);

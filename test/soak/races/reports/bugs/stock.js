@@ -21,9 +21,13 @@ function app({ http, db, fixed }) {
   http.post('/orders/:id/checkout', async ({ params: { id } }, res) => {
     const lock = fixed ? ' FOR UPDATE' : '';
     await transaction(db, async (tx) => {
-      const { sku, quantity, state } = one(await tx.query(`SELECT * FROM orders WHERE id = $1${lock}`, [id]));
+      const { sku, quantity, state } = one(
+        await tx.query(`SELECT * FROM orders WHERE id = $1${lock}`, [id]),
+      );
       if (state !== 'cart') refuse(409, 'already placed');
-      const { stock } = one(await tx.query(`SELECT stock FROM products WHERE sku = $1${lock}`, [sku]));
+      const { stock } = one(
+        await tx.query(`SELECT stock FROM products WHERE sku = $1${lock}`, [sku]),
+      );
       if (stock < quantity) refuse(409, 'out of stock');
       await tx.query('UPDATE products SET stock = stock - $2 WHERE sku = $1', [sku, quantity]);
       await tx.query("UPDATE orders SET state = 'placed' WHERE id = $1", [id]);

@@ -12,8 +12,11 @@ export const schema = `
 function app({ http, db, cache }) {
   http.post('/workflows', async ({ body: { name, pages } }, res) => {
     const { rows } = await transaction(db, async (tx) => {
-      const { id } = one(await tx.query('INSERT INTO workflows (name) VALUES ($1) RETURNING id', [name]));
-      const insert = 'INSERT INTO children (parent, pages) SELECT $1::int, unnest($2::int[]) RETURNING *';
+      const { id } = one(
+        await tx.query('INSERT INTO workflows (name) VALUES ($1) RETURNING id', [name]),
+      );
+      const insert =
+        'INSERT INTO children (parent, pages) SELECT $1::int, unnest($2::int[]) RETURNING *';
       return tx.query(insert, [id, pages]);
     });
     await cache.lpush('jobs', ...rows.map((child) => JSON.stringify(child)));
@@ -31,8 +34,11 @@ function worker({ db, cache, fixed }) {
     await transaction(db, async (tx) => {
       if (fixed) await tx.query('SELECT id FROM workflows WHERE id = $1 FOR UPDATE', [parent]);
       await tx.query('UPDATE children SET done = true WHERE id = $1', [id]);
-      const open = await tx.query('SELECT id FROM children WHERE parent = $1 AND NOT done', [parent]);
-      if (open.rowCount === 0) await tx.query('UPDATE workflows SET done = true WHERE id = $1', [parent]);
+      const open = await tx.query('SELECT id FROM children WHERE parent = $1 AND NOT done', [
+        parent,
+      ]);
+      if (open.rowCount === 0)
+        await tx.query('UPDATE workflows SET done = true WHERE id = $1', [parent]);
     });
     return true;
   });

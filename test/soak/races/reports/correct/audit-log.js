@@ -17,7 +17,9 @@ function audit(db, id, action, before = null, after = null) {
 function app({ http, db }) {
   http.post('/customers', async ({ body }, res) => {
     const customer = await transaction(db, async (tx) => {
-      const created = one(await tx.query('INSERT INTO customers (profile) VALUES ($1) RETURNING *', [body]));
+      const created = one(
+        await tx.query('INSERT INTO customers (profile) VALUES ($1) RETURNING *', [body]),
+      );
       await audit(tx, created.id, 'create', null, body);
       return created;
     });
@@ -25,9 +27,14 @@ function app({ http, db }) {
   });
   http.patch('/customers/:id', async ({ params: { id }, body }, res) => {
     await transaction(db, async (tx) => {
-      const { profile } = one(await tx.query('SELECT profile FROM customers WHERE id = $1 FOR UPDATE', [id]));
+      const { profile } = one(
+        await tx.query('SELECT profile FROM customers WHERE id = $1 FOR UPDATE', [id]),
+      );
       const changed = { ...profile, ...body };
-      await tx.query('UPDATE customers SET profile = $2, version = version + 1 WHERE id = $1', [id, changed]);
+      await tx.query('UPDATE customers SET profile = $2, version = version + 1 WHERE id = $1', [
+        id,
+        changed,
+      ]);
       await audit(tx, id, 'update', profile, changed);
     });
     res.end();

@@ -8,7 +8,9 @@ export const schema = `
 
 function app({ http, db }) {
   http.post('/jobs', async ({ body }, res) => {
-    res.status(202).json(one(await db.query('INSERT INTO jobs (payload) VALUES ($1) RETURNING id', [body])));
+    res
+      .status(202)
+      .json(one(await db.query('INSERT INTO jobs (payload) VALUES ($1) RETURNING id', [body])));
   });
   http.get('/jobs/:id', async ({ params: { id } }, res) => {
     res.json(one(await db.query('SELECT state, result FROM jobs WHERE id = $1', [id])));

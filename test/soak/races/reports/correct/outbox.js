@@ -15,7 +15,9 @@ function app({ http, db }) {
       return order;
     });
   http.post('/orders', async ({ body: { customer } }, res) => {
-    res.status(201).json(await change('INSERT INTO orders (customer) VALUES ($1) RETURNING *', [customer]));
+    res
+      .status(201)
+      .json(await change('INSERT INTO orders (customer) VALUES ($1) RETURNING *', [customer]));
   });
   http.post('/orders/:id/confirm', async ({ params: { id } }, res) => {
     const confirm = `UPDATE orders SET state = 'confirmed', version = version + 1
@@ -25,13 +27,19 @@ function app({ http, db }) {
 }
 
 function relay({ db }) {
-  const batch = 'SELECT * FROM outbox WHERE sent_at IS NULL ORDER BY id LIMIT 20 FOR UPDATE SKIP LOCKED';
+  const batch =
+    'SELECT * FROM outbox WHERE sent_at IS NULL ORDER BY id LIMIT 20 FOR UPDATE SKIP LOCKED';
   void loop(() =>
     transaction(db, async (tx) => {
       const { rows } = await tx.query(batch);
       if (rows.length === 0) return false;
-      await call('POST http://warehouse/events', rows.map(({ payload }) => payload));
-      await tx.query('UPDATE outbox SET sent_at = now() WHERE id = ANY($1)', [rows.map(({ id }) => id)]);
+      await call(
+        'POST http://warehouse/events',
+        rows.map(({ payload }) => payload),
+      );
+      await tx.query('UPDATE outbox SET sent_at = now() WHERE id = ANY($1)', [
+        rows.map(({ id }) => id),
+      ]);
       return true;
     }),
   );
@@ -45,7 +53,9 @@ function warehouse({ http, db }) {
     res.end();
   });
   http.get('/shipments/:id', async ({ params: { id } }, res) => {
-    res.json((await db.query('SELECT state FROM shipments WHERE order_id = $1', [id])).rows[0] ?? {});
+    res.json(
+      (await db.query('SELECT state FROM shipments WHERE order_id = $1', [id])).rows[0] ?? {},
+    );
   });
 }
 
@@ -55,5 +65,9 @@ export default flow(async ({ me, step, until }) => {
   const order = await step('order', 'POST /orders', { customer: me });
   if (!order) return;
   await step('confirm', `POST /orders/${order.id}/confirm`);
-  await until('track', `GET http://warehouse/shipments/${order.id}`, ({ state }) => state === 'confirmed');
+  await until(
+    'track',
+    `GET http://warehouse/shipments/${order.id}`,
+    ({ state }) => state === 'confirmed',
+  );
 });

@@ -15,7 +15,10 @@ async function app({ http, db, cache }) {
       res.set('RateLimit-Remaining', String((await limiter.consume(name)).remainingPoints));
     } catch (refusal) {
       if (refusal instanceof Error) throw refusal;
-      return res.status(429).set('Retry-After', String(Math.ceil(refusal.msBeforeNext / 1000))).end();
+      return res
+        .status(429)
+        .set('Retry-After', String(Math.ceil(refusal.msBeforeNext / 1000)))
+        .end();
     }
     next();
   });

@@ -25,12 +25,15 @@ function app({ http, db }) {
     const entry = await serializable(db, async (tx) => {
       const { balance } = one(await tx.query(BALANCE, [name]));
       if (balance + cents < 0) refuse(422, 'not enough money');
-      const insert = 'INSERT INTO ledger (wallet, cents, balance_after) VALUES ($1, $2, $3) RETURNING *';
+      const insert =
+        'INSERT INTO ledger (wallet, cents, balance_after) VALUES ($1, $2, $3) RETURNING *';
       return one(await tx.query(insert, [name, cents, balance + cents]));
     });
     res.status(201).json(entry);
   });
-  http.get('/wallets/:name', async ({ params: { name } }, res) => res.json(one(await db.query(BALANCE, [name]))));
+  http.get('/wallets/:name', async ({ params: { name } }, res) =>
+    res.json(one(await db.query(BALANCE, [name]))),
+  );
 }
 
 export const hosts = { app };

@@ -10,5 +10,7 @@ const db = new pg.Pool({ host: 'db', user: 'postgres' }).on('error', console.err
 const cache = new Redis({ host: 'cache', lazyConnect: true });
 
 await hosts[ROLE]({ http, db, cache, fixed: FIXED === '1' });
-http.use((error, _req, res, _next) => res.status(error.status ?? 500).json({ error: error.message }));
+http.use((error, _req, res, _next) =>
+  res.status(error.status ?? 500).json({ error: error.message }),
+);
 http.listen(80);
