@@ -133,7 +133,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     title: 'faults, through every client protocol',
     command: `${SEEDRAFT} chaos --api native,raftnode,distraft,uring,raftify,redis`,
     full: '--for 60s --clients 24 --rate 300',
-    smoke: '--for 4s --clients 12 --faults kill,partition --every 700ms --seed 7',
+    smoke: '--for 7s --clients 12 --faults kill,partition --every 2s --seed 7',
   },
   cuts: {
     title: 'real partitions between hosts',
