@@ -303,7 +303,7 @@ test('a result that meets a unique index is noted, since its effect never ends',
   const machine = jobs([1, 2], { input, run });
   expect(simulate({ machine }, { ...SHORTER, liveness: false }, 1).warnings).toEqual([
     expect.stringMatching(
-      /^the command done fails with DUPLICATE_KEY .* the effect job runs again/,
+      /^the command done fails with DUPLICATE_KEY .* the effect job is retried/,
     ),
   ]);
 });
