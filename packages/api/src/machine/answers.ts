@@ -22,7 +22,7 @@ const REFUSAL_STATUSES: Readonly<Record<string, number>> = {
 };
 
 /** Without tables, these codes are the user's. */
-const TABLE_STATUSES: ReadonlyMap<string, number> = new Map([
+export const TABLE_STATUSES: ReadonlyMap<string, number> = new Map([
   ['UNKNOWN_OPERATION', 404],
   ['KEY_REUSED', 422],
   ['LIMIT_EXCEEDED', 422],
@@ -69,7 +69,7 @@ export const resultBody = (result: unknown): object =>
 /** Throws what is no error of the request. */
 export function describeError(
   thrown: unknown,
-  hasTables: boolean,
+  statuses: ReadonlyMap<string, number>,
 ): { status: number; body: object } {
   if (thrown instanceof Failure) return errorWith(thrown.status, thrown.code, thrown.message);
   if (thrown instanceof UnstorableError) return errorWith(400, 'INVALID_INPUT', thrown.message);
@@ -80,9 +80,8 @@ export function describeError(
   if (!(thrown instanceof RejectedError)) throw thrown;
 
   const { code, message, details } = thrown as RejectedError;
-  const status = hasTables ? TABLE_STATUSES.get(code) : undefined;
   return errorWith(
-    code === 'INVALID_INPUT' ? 400 : (status ?? 409),
+    code === 'INVALID_INPUT' ? 400 : (statuses.get(code) ?? 409),
     code,
     message,
     details,

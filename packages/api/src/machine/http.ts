@@ -9,14 +9,12 @@ import {
   type Caller,
   callOperation,
   DefinedMachine,
-  needsTables,
   type Request,
   TableMachine,
 } from '#machine';
 import { defaultGatewayLimits, type Gateway } from '../gateway.ts';
 import {
   type HttpAnswer,
-  type HttpContext,
   HttpDialect,
   type HttpRequest,
   type HttpService,
@@ -26,19 +24,14 @@ import {
 import type { Dialect } from '../listener.ts';
 import { mayDo, roleNeeded } from '../protocol.ts';
 import { type Handler, type Routes, router } from '../routes.ts';
-import { ask, describeError, error, Failure, refused, resultBody } from './answers.ts';
-import { errorStream, isFromEventSource, LiveStreams } from './live-streams.ts';
-import { openApiDocument } from './openapi-document.ts';
-import { assertOperation, hasPublicOperations, identifyRequester } from './permissions.ts';
-import { idempotencyKeyOf, inputOf, modeOf } from './requests.ts';
+import { ask, describeError, error, refused, resultBody } from './answers.ts';
+import { type Context, type HttpKind, replayedKind, tablesKind } from './kinds.ts';
+import { errorStream, isFromEventSource } from './live-streams.ts';
+import { assertOperation, identifyRequester } from './permissions.ts';
+import { inputOf, modeOf } from './requests.ts';
 
 const ROUTE_ERRORS = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
 const INDEX_HEADER = 'seedraft-index';
-
-interface Context extends HttpContext {
-  readonly gateway: Gateway;
-  warn(message: string): void;
-}
 
 /** Null for an operator's token, or none. */
 type MachineRoutes = Routes<Caller | null>;
@@ -48,39 +41,33 @@ export function machineHttp(machine: StateMachine, context: Context): Dialect {
 }
 
 export function machineService(machine: StateMachine, context: Context): HttpService {
-  const hasTables = machine instanceof TableMachine;
-  const streams = hasTables ? new LiveStreams(machine.spec, context.gateway, context.access) : null;
-  const isDefinition = hasTables || machine instanceof DefinedMachine;
+  const kind =
+    machine instanceof TableMachine ? tablesKind(machine, context) : replayedKind(context);
+  const isDefinition = machine instanceof TableMachine || machine instanceof DefinedMachine;
   const routes = isDefinition
-    ? definitionRoutes(machine, context, streams)
+    ? definitionRoutes(machine, context, kind)
     : classRoutes(context.gateway);
   const known = [...Object.keys(routes.write), ...Object.keys(routes.read)].join(', ');
   const route = router(routes, (status, message) =>
     error(status, ROUTE_ERRORS[status], status === 404 ? `${message} Use ${known}` : message),
   );
-  let warnsOfKeys = !hasTables;
 
   async function answer(
     request: HttpRequest,
     caller: Caller | Refusal | null,
   ): Promise<HttpAnswer> {
-    if (warnsOfKeys && request.headers['idempotency-key'] !== undefined) {
-      warnsOfKeys = false;
-      context.warn(
-        `A request has an Idempotency-Key, which is ignored: ${needsTables('idempotency keys')}.`,
-      );
-    }
+    kind.warnOfIgnoredKey?.(request);
     try {
       if (caller !== null && 'code' in caller) throw refused(caller.code, caller.reason);
       return await route(request, caller);
     } catch (thrown) {
-      const { status, body } = describeError(thrown, hasTables);
+      const { status, body } = describeError(thrown, kind.statuses);
       return status === 503 && isFromEventSource(request) ? errorStream(body) : json(status, body);
     }
   }
 
   async function identify(token: string): Promise<Identified> {
-    const caller = hasTables && machine.spec.caller ? await machine.callers.of(token) : null;
+    const caller = kind.findCaller ? await kind.findCaller(token) : null;
     // This port has nothing but the machine's operations.
     const access = caller === null || 'code' in caller ? 'none' : 'write';
     return { access, answer: (request) => answer(request, caller) };
@@ -90,27 +77,25 @@ export function machineService(machine: StateMachine, context: Context): HttpSer
     answer: (request) => answer(request, null),
     identify,
     // The routes let visitors call only the public operations.
-    visitors:
-      hasTables && hasPublicOperations(machine.spec)
-        ? { access: 'write', answer: (request) => answer(request, null) }
-        : undefined,
+    visitors: kind.admitsVisitors
+      ? { access: 'write', answer: (request) => answer(request, null) }
+      : undefined,
     error,
-    drainUpgraded: async () => streams?.endAll(),
+    drainUpgraded: async () => kind.streams.endAll(),
   };
 }
 
 function definitionRoutes(
   { spec, machineInfo }: DefinedMachine | TableMachine,
   { gateway, access }: Context,
-  streams: LiveStreams | null,
+  kind: HttpKind,
 ): MachineRoutes {
-  const hasTables = streams !== null;
   const call =
     (group: 'commands' | 'queries'): Handler<Caller | null> =>
     async ([name], caller, request) => {
       assertOperation(spec, group, name, identifyRequester(spec, caller, request));
       const [input, mode] = [inputOf(request), modeOf(request)];
-      const key = hasTables && group === 'commands' ? idempotencyKeyOf(request) : undefined;
+      const key = group === 'commands' ? kind.idempotencyKey(request) : undefined;
       let index: number | undefined;
       const send = async (plain: Request): Promise<unknown> => {
         const operation =
@@ -131,12 +116,12 @@ function definitionRoutes(
         return reply.value;
       };
 
-      const operation = { name, schema: hasTables ? null : spec[group].get(name)!.input };
+      const operation = { name, schema: kind.schemaToCheck(spec[group].get(name)!) };
       const { status, body } = await callOperation(operation, input, send, {
         timeout: defaultGatewayLimits.within,
       }).then(
         (result) => ({ status: 200, body: resultBody(result) }),
-        (thrown: unknown) => describeError(thrown, hasTables),
+        (thrown: unknown) => describeError(thrown, kind.statuses),
       );
       const headers = {
         [INDEX_HEADER]: String(index),
@@ -151,11 +136,8 @@ function definitionRoutes(
 
   const live =
     (one: boolean): Handler<Caller | null> =>
-    async ([name], caller, request) => {
-      if (streams === null)
-        throw new Failure(400, 'BAD_REQUEST', `The ${needsTables('live queries')}.`);
-      return streams.open(one ? name : null, caller, request);
-    };
+    async ([name], caller, request) =>
+      kind.streams.open(one ? name : null, caller, request);
 
   /** A description names every operation, so visitors need the role `read` to get it. */
   const describe =
@@ -173,9 +155,7 @@ function definitionRoutes(
       'GET /live/:name': live(true),
       'POST /live/:name': live(true),
       'POST /live': live(false),
-      'GET /openapi.json': describe(
-        () => (document ??= json(200, openApiDocument(spec, hasTables))),
-      ),
+      'GET /openapi.json': describe(() => (document ??= json(200, kind.openApi(spec)))),
       'GET /': describe(() => json(200, machineInfo)),
     },
     write: { 'POST /commands/:name': call('commands') },

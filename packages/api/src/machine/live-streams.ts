@@ -15,7 +15,14 @@ import {
 import type { Gateway } from '../gateway.ts';
 import type { HttpAnswer, HttpContext, HttpRequest } from '../http.ts';
 import { mayDo, roleNeeded } from '../protocol.ts';
-import { describeError, Failure, failureOf, refused, resultBody } from './answers.ts';
+import {
+  describeError,
+  Failure,
+  failureOf,
+  refused,
+  resultBody,
+  TABLE_STATUSES,
+} from './answers.ts';
 import { livePortOf } from './live-port.ts';
 import { assertOperation, identifyRequester } from './permissions.ts';
 import { inputFrom, jsonOf } from './requests.ts';
@@ -168,7 +175,7 @@ function listIn(request: HttpRequest): readonly Wanted[] {
   throw new Failure(
     400,
     'BAD_REQUEST',
-    'The body must list 1 to 100 queries: [{"name": "NAME", "input": ...}].',
+    `The body must list 1 to ${MAX_QUERIES} queries: [{"name": "NAME", "input": ...}].`,
   );
 }
 
@@ -304,7 +311,7 @@ class Stream {
       return;
     }
 
-    const { status, body } = describeError(event.error, true);
+    const { status, body } = describeError(event.error, TABLE_STATUSES);
     const json = JSON.stringify(body);
     // If a visitor may not start a query, only that query fails, and the public ones continue.
     const isOfStream = entry.query !== undefined && STREAM_STATUSES.includes(status);
@@ -321,7 +328,7 @@ class Stream {
       if (!response.writableNeedDrain) response.write(text);
       return;
     }
-    const { body } = describeError(refused('UNAUTHORIZED', roleNeeded('read')), true);
+    const { body } = describeError(refused('UNAUTHORIZED', roleNeeded('read')), TABLE_STATUSES);
     response.write(errorEvent(JSON.stringify(body)));
     this.end();
   }

@@ -1,0 +1,67 @@
+/** How the HTTP API differs between a definition with tables and a replayed machine. */
+import type { Refusal } from 'seedraft/replica';
+import { type Caller, needsTables, type Operation, type Spec, type TableMachine } from '#machine';
+import type { Gateway } from '../gateway.ts';
+import type { HttpContext, HttpRequest } from '../http.ts';
+import { Failure, TABLE_STATUSES } from './answers.ts';
+import { LiveStreams } from './live-streams.ts';
+import { openApiDocument } from './openapi-document.ts';
+import { hasPublicOperations } from './permissions.ts';
+import { idempotencyKeyOf } from './requests.ts';
+
+export interface Context extends HttpContext {
+  readonly gateway: Gateway;
+  warn(message: string): void;
+}
+
+export interface HttpKind {
+  /** The HTTP statuses of the rejection codes that seedraft reserves. */
+  readonly statuses: ReadonlyMap<string, number>;
+  readonly admitsVisitors: boolean;
+  /** Finds the caller that a token belongs to. It is null if the machine has no callers. */
+  readonly findCaller: ((token: string) => Promise<Caller | Refusal | null>) | null;
+  readonly streams: Pick<LiveStreams, 'open' | 'endAll'>;
+  /** Returns the schema to check before an input is sent, or null if the machine checks it. */
+  schemaToCheck(operation: Operation): Operation['input'] | null;
+  idempotencyKey(request: HttpRequest): string | undefined;
+  warnOfIgnoredKey?(request: HttpRequest): void;
+  openApi(spec: Spec): object;
+}
+
+export function tablesKind(machine: TableMachine, { gateway, access }: Context): HttpKind {
+  return {
+    statuses: TABLE_STATUSES,
+    admitsVisitors: hasPublicOperations(machine.spec),
+    findCaller: machine.spec.caller ? (token) => machine.callers.of(token) : null,
+    streams: new LiveStreams(machine.spec, gateway, access),
+    schemaToCheck: () => null,
+    idempotencyKey: idempotencyKeyOf,
+    openApi: (spec) => openApiDocument(spec, true),
+  };
+}
+
+/** This kind also serves classes. */
+export function replayedKind(context: Context): HttpKind {
+  let hasWarned = false;
+  return {
+    statuses: new Map(),
+    admitsVisitors: false,
+    findCaller: null,
+    streams: {
+      open() {
+        throw new Failure(400, 'BAD_REQUEST', `The ${needsTables('live queries')}.`);
+      },
+      endAll() {},
+    },
+    schemaToCheck: ({ input }) => input,
+    idempotencyKey: () => undefined,
+    warnOfIgnoredKey({ headers }) {
+      if (hasWarned || headers['idempotency-key'] === undefined) return;
+      hasWarned = true;
+      context.warn(
+        `A request has an Idempotency-Key, which is ignored: ${needsTables('idempotency keys')}.`,
+      );
+    },
+    openApi: (spec) => openApiDocument(spec, false),
+  };
+}
