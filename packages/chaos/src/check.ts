@@ -6,8 +6,8 @@
 import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from 'seedraft/check';
 import { EXIT } from '#support/exit-codes';
 import type { Convergence } from './converge.ts';
-import { checkMachineHistory, type MachineEvidence } from './machine-history.ts';
-import { checkTablesHistory } from './tables-history.ts';
+import type { MachineEvidence } from './machine-history.ts';
+import { machineKind } from './machine-kinds.ts';
 
 export interface Evidence {
   readonly events: readonly HistoryEvent[];
@@ -77,8 +77,10 @@ function checkOne<S>(events: readonly HistoryEvent[], model: Model<S>): HistoryV
 /** Reports the most serious problem: a wrong answer before a missing one. */
 export function checkRun(evidence: Evidence): CheckResult {
   const { events, machine } = evidence;
-  const check = machine?.system.hasTables ? checkTablesHistory : checkMachineHistory;
-  const history = machine === undefined ? checkHistories(events) : check(events, machine);
+  const history =
+    machine === undefined
+      ? checkHistories(events)
+      : machineKind(machine.system).checkHistory(events, machine);
   const lost = lostWrites(evidence);
   const shared = {
     linearizable: history.verdict === 'unknown' ? null : history.verdict === 'ok',

@@ -10,7 +10,7 @@ import {
   type UserOperation,
   type UserSystem,
 } from 'seedraft/sim';
-import { type Answer, decodeAnswer, type Rejection, type Spec } from '#machine';
+import type { Spec } from '#machine';
 import type { LoadedMachine } from '#server/load-machine';
 import { runUserCode, WorkloadDraw } from '#simulator';
 import { UsageError } from '#support/exit-codes';
@@ -23,8 +23,8 @@ import {
 import { tryConnect } from './clients/native.ts';
 import { identify } from './committed-log.ts';
 import type { Request } from './machine-history.ts';
+import { type MachineKind, machineKind } from './machine-kinds.ts';
 import type { HistoryRecorder } from './recorder.ts';
-import { hasNotRun } from './tables-history.ts';
 import type { Session } from './workload.ts';
 
 export interface ChaosMachine {
@@ -97,7 +97,7 @@ export class MachineClients {
   /** By the position of the invocation among the events. */
   readonly requests = new Map<number, Request>();
   readonly #recorder: HistoryRecorder;
-  readonly #hasTables: boolean;
+  readonly #kind: MachineKind;
   readonly #clients: readonly { readonly own: UserClient; readonly draw: WorkloadDraw }[];
   /** The distinct queries so far. Only the workload knows valid ones. */
   readonly #queries = new Map<string, UserOperation>();
@@ -105,7 +105,7 @@ export class MachineClients {
   constructor({ system }: ChaosMachine, plan: Plan, recorder: HistoryRecorder) {
     const randomness = new Randomness(plan.root);
     this.#recorder = recorder;
-    this.#hasTables = system.hasTables === true;
+    this.#kind = machineKind(system);
     this.#clients = Array.from({ length: plan.workload.clients }, (_, at) => ({
       own: runUserCode('the workload', () => system.workload(at)),
       draw: new WorkloadDraw(randomness.stream('client.own', at), at, plan.workload),
@@ -185,12 +185,12 @@ export class MachineClients {
       return error;
     }
 
-    if (this.#hasTables && hasNotRun(answer)) {
+    if (this.#kind.hasNotRun(answer)) {
       recorder?.failed(process, f);
       return null;
     }
-    if (this.#hasTables && (answer as Answer)[1] === 'MACHINE_ERROR')
-      this.#recorder.unexpected.push(`${f} threw ${(decodeAnswer(answer) as Rejection).details}`);
+    const exception = this.#kind.exceptionIn(answer);
+    if (exception !== null) this.#recorder.unexpected.push(`${f} threw ${exception}`);
     Object.assign(request, { index, answer });
 
     const output = runUserCode(`output of ${f}`, () =>

@@ -15,17 +15,47 @@ import type { Draw } from '../time/random.ts';
 import { msg } from '../violations/text.ts';
 import type { SimMember } from './member.ts';
 
+/** How a rollout differs between a definition with tables and a replayed one. */
+interface RolloutKind {
+  /** The run's duration is divided into this many phases. A change of version takes one. */
+  readonly phases: number;
+  readonly rollsBack: boolean;
+  /** Whether the earlier version may stop at a snapshot of the current one. */
+  readonly stopsAtNewerSnapshot: boolean;
+  /** Whether the other members notice a restart without waiting for a timeout. */
+  readonly announcesRestarts: boolean;
+  /** The longest downtime, as a share of the interval between two restarts. */
+  readonly downtimeShare: number;
+}
+
+/** The rollback triples the number of restarts, so each must cost the cluster less time. */
+export const TABLES_ROLLOUT: RolloutKind = {
+  phases: 7,
+  rollsBack: true,
+  stopsAtNewerSnapshot: false,
+  announcesRestarts: true,
+  downtimeShare: 0.5,
+};
+
+export const REPLAYED_ROLLOUT: RolloutKind = {
+  phases: 3,
+  rollsBack: false,
+  stopsAtNewerSnapshot: true,
+  announcesRestarts: false,
+  downtimeShare: 1,
+};
+
 export class Rollout {
   readonly #before: () => StateMachine;
   /** The members on which the earlier version is installed. */
   readonly #earlier = new Map<MemberId, SimMember>();
   readonly #members: SimMember[] = [];
-  readonly #hasTables: boolean;
+  readonly #kind: RolloutKind;
   #hasBegun = false;
 
-  constructor(before: () => StateMachine, hasTables: boolean) {
+  constructor(before: () => StateMachine, kind: RolloutKind) {
     this.#before = before;
-    this.#hasTables = hasTables;
+    this.#kind = kind;
   }
 
   /** Whether no member has the earlier version. Only with tables can that change again. */
@@ -47,7 +77,7 @@ export class Rollout {
 
   /** A member that stops at a snapshot of the current version is upgraded out of turn. */
   excuses(member: SimMember, { code }: MemberStopped): boolean {
-    return code === NEWER_MACHINE && !this.#hasTables && this.install(member);
+    return code === NEWER_MACHINE && this.#kind.stopsAtNewerSnapshot && this.install(member);
   }
 
   /** The earlier version, each change of version and the current one get about equal times. */
@@ -57,12 +87,12 @@ export class Rollout {
       this.#scheduleAtOnce(world);
       return;
     }
-    const phase = Math.ceil(duration / (this.#hasTables ? 7 : 3));
+    const phase = Math.ceil(duration / this.#kind.phases);
     const interval = Math.ceil(phase / members.length);
     world.after(draw.between('begin', Math.ceil(phase / 3), phase), () => {
       this.#hasBegun = true;
       this.#upgradeNext(world, draw, interval);
-      if (!this.#hasTables) return;
+      if (!this.#kind.rollsBack) return;
       const count = Math.min(members.length, draw.between('rolled back', 1, 2 * members.length));
       for (let n = 0; n < count; n += 1) {
         world.after(Math.ceil(2.5 * phase) + n * interval, () =>
@@ -119,10 +149,9 @@ export class Rollout {
   #restart(world: RaftFaultWorld, member: SimMember, draw: Draw, interval: Micros): void {
     if (!isRunning(member)) return;
     world.crash(member.id, 'kept');
-    // There are three times as many restarts, so the others must not wait for a timeout after each.
-    if (this.#hasTables)
+    if (this.#kind.announcesRestarts)
       for (const { id } of world.current.filter(isRunning)) world.hears(id, member.id);
-    const longest = Math.min(this.#hasTables ? Math.ceil(interval / 2) : interval, 500_000);
+    const longest = Math.min(Math.ceil(interval * this.#kind.downtimeShare), 500_000);
     world.after(draw.between('downtime', 1, longest), () => restartIfDown(world, member));
   }
 }

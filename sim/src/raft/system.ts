@@ -23,7 +23,7 @@ import { Drill } from './drill/drill.ts';
 import { WorkBounds } from './drill/work.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
-import { Rollout } from './rollout.ts';
+import { REPLAYED_ROLLOUT, Rollout, TABLES_ROLLOUT } from './rollout.ts';
 import { Trace } from './trace.ts';
 import { World } from './world.ts';
 
@@ -67,7 +67,8 @@ export class RaftSystem implements System {
       digests: record?.digests,
     });
     if (checked?.before !== undefined) {
-      this.world.roster.rollout = new Rollout(checked.before, own!.hasTables === true);
+      const kind = own!.hasTables ? TABLES_ROLLOUT : REPLAYED_ROLLOUT;
+      this.world.roster.rollout = new Rollout(checked.before, kind);
     }
     if (isSampled) this.#states = new SampledStates(this.world, checked!.replay!);
     this.clients = new Clients(this.world, this.#subject);

@@ -93,13 +93,7 @@ export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOp
     const { calls, ...rest } = scenario;
     return { ...scenarioToPlan(rest, seed, options), calls };
   }
-  if (options.hasTables && isSearchSeed(seed)) {
-    const ofCluster = scenarioToPlan(scenario, seed.slice(0, -SEARCH_SUFFIX.length), options);
-    return scenarioToPlan(forSearch(scenario, ofCluster), seed, { own: true });
-  }
-  if (options.hasTables) {
-    return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);
-  }
+  if (options.hasTables) return planTables(scenario, seed, isSettling);
   if (scenario.swarm.includes('machine')) {
     const drawn =
       (protocol ?? programs) === undefined
@@ -112,6 +106,14 @@ export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOp
   return protocol === undefined
     ? planCluster(scenario, seed, options.own ?? false)
     : planProtocol(scenario, seed, protocol);
+}
+
+/** A plan for tables adapts that of a replayed machine. A search adapts that of its cluster. */
+function planTables(scenario: Scenario, seed: string, isSettling: boolean): Plan {
+  if (!isSearchSeed(seed))
+    return forTables(scenarioToPlan(scenario, seed, { own: true, isSettling }), scenario);
+  const ofCluster = planTables(scenario, seed.slice(0, -SEARCH_SUFFIX.length), isSettling);
+  return scenarioToPlan(forSearch(scenario, ofCluster), seed, { own: true });
 }
 
 /**
