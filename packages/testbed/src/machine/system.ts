@@ -4,7 +4,7 @@ import { isMachineDefinition, type Spec } from '#machine';
 import { UsageError } from '#support/exit-codes';
 import { commandLine } from '#support/shell';
 import { Checker } from './checks/checker.ts';
-import { MACHINE_CHECKS } from './checks/checks.ts';
+import { REPLAYED } from './checks/kinds.ts';
 import { Watch } from './checks/watch.ts';
 import type { AnyClient, AnySpecification, DefinitionConfig } from './config.ts';
 import {
@@ -26,7 +26,10 @@ import type { TableMember } from './tables/member.ts';
 import { tableRuns } from './tables/run.ts';
 import { viewOf } from './view.ts';
 import { RunsWithoutCluster } from './without-cluster.ts';
-import { drawnWorkload, userWorkload } from './workload.ts';
+import { drawnWorkload, userWorkload, type Workload } from './workload.ts';
+
+/** The parts of a system that are the same for both kinds of definition. */
+type Common = Omit<UserSystem, 'model'> & Required<Pick<UserSystem, 'view'>>;
 
 /** Systems are cached, since preparing the schemas takes longer than a short run. */
 const systems = new WeakMap<object, UserSystem>();
@@ -38,7 +41,7 @@ export function definedSystem(config: DefinitionConfig): UserSystem {
 }
 
 function complete(config: DefinitionConfig): UserSystem {
-  const { machine, before, workload: create, settles, settled } = config;
+  const { machine, before, workload: create, settles } = config;
   if (before !== undefined && !isMachineDefinition(before)) {
     throw new UsageError(
       "before must be the earlier definition itself: import before from './machine.v1.ts'",
@@ -58,7 +61,7 @@ function complete(config: DefinitionConfig): UserSystem {
       ? drawnWorkload(spec, earlier, kinds.has(true))
       : userWorkload(spec, earlier, create as (client: number) => AnyClient);
 
-  const common = {
+  const common: Common = {
     machine,
     workload: (client: number) => workload(() => true)(client),
     timed: true,
@@ -70,33 +73,42 @@ function complete(config: DefinitionConfig): UserSystem {
       `before and machine must both have tables, or both have none: data gets from one kind to the other by \`${commandLine('migrate')}\`, not by a rolling upgrade. Remove before`,
     );
   }
-  if (kinds.has(true)) {
-    const application = new TableApplication(config);
-    application.assertDrawable();
-    return {
-      ...common,
-      hasTables: true,
-      view: { ...common.view, entry: (one, index) => (one as TableMember).ranAt(index) },
-      model: application.model,
-      ...(settled !== undefined && {
-        settled: (one) => (one as TableMember).inspect((state) => settled({ state })),
-      }),
-      forRun: tableRuns(application, workload),
-      withoutCluster: new RunsWithoutCluster(application, workload),
-    };
-  }
+  if (kinds.has(true)) return tablesSystem(config, common, workload);
+
   const misplaced = (['rules', 'callers'] as const).find((key) => config[key] !== undefined);
   if (misplaced !== undefined && kinds.has(false))
     throw new UsageError(
       `${misplaced} needs a definition with tables: add a table() to its state, or remove ${misplaced}`,
     );
+  return replayedSystem(config, common, workload);
+}
 
+function tablesSystem(config: DefinitionConfig, common: Common, workload: Workload): UserSystem {
+  const { settled } = config;
+  const application = new TableApplication(config);
+  application.assertDrawable();
+  return {
+    ...common,
+    hasTables: true,
+    view: { ...common.view, entry: (one, index) => (one as TableMember).ranAt(index) },
+    model: application.model,
+    ...(settled !== undefined && {
+      settled: (one) => (one as TableMember).inspect((state) => settled({ state })),
+    }),
+    forRun: tableRuns(application, workload),
+    withoutCluster: new RunsWithoutCluster(application, workload),
+  };
+}
+
+function replayedSystem(config: DefinitionConfig, common: Common, workload: Workload): UserSystem {
+  const { settled } = config;
+  const [spec, earlier] = [config.machine.spec, config.before?.spec];
   return {
     ...common,
     ...modelsOf(spec, config),
     ...(settled !== undefined && { settled: (one) => settled(one as MemberMachine) }),
     forRun({ isUpgraded, sampling }) {
-      const checker = new Checker(MACHINE_CHECKS);
+      const checker = new Checker(REPLAYED);
       const { watch } = checker;
       const before = earlier && watch.of(earlier);
       const outcomes = new Outcomes(earlier !== undefined);

@@ -12,6 +12,7 @@ import { Overlay } from '../rows/overlay.ts';
 import { recordOf } from '../transactions/catalog.ts';
 import { isPostponed } from './answers.ts';
 import { Draft, type DraftContext, type Step } from './draft.ts';
+import { DueTimers } from './due-timers.ts';
 import { failed, type Task } from './executor.ts';
 import { Quota } from './quota.ts';
 import type { Supervised } from './supervised.ts';
@@ -48,8 +49,7 @@ export class Leader {
   /** The date at which the oldest idempotency key expires, or null if it has not been read yet. */
   #keysAt: number | null = null;
   readonly #retries = new Map<string, Retry>();
-  /** For each due timer: its latest deadline, and how often it has run with that deadline. */
-  readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
+  readonly #dueTimers = new DueTimers();
   readonly #share = new FairShare();
   /** How many jobs have run out of time in a timer since the timers last caught up. */
   #lateJobs = 0;
@@ -175,18 +175,10 @@ export class Leader {
     this.#retries.set(key, { task, at: this.#time + delay, delay });
   }
 
-  #staysDue({ task: { kind, name }, outcome }: Step): boolean {
-    const overdue = this.#overdue.get(name);
-    if (kind === 'timer' && overdue !== undefined) overdue.runs += 1;
-    if (kind !== 'deadline' || outcome!.failure !== null) return false;
-    const at = outcome!.returned as number;
-    if (at > this.#time) this.#overdue.delete(name);
-    else if (overdue === undefined || at > overdue.at) this.#overdue.set(name, { at, runs: 0 });
-    else if (overdue.runs >= MAX_RUNS_AT_ONE_TIME) {
-      overdue.runs = 0;
-      return true;
-    }
-    return false;
+  #staysDue({ task, outcome }: Step): boolean {
+    if (this.#dueTimers.note(task, outcome!, this.#time) < MAX_RUNS_AT_ONE_TIME) return false;
+    this.#dueTimers.resetCount(task.name);
+    return true;
   }
 
   #schedule(drafts: readonly Draft[]): void {

@@ -2,7 +2,9 @@
 import { type Operation, Rejection, SnapshotError, type Spec, UnstorableError } from '#machine';
 import { locationOf, MachineFailure } from '#simulator';
 import { restored, type Step, stepText } from '../step.ts';
-import type { HookArguments, Hooks, MachineCheck, Thrown } from './hooks.ts';
+import { MACHINE_CHECKS } from './checks.ts';
+import type { HookArguments, Hooks, Thrown } from './hooks.ts';
+import type { CheckedKind } from './kinds.ts';
 import { Watch } from './watch.ts';
 
 /** At most this many timer runs per step are checked, since a stuck timer runs far more often. */
@@ -11,7 +13,6 @@ const CHECKED_TIMER_RUNS = 1_000;
 const NO_SOURCE = {
   deadlineOf: null,
   canReject: false,
-  hasTables: false,
   limit: null,
   isMigration: false,
   isRollback: false,
@@ -24,18 +25,18 @@ export class Checker {
   index = 0;
   /** The timer that ran last in the current step, if any. */
   timer: string | null = null;
-  readonly #checks: readonly MachineCheck[];
+  readonly #kind: CheckedKind;
   /** The current step, or null while a machine is being created. */
   #step: Step | null = null;
   #timerRuns = 0;
 
-  constructor(checks: readonly MachineCheck[]) {
-    this.#checks = checks;
+  constructor(kind: CheckedKind) {
+    this.#kind = kind;
   }
 
   call<Hook extends keyof HookArguments>(hook: Hook, given: HookArguments[Hook]): void {
-    for (const check of this.#checks) {
-      const finding = (check as Hooks)[hook]?.(given);
+    for (const check of MACHINE_CHECKS) {
+      const finding = (check as Hooks)[hook]?.(given, this.#kind);
       if (finding) throw new MachineFailure(this.index, check.id, finding);
     }
   }

@@ -127,16 +127,10 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.ambient',
-    onThrow(given) {
+    onThrow(given, { ambient }) {
       if (!(given.thrown instanceof AmbientAccess)) return null;
-      const called = `called ${given.thrown.called}()${placeText(given)}, so members would differ`;
-      if (given.hasTables) {
-        const did = `called ${given.thrown.called}()${placeText(given)}`;
-        return { ...blamed(given, did), advice: PURE };
-      }
-      const advice =
-        'Use the cluster time, run: (state, input, { time }), or a timer; let the caller send random values in the input.';
-      return { ...blamed(given, called), advice };
+      const called = `called ${given.thrown.called}()${placeText(given)}${ambient.consequence}`;
+      return { ...blamed(given, called), advice: ambient.advice };
     },
   },
   {
@@ -236,8 +230,8 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   },
   {
     id: 'MACHINE.transaction',
-    onMismatch({ trial, difference, hasTables }) {
-      if (!hasTables) return null;
+    onMismatch({ trial, difference }, kind) {
+      if (kind.referenceRunsOn !== 'committed rows') return null;
       return differs(trial.operation(), difference, {
         sides: ['on the committed rows', 'on the member that ran it'],
         advice:
@@ -259,26 +253,18 @@ export const MACHINE_CHECKS: readonly MachineCheck[] = [
   {
     // This is the fallback for exceptions.
     id: 'MACHINE.exception',
-    onThrow(given) {
-      const { operation, deadlineOf, canReject, hasTables } = given;
+    onThrow(given, kind) {
+      const { operation, deadlineOf, canReject } = given;
       const finding = blamed(given, threwText(given));
       if (deadlineOf !== null) return { ...finding, advice: RETURN_A_TIME };
       return canReject
-        ? {
-            ...finding,
-            advice: inheritedKeyAdvice(operation) ?? (hasTables ? REJECT_TRANSACTION : REJECT),
-          }
+        ? { ...finding, advice: inheritedKeyAdvice(operation) ?? kind.howToReject }
         : finding;
     },
   },
 ];
 
 const USE_A_MAP = 'Use a Map instead of an object when the keys come from an input.';
-const REJECT = "To refuse an operation, return reject('CODE') before changing the state.";
-const REJECT_TRANSACTION =
-  "A member would answer MACHINE_ERROR and keep running. To refuse an operation, return reject('CODE').";
-const PURE =
-  'Commands, queries and the run of a timer may use the clock and randomness, but no timers or I/O. migrate, at and the functions of indexes must depend on their arguments alone.';
 const MIGRATE =
   'A cluster could not migrate to the new version. migrate and the index functions must accept every row that the earlier version can write.';
 const ROLL_BACK =

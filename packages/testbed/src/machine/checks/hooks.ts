@@ -3,6 +3,7 @@
  * so that a check which finds nothing costs almost nothing.
  */
 import type { Difference, Host, MachineCheckId, MachineFinding, Path } from '#simulator';
+import type { CheckedKind } from './kinds.ts';
 
 /** The argument of each hook, in the order in which the hooks are called during a step. */
 export interface HookArguments {
@@ -27,7 +28,10 @@ export interface HookArguments {
 }
 
 export type Hooks = {
-  readonly [Hook in keyof HookArguments]?: (given: HookArguments[Hook]) => MachineFinding | null;
+  readonly [Hook in keyof HookArguments]?: (
+    given: HookArguments[Hook],
+    kind: CheckedKind,
+  ) => MachineFinding | null;
 };
 
 export interface MachineCheck extends Hooks {
@@ -116,8 +120,6 @@ export interface Mismatch {
   readonly isEarlier: boolean;
   /** The reference's state had the same entries as the member's, but in a different order. */
   readonly isReordered: boolean;
-  /** With tables, the member runs a step first, and the reference repeats it on committed rows. */
-  readonly hasTables: boolean;
 }
 
 export interface Rows {
@@ -162,7 +164,6 @@ export interface Thrown {
   readonly unstorable: string | null;
   /** Whether a SnapshotError was thrown, which means that a snapshot cannot be opened. */
   readonly isUnreadable: boolean;
-  readonly hasTables: boolean;
   /** With tables: the message of the exceeded limit, if that is what was thrown. */
   readonly limit: string | null;
   /** With tables: whether the dry run or the migration of a row threw. */

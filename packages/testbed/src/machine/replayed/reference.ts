@@ -111,7 +111,7 @@ export class Reference {
     const difference = this.#outcomes.difference(trial.outcome, outcome);
     if (difference !== null) {
       const isReordered = !isSameDigest(from, trial.from);
-      checker.call('onMismatch', { trial, difference, isEarlier, isReordered, hasTables: false });
+      checker.call('onMismatch', { trial, difference, isEarlier, isReordered });
     }
     return outcome;
   }

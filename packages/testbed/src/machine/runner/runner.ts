@@ -244,7 +244,7 @@ export class Runner {
       const outcome = this.#judge.guarded(task, () =>
         current.around(task, NO_CONDITIONS.seed, run),
       );
-      if (outcome.failure !== null) this.#judge.checkFailure(current, task, outcome.failure.thrown);
+      if (outcome.failure !== null) this.#judge.checkFailure(current, task, outcome.failure);
       return outcome;
     };
     if (isSwitch) this.#changedIndexes = leader.dryRun(rows, this.time);
@@ -291,7 +291,7 @@ export class Runner {
     if (isCall) last.answer = answerOf(outcome);
 
     if (outcome.failure !== null)
-      judge.checkFailure(version, task, outcome.failure.thrown, this.#operation);
+      judge.checkFailure(version, task, outcome.failure, this.#operation);
     else if (isOwn && this.#checks.repeats)
       judge.repeat(version, { task, outcome, ...this.#conditions(seed) }, rows);
     judge.checkTimer(version, task, outcome);

@@ -5,7 +5,7 @@ import { isRecord } from '#simulator';
 import { UsageError } from '#support/exit-codes';
 import { candidatesOf, type SimulatedCaller } from '../callers.ts';
 import { Checker } from '../checks/checker.ts';
-import { MACHINE_CHECKS } from '../checks/checks.ts';
+import { TABLES } from '../checks/kinds.ts';
 import type { AnyClient, DefinitionConfig } from '../config.ts';
 import { Progress } from '../progress.ts';
 import { DrawnEffects } from './endings.ts';
@@ -57,7 +57,7 @@ export class TableApplication {
 
   forRun(): RunParts {
     const { spec, earlier } = this;
-    const checker = new Checker(MACHINE_CHECKS);
+    const checker = new Checker(TABLES);
     const isSwitch = earlier !== undefined && earlier.version < spec.version;
     return {
       checker,

@@ -4,12 +4,12 @@
  */
 import {
   answerOf,
+  DueTimers,
   decodeAnswer,
+  type Failure,
   FIELDS,
-  IndexNotBuilt,
   layoutOf,
   type Outcome,
-  Postponed,
   Rejection,
   type RowView,
   STAYS_DUE,
@@ -50,8 +50,7 @@ export class Judge {
   readonly #parts: RunParts;
   readonly #checker: Checker;
   readonly #tables: Set<string>;
-  /** For each due timer: its latest deadline, and how often it has run with that deadline. */
-  readonly #overdue = new Map<string, { readonly at: number; runs: number }>();
+  readonly #dueTimers = new DueTimers();
   /** The versions that have written rows. */
   readonly #writers: Set<Version>;
   /** The invariants and handlers that already fail in the earlier version, without any upgrade. */
@@ -72,7 +71,7 @@ export class Judge {
       for (const { name } of version.executor.declarations.tables) this.#tables.add(name);
       return create();
     } catch (thrown) {
-      return this.#checker.blame(named('state()', version), thrown, { hasTables: true });
+      return this.#checker.blame(named('state()', version), thrown);
     }
   }
 
@@ -81,7 +80,7 @@ export class Judge {
       return run();
     } catch (thrown) {
       if (!(thrown instanceof BuiltInChanged)) throw thrown;
-      return this.#checker.blame(taskText(task), thrown, { hasTables: true });
+      return this.#checker.blame(taskText(task), thrown);
     }
   }
 
@@ -109,18 +108,18 @@ export class Judge {
   checkFailure(
     version: Version,
     task: Task,
-    thrown: unknown,
+    failure: Failure,
     previous = (): string => 'state()',
   ): void {
     const { kind, name } = task;
+    const { thrown } = failure;
     const isCall = kind === 'command' || kind === 'query';
     const limit =
       thrown instanceof Rejection && thrown.code === 'LIMIT_EXCEEDED'
         ? String(thrown.details)
         : null;
     const isOrdinary =
-      thrown instanceof IndexNotBuilt ||
-      thrown instanceof Postponed ||
+      failure.kind !== 'error' ||
       hadNoTime(thrown) ||
       isStateLimit(thrown) ||
       isOfOtherVersion(version, task) ||
@@ -142,7 +141,6 @@ export class Judge {
         ? Object.assign(new Error(String(thrown.details)), { name: thrown.code, stack: '' })
         : thrown;
     this.#checker.blame(kind === 'deadline' ? previous() : named(taskText(task), version), error, {
-      hasTables: true,
       deadlineOf: kind === 'deadline' ? name : null,
       canReject: isCall,
       limit,
@@ -182,13 +180,7 @@ export class Judge {
 
     const difference = this.#difference(view, outcome, ran.outcome);
     if (difference === null) return trial;
-    this.#checker.call('onMismatch', {
-      trial,
-      difference,
-      isEarlier: false,
-      isReordered: false,
-      hasTables: true,
-    });
+    this.#checker.call('onMismatch', { trial, difference, isEarlier: false, isReordered: false });
     return trial;
   }
 
@@ -217,23 +209,17 @@ export class Judge {
   /**
    * Detects a timer that stays due. The leader's own limit is too high for a simulation to reach.
    */
-  checkTimer(version: Version, task: Task, { returned, failure }: Outcome): void {
-    const { kind, name } = task;
-    const overdue = this.#overdue.get(name);
-    if (kind === 'timer' && overdue !== undefined) overdue.runs += 1;
-    if (kind !== 'deadline' || failure !== null) return;
-    const at = returned as number;
-    if (at > task.time) this.#overdue.delete(name);
-    else if (overdue === undefined || at > overdue.at) this.#overdue.set(name, { at, runs: 0 });
-    else if (overdue.runs > MAX_RUNS_AT_ONE_TIME)
-      this.checkFailure(version, { ...task, kind: 'timer' }, new Error(STAYS_DUE));
+  checkTimer(version: Version, task: Task, outcome: Outcome): void {
+    if (this.#dueTimers.note(task, outcome, task.time) <= MAX_RUNS_AT_ONE_TIME) return;
+    const thrown = new Error(STAYS_DUE);
+    this.checkFailure(version, { ...task, kind: 'timer' }, { kind: 'error', thrown });
   }
 
   /** Whether a timer has run so often for one deadline that it may stay due forever. */
   get hasStuckTimer(): boolean {
-    return [...this.#overdue.values()].some(
-      ({ runs }) => runs > MAX_RUNS_AT_ONE_TIME / 10 && runs <= MAX_RUNS_AT_ONE_TIME,
-    );
+    return this.#dueTimers
+      .counts()
+      .some((runs) => runs > MAX_RUNS_AT_ONE_TIME / 10 && runs <= MAX_RUNS_AT_ONE_TIME);
   }
 
   /** `rowsFor` may return null for an invariant that need not run. */
@@ -295,7 +281,7 @@ export class Judge {
   #returnedBy({ failure, returned }: Outcome, subject: () => string): unknown {
     if (failure === null) return returned;
     if (failure.kind === 'index not built') return true;
-    return this.#checker.blame(subject(), failure.thrown, { hasTables: true });
+    return this.#checker.blame(subject(), failure.thrown);
   }
 
   /** Recomputes the index entries of the named rows, or of all rows if `names` is null. */

@@ -209,7 +209,7 @@ export class TableMember extends TableMachine implements DatedTimers, HostedMach
       const check = this.evaluation.indexes.check();
       if (check?.edited.size) reference.checkIndexes(this.#version, this.rows.head.index);
       if (check === null && outcome.failure !== null)
-        reference.judge.checkFailure(this.#version, task, outcome.failure.thrown);
+        reference.judge.checkFailure(this.#version, task, outcome.failure);
       return outcome;
     }
     if (task.kind === 'catalog' && task.name === '')

@@ -154,7 +154,7 @@ export class TableReference {
     for (const { ran, kept } of steps) {
       const { task } = ran;
       this.#repeat(version, ran, this.#rows.position);
-      if (kept.failure !== null) judge.checkFailure(version, task, kept.failure.thrown, operation);
+      if (kept.failure !== null) judge.checkFailure(version, task, kept.failure, operation);
       this.#note(ran, kept);
       const text = (): string => named(taskText(task), version);
       if (!isDeferred(kept)) {
@@ -203,7 +203,7 @@ export class TableReference {
     // The task is rebuilt with a fixed time, since the member may have applied more entries by now.
     const again = callTask(version.spec, 'query', task.call ?? task.subject, { time: date });
     this.#repeat(version, { ...ran, task: again }, position);
-    if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure.thrown);
+    if (outcome.failure !== null) this.judge.checkFailure(version, task, outcome.failure);
     this.judge.checkStep(version, {
       task: again,
       outcome,
