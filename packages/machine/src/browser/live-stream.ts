@@ -101,7 +101,7 @@ export class LiveStream {
     if (this.#followed.size >= MAX_QUERIES)
       throw new RequestError(
         'TOO_MANY_LIVE_QUERIES',
-        'a client has at most 100. End some',
+        `a client has at most ${MAX_QUERIES}. End some`,
         'not applied',
       );
     const json = input === undefined ? undefined : toJson(input);

@@ -82,7 +82,10 @@ export function encodeStateWithFormat(
 ): { bytes: Uint8Array; format: 1 | 2 } {
   const traits = assertStorable(state, 'state');
   if (traits.length >= MAX_STATE_LENGTH) {
-    throw new UnstorableError('state', 'it is larger than 2 GiB. Delete data');
+    throw new UnstorableError(
+      'state',
+      `it is larger than ${MAX_STATE_LENGTH / 2 ** 30} GiB. Delete data`,
+    );
   }
   return encodeChecked(state, traits, keepsOverlaps);
 }

@@ -37,7 +37,7 @@ import { BackupStream } from './backup-stream.ts';
 import type { ClientContext } from './clients.ts';
 import { WriteForwarding } from './write-forwarding.ts';
 
-const TOO_LARGE = 'its result is larger than the 16 MiB of a reply';
+const TOO_LARGE = `its result is larger than the ${MAX_PAYLOAD_BYTES / 2 ** 20} MiB of a reply`;
 
 /** Above the limit for the whole member, whose refusal is final, while clients retry this one. */
 const MAX_LIVE_QUERIES = 65_536;

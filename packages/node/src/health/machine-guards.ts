@@ -19,7 +19,7 @@ const CAUSES =
 
 export function describeLargeState({ machine }: NodeEnvironment): string | null {
   if (machine.definedMachine === undefined || machine.size!() <= LARGE_STATE_BYTES) return null;
-  return 'The state has more than 5 MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.';
+  return `The state has more than ${LARGE_STATE_BYTES / 2 ** 20} MiB. A definition pauses its member for each snapshot, backup and comparison, which can cost the leader. Delete data, raise --election-timeout, or write the machine as a class.`;
 }
 
 /** The problems of members whose state differs from this one's, by their id. */

@@ -77,7 +77,7 @@ async function answer(
   if (method !== 'POST' || !Object.hasOwn(routes, name))
     return failure(404, 'There is no such route.');
   if (!(Number(headers['content-length']) <= MAX_BODY_BYTES))
-    return failure(413, 'A request has at most 1 MiB.');
+    return failure(413, `A request has at most ${MAX_BODY_BYTES / 2 ** 20} MiB.`);
   const result = await routes[name]((await json(request)) as never);
   return [200, 'application/json', JSON.stringify({ result })];
 }

@@ -40,7 +40,7 @@ export class StrayErrors {
     return new Map(
       recent.map(([subject, { handler }]) => [
         subject,
-        `${handler} has caused an error that nothing caught, within the last 10 minutes. This member's log has the error: look for a missing await or catch, an async callback, or a timer.`,
+        `${handler} has caused an error that nothing caught, within the last ${PROBLEM_LASTS_MS / 60_000} minutes. This member's log has the error: look for a missing await or catch, an async callback, or a timer.`,
       ]),
     );
   }
