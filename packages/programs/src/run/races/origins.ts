@@ -17,7 +17,7 @@ type Source = Origin | { readonly request: null; readonly lines: Origin['lines']
 const WORKER: Source = { request: null, lines: [] };
 
 /** These run for whoever created them. A socket's callback runs for whoever sent the bytes. */
-const CONTINUATIONS = /^(PROMISE|TickObject|Microtask|Timeout|Immediate)$/;
+const CONTINUATIONS = new Set(['PROMISE', 'TickObject', 'Microtask', 'Timeout', 'Immediate']);
 
 const MAX_LINES = 4;
 
@@ -28,11 +28,38 @@ function withCurrentLines(origin: Source): Source {
   return isLessPrecise ? origin : { ...origin, lines };
 }
 
+/** Returns the given object from its constructor, so that a subclass adds its fields to that. */
+class Existing {
+  constructor(target: object) {
+    // biome-ignore lint/correctness/noConstructorReturn: This is the purpose of the class.
+    return target;
+  }
+}
+
+/**
+ * Keeps the source of a promise or a timer in private fields, which programs cannot see. A WeakMap
+ * with an entry for each promise is slow to fill and to collect.
+ */
+class Continuation extends Existing {
+  #owner: Origins | undefined;
+  #source: Source | undefined;
+
+  static mark(resource: object, owner: Origins, source: Source): void {
+    const marked = #owner in resource ? resource : new Continuation(resource);
+    marked.#owner = owner;
+    marked.#source = source;
+  }
+
+  /** The marks of earlier trials do not count. */
+  static source(resource: object, owner: Origins): Source | undefined {
+    return #owner in resource && resource.#owner === owner ? resource.#source : undefined;
+  }
+}
+
 export class Origins {
   /** Reading a stack for each promise is slow, so only the trial of a finding does. */
   readonly #wantsLines: boolean;
   readonly #event: () => number;
-  readonly #continuations = new WeakMap<object, Source>();
   readonly #others = new WeakMap<object, Source>();
   #input: { readonly event: number; readonly origin: Origin | null } | null = null;
   /** Holds the other resources created since that input. Prisma runs each query in one. */
@@ -40,9 +67,11 @@ export class Origins {
   #forced: Origin | null = null;
   readonly #hook = createHook({
     init: (_id, type, _trigger, resource) => {
-      const resources = CONTINUATIONS.test(type) ? this.#continuations : this.#others;
-      resources.set(resource, this.source());
-      if (resources === this.#others) this.#recent.add(resource);
+      if (CONTINUATIONS.has(type)) Continuation.mark(resource, this, this.source());
+      else {
+        this.#others.set(resource, this.source());
+        this.#recent.add(resource);
+      }
     },
   }).enable();
 
@@ -69,7 +98,7 @@ export class Origins {
 
   #inherited(): Source | null {
     const resource = executionAsyncResource();
-    const origin = this.#continuations.get(resource);
+    const origin = Continuation.source(resource, this);
     if (origin !== undefined) return origin;
     if (this.#input?.event === this.#event() && !this.#recent.has(resource))
       return this.#input.origin;
